@@ -6,6 +6,7 @@ import io.bowline.raft.testkit.groups.CorruptionRun;
 import io.bowline.raft.testkit.groups.LivenessRun;
 import io.bowline.raft.testkit.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.simulation.FaultArea;
+import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * @param maxOperations the limit on client operations, or {@link Long#MAX_VALUE} for none
  * @param length the virtual time during which faults are injected before the cluster is healed, or
  *     {@code null} for a random 10 to 40 s
+ * @param layout how the nodes store their groups. With {@code null}, a user's service gets {@link
+ *     StorageLayout#GROUP_DIRECTORY}, and for the built-in service the seed chooses both the layout
+ *     and whether idle groups quiesce
  */
 public record RunPlan(
     long seed,
@@ -31,7 +35,8 @@ public record RunPlan(
     Set<FaultArea> areas,
     @Nullable FaultSchedule schedule,
     long maxOperations,
-    @Nullable Duration length) {
+    @Nullable Duration length,
+    @Nullable StorageLayout layout) {
 
   /** The maximum number of initial voters in a run. */
   public static final int MAX_NODES = ClusterSettings.MAX_NODES;
@@ -69,6 +74,18 @@ public record RunPlan(
     areas = Collections.unmodifiableSet(copy);
   }
 
+  /** Creates a plan that does not fix the storage layout. */
+  public RunPlan(
+      long seed,
+      int nodes,
+      int clients,
+      Set<FaultArea> areas,
+      @Nullable FaultSchedule schedule,
+      long maxOperations,
+      @Nullable Duration length) {
+    this(seed, nodes, clients, areas, schedule, maxOperations, length, null);
+  }
+
   /**
    * Returns a plan that enables all categories of fault and derives everything else, such as
    * cluster size and run length, from the seed.
@@ -102,38 +119,49 @@ public record RunPlan(
     return nodes == 0 && areas.size() == FaultArea.values().length;
   }
 
+  /**
+   * Returns a copy with the given storage layout. Idle groups then quiesce only in a host
+   * directory.
+   *
+   * @param other the layout, or {@code null} to leave it open
+   * @return the copy
+   */
+  public RunPlan withLayout(@Nullable StorageLayout other) {
+    return new RunPlan(seed, nodes, clients, areas, schedule, maxOperations, length, other);
+  }
+
   /** Returns a copy with the given seed. */
   public RunPlan withSeed(long other) {
-    return new RunPlan(other, nodes, clients, areas, schedule, maxOperations, length);
+    return new RunPlan(other, nodes, clients, areas, schedule, maxOperations, length, layout);
   }
 
   /** Returns a copy with the given number of voters, 1 to 7, or 0 for a random number. */
   public RunPlan withNodes(int count) {
-    return new RunPlan(seed, count, clients, areas, schedule, maxOperations, length);
+    return new RunPlan(seed, count, clients, areas, schedule, maxOperations, length, layout);
   }
 
   /** Returns a copy with the given number of clients, 1 to 16, or 0 for a random number. */
   public RunPlan withClients(int count) {
-    return new RunPlan(seed, nodes, count, areas, schedule, maxOperations, length);
+    return new RunPlan(seed, nodes, count, areas, schedule, maxOperations, length, layout);
   }
 
   /** Returns a copy that injects only faults of the given categories. */
   public RunPlan withAreas(Set<FaultArea> enabledAreas) {
-    return new RunPlan(seed, nodes, clients, enabledAreas, schedule, maxOperations, length);
+    return new RunPlan(seed, nodes, clients, enabledAreas, schedule, maxOperations, length, layout);
   }
 
   /** Returns a copy that injects the given faults, or random faults if {@code null}. */
   public RunPlan withSchedule(@Nullable FaultSchedule faults) {
-    return new RunPlan(seed, nodes, clients, areas, faults, maxOperations, length);
+    return new RunPlan(seed, nodes, clients, areas, faults, maxOperations, length, layout);
   }
 
   /** Returns a copy with the given limit on client operations. */
   public RunPlan withMaxOperations(long limit) {
-    return new RunPlan(seed, nodes, clients, areas, schedule, limit, length);
+    return new RunPlan(seed, nodes, clients, areas, schedule, limit, length, layout);
   }
 
   /** Returns a copy with the given virtual duration, or a random duration if {@code null}. */
   public RunPlan withLength(@Nullable Duration time) {
-    return new RunPlan(seed, nodes, clients, areas, schedule, maxOperations, time);
+    return new RunPlan(seed, nodes, clients, areas, schedule, maxOperations, time, layout);
   }
 }

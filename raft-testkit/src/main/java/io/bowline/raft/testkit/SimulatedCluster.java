@@ -14,6 +14,7 @@ import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
+import io.bowline.raft.testkit.cluster.HostSettings;
 import io.bowline.raft.testkit.cluster.LivenessBound;
 import io.bowline.raft.testkit.cluster.NodeSettings;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
@@ -21,6 +22,7 @@ import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.faults.Fault;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -95,6 +97,22 @@ public final class SimulatedCluster {
       throw new IllegalStateException("call withSpares(...) before serve(...)");
     }
     settings = settings.withSpares(Collections.nCopies(count, NodeSettings.faultFree()));
+    return this;
+  }
+
+  /**
+   * Sets how the nodes store the group. The default is {@link StorageLayout#GROUP_DIRECTORY}. In a
+   * host directory, the group quiesces after one idle second.
+   *
+   * @param layout the layout of all nodes
+   * @return this cluster
+   * @throws IllegalStateException if the cluster has already started
+   */
+  public SimulatedCluster withLayout(StorageLayout layout) {
+    if (running != null) {
+      throw new IllegalStateException("call withLayout(...) before serve(...)");
+    }
+    settings = settings.withHosts(HostSettings.defaults(Objects.requireNonNull(layout, "layout")));
     return this;
   }
 

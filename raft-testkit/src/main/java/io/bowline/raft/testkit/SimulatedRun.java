@@ -12,6 +12,7 @@ import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterAge;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
+import io.bowline.raft.testkit.cluster.HostSettings;
 import io.bowline.raft.testkit.cluster.IdleResourceChecks;
 import io.bowline.raft.testkit.cluster.LeadershipTransferOperator;
 import io.bowline.raft.testkit.cluster.LivenessBound;
@@ -31,6 +32,7 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,9 +130,15 @@ public final class SimulatedRun {
     int commandBytes = served instanceof Ledger ? Ledger.MOST_BYTES : DEFAULT_MAX_COMMAND_BYTES;
     ClusterSettings initialSettings =
         ClusterSettings.draw(simulation.random("settings"), nodes, plan.clients(), commandBytes);
+    StorageLayout layout = plan.layout();
     if (served instanceof Ledger) {
       initialSettings = initialSettings.withAge(ClusterAge.ofSeed(plan.seed()));
     }
+    if (layout == null) {
+      layout = StorageLayout.GROUP_DIRECTORY;
+    }
+    initialSettings =
+        initialSettings.withHosts(HostSettings.draw(simulation.random("hosts"), layout));
     this.settings =
         plan.areas().contains(FaultArea.OPERATOR)
             ? initialSettings.withDrawnSpares(simulation.random("spares"), commandBytes)
@@ -255,6 +263,7 @@ public final class SimulatedRun {
     FaultSchedule schedule = FaultSchedule.parse(faults);
     RunPlan scenario =
         RunPlan.of(plan.seed())
+            .withLayout(plan.layout())
             .withNodes(3)
             .withLength(Duration.ofSeconds(seconds))
             .withSchedule(schedule);

@@ -3,6 +3,7 @@ package io.bowline.raft.testkit;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -55,6 +56,12 @@ class ArchitectureTest {
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages("io.bowline.raft")
           .that(not(describe("the testkit", c -> c.getPackageName().contains(".testkit"))));
+
+  private static final JavaClasses TESTKIT =
+      new ClassFileImporter()
+          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .withImportOption(location -> !location.contains("test-classes"))
+          .importPackages("io.bowline.raft.testkit");
 
   /**
    * The methods that library code must not call because they would make simulations
@@ -245,5 +252,10 @@ class ArchitectureTest {
             new ClassFileImporter()
                 .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
                 .importPackages(checks));
+  }
+
+  @Test
+  void testkitPackagesHaveNoCycles() {
+    slices().matching("io.bowline.raft.(**)").should().beFreeOfCycles().check(TESTKIT);
   }
 }

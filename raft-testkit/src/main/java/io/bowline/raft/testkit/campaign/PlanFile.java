@@ -4,7 +4,9 @@ import io.bowline.raft.model.Units;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
+import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Set;
@@ -14,8 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * Converts a {@link RunPlan} to and from text. The header has the form {@code # seed=0x5DEE nodes=3
- * clients=1 operations=40 length=PT15S areas=NETWORK,DISK}, where the length and the areas are
- * optional. One line per fault follows, in {@link FaultSchedule} format.
+ * clients=1 operations=40 length=PT15S areas=NETWORK,DISK layout=HOST_DIRECTORY}, where the last
+ * three fields are optional. One line per fault follows, in {@link FaultSchedule} format.
  */
 public final class PlanFile {
   private static final Pattern HEADER =
@@ -29,13 +31,14 @@ public final class PlanFile {
     Duration length = plan.length();
     return String.format(
             Locale.ROOT,
-            "# seed=0x%X nodes=%d clients=%d operations=%d%s%s%n",
+            "# seed=0x%X nodes=%d clients=%d operations=%d%s%s%s%n",
             plan.seed(),
             plan.nodes(),
             plan.clients(),
             plan.maxOperations(),
             length == null ? "" : " length=" + length,
-            formatAreas(plan.areas()))
+            formatAreas(plan.areas()),
+            plan.layout() == null ? "" : " layout=" + plan.layout())
         + (schedule == null ? "" : schedule.format());
   }
 
@@ -88,6 +91,16 @@ public final class PlanFile {
     return areas;
   }
 
+  private static StorageLayout parseLayout(String name) {
+    return Arrays.stream(StorageLayout.values())
+        .filter(layout -> layout.name().equalsIgnoreCase(name.replace('-', '_')))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException(
+                    "choose from " + Arrays.toString(StorageLayout.values())));
+  }
+
   private static RunPlan withField(RunPlan plan, String field, String line) {
     int at = field.indexOf('=');
     String name = at < 0 ? field : field.substring(0, at);
@@ -100,6 +113,7 @@ public final class PlanFile {
         case "operations" -> plan.withMaxOperations(Long.parseLong(value));
         case "length" -> plan.withLength(Units.parseDuration(value));
         case "areas" -> plan.withAreas(parseAreas(value));
+        case "layout" -> plan.withLayout(parseLayout(value));
         default ->
             throw new IllegalArgumentException("unknown field " + name + " in the plan header");
       };

@@ -31,6 +31,9 @@ public final class Regression {
       List<String> areas = plan.areas().stream().map(area -> "FaultArea." + area.name()).toList();
       text.append("            .withAreas(Set.of(").append(String.join(", ", areas)).append("))\n");
     }
+    if (plan.layout() != null) {
+      text.append("            .withLayout(StorageLayout.").append(plan.layout()).append(")\n");
+    }
     if (plan.maxOperations() < Long.MAX_VALUE) {
       text.append("            .withMaxOperations(").append(plan.maxOperations()).append(")\n");
     }

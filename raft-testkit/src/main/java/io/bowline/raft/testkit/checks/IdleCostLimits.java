@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param groups number of groups on the node
  * @param heartbeatNanos the node's heartbeat interval
  * @param electionTimeoutNanos the node's election timeout
+ * @param quiesces whether idle groups quiesce, so that the host probes its peers
  */
 public record IdleCostLimits(
     long nanos,
@@ -23,7 +24,8 @@ public record IdleCostLimits(
     long largest,
     int groups,
     long heartbeatNanos,
-    long electionTimeoutNanos) {
+    long electionTimeoutNanos,
+    boolean quiesces) {
   /**
    * Upper bound on the size of a heartbeat (57 bytes) or its reply (41 bytes) together with the
    * group name.
@@ -48,13 +50,41 @@ public record IdleCostLimits(
   public static IdleCostLimits of(
       long nanos, int peers, int groups, ConfiguredNodeLimits settings) {
     return new IdleCostLimits(
-        nanos, peers, 0, 0, groups, settings.heartbeatNanos(), settings.electionTimeoutNanos());
+        nanos,
+        peers,
+        0,
+        0,
+        groups,
+        settings.heartbeatNanos(),
+        settings.electionTimeoutNanos(),
+        false);
   }
 
   /** Returns a copy that also allows for connecting to and probing broken peers. */
   public IdleCostLimits withBrokenPeers(int peersBroken, long largestMessage) {
     return new IdleCostLimits(
-        nanos, peers, peersBroken, largestMessage, groups, heartbeatNanos, electionTimeoutNanos);
+        nanos,
+        peers,
+        peersBroken,
+        largestMessage,
+        groups,
+        heartbeatNanos,
+        electionTimeoutNanos,
+        quiesces);
+  }
+
+  /** Returns a copy that allows for the probes of quiescent groups, if they are enabled. */
+  public IdleCostLimits withQuiescence(boolean enabled) {
+    return new IdleCostLimits(
+        nanos, peers, broken, largest, groups, heartbeatNanos, electionTimeoutNanos, enabled);
+  }
+
+  /**
+   * Returns how many probes the host may send: one series per peer, whatever the number of groups.
+   */
+  private long maxProbes() {
+    long interval = Math.min(heartbeatNanos, electionTimeoutNanos / 10);
+    return quiesces ? peers * (nanos / interval + 2) : 0;
   }
 
   /**
@@ -105,7 +135,8 @@ public record IdleCostLimits(
    */
   public @Nullable String excess(Spent spent, boolean leads) {
     boolean mayLead = leads || spent.asked() > 0 || peers == 0;
-    long wakeUps = maxTimerWakeUps() + (mayLead ? heartbeats() : 0) + maxHandshakeWakeUps(spent);
+    long wakeUps =
+        maxTimerWakeUps() + maxProbes() + (mayLead ? heartbeats() : 0) + maxHandshakeWakeUps(spent);
     String found = above("requests", spent.asked(), (peers + broken) * heartbeats());
     // Allow replies to requests that arrived just before the measurement began.
     long late = (long) peers * groups;

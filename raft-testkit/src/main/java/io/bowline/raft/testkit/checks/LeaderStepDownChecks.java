@@ -25,6 +25,9 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
   /** Time of the last heartbeat reply, by receiver and sender. */
   private final long[][] lastHeartbeatReplyAt;
 
+  /** By leader and peer, whether the leader has offered to quiesce since its last heartbeat. */
+  private final boolean[][] quiescent;
+
   private final long[] term;
   private final long[] leadsSince;
   private final long[] lastCheckedAt;
@@ -37,6 +40,7 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
     int nodes = settings.length;
     this.lastReplyAt = new long[nodes][nodes];
     this.lastHeartbeatReplyAt = new long[nodes][nodes];
+    this.quiescent = new boolean[nodes][nodes];
     this.term = new long[nodes];
     this.leadsSince = new long[nodes];
     this.lastCheckedAt = new long[nodes];
@@ -59,6 +63,16 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
   }
 
   /**
+   * A probe reply keeps a quiescent leader in office, but confirms no read (protocol.md rule 37).
+   */
+  @Override
+  public void probeAnswered(int from, int to) {
+    if (quiescent[to][from]) {
+      lastReplyAt[to][from] = simulation.now();
+    }
+  }
+
+  /**
    * Checks that a quorum acknowledged a heartbeat after the read was requested (Raft thesis,
    * section 6.4).
    */
@@ -75,6 +89,9 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
 
   @Override
   public void sent(int from, int to, Message message) {
+    if (message instanceof Message.Rest || message instanceof Message.Heartbeat) {
+      quiescent[from][to] = message instanceof Message.Rest;
+    }
     if (!(message instanceof Message.Heartbeat) || lastCheckedAt[from] == simulation.now()) {
       return;
     }

@@ -35,6 +35,9 @@ public record LeakChecks(
    */
   private static final long STAGING_BYTES = 1 << 20;
 
+  /** The same for a shared log, which combines up to 4 MiB in a block and rounds its buffer up. */
+  private static final long SHARED_STAGING_BYTES = 8 << 20;
+
   /** Allowed size of the one chunk that a stalled snapshot transfer may keep for up to a minute. */
   private static final long CHUNK_BYTES = 256 << 10;
 
@@ -69,6 +72,8 @@ public record LeakChecks(
           "Scrubber.remainingFiles",
           "FileCursor",
           "SegmentCheck",
+          "SegmentFiles.sizes",
+          "SharedSegmentCheck",
           "SealedSegments.kept");
 
   /** Name prefixes of the objects that exist once per client connection. */
@@ -82,12 +87,17 @@ public record LeakChecks(
   private static final Set<String> TOTALS =
       Set.of(
           "AdmissionControl.dropped",
+          "CacheBudget.activeGroups",
           "CallbackExecutor.begun",
           "ClientLoop.signals",
           "CompletionDispatcher.completed",
           "CompletionDispatcher.signals",
           "GuardedEnvironment$Timer.ended",
           "GuardedEnvironment.timers",
+          "GroupLogIndex.liveBytes",
+          "LatestMetadataRecords.liveBytes",
+          "LiveRecordIndex.liveBytes",
+          "LogIndexLimiter.writes",
           "PendingRequestBudget.accounts");
 
   /** Non-atomic counters of pending work, which must be zero when idle. */
@@ -151,6 +161,11 @@ public record LeakChecks(
       return groups * tailBytes;
     } else if (name.equals("BlockWriter.staging")) {
       return groups * STAGING_BYTES;
+    } else if (name.startsWith("BlockBuilder.")) {
+      return SHARED_STAGING_BYTES;
+    } else if (name.startsWith("EntryExtentList.")) {
+      // A shared log indexes each retained write, in fewer bytes than the write takes on disk.
+      return (files + 1) * BASE_BYTES;
     } else if (name.equals("TermAndMembershipIndex.terms")) {
       return Math.max(groups * BASE_BYTES, terms * BYTES_PER_TERM);
     } else if (CHUNKS.contains(name)) {

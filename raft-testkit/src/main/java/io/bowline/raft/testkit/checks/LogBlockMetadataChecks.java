@@ -1,13 +1,13 @@
 package io.bowline.raft.testkit.checks;
 
-import io.bowline.raft.testkit.disk.LastLogBlock;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.testkit.disk.DiskLayout;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the metadata stored with a node's log entries. The commit index stored with each write
@@ -17,13 +17,16 @@ import java.util.function.LongPredicate;
 public final class LogBlockMetadataChecks {
   private final Simulation simulation;
   private final SimulatedDisk disk;
+  private final DiskLayout layout;
   private final int slot;
+  private @Nullable Incarnation owner;
   private long applied;
   private long commitHint;
   private boolean written;
   private long readBacks;
 
-  LogBlockMetadataChecks(Simulation simulation, SimulatedDisk disk, int slot) {
+  LogBlockMetadataChecks(Simulation simulation, SimulatedDisk disk, DiskLayout layout, int slot) {
+    this.layout = layout;
     this.simulation = simulation;
     this.disk = disk;
     this.slot = slot;
@@ -34,7 +37,8 @@ public final class LogBlockMetadataChecks {
   }
 
   /** Resets the state when a new process opens the log. */
-  void opened() {
+  void opened(Incarnation replica) {
+    owner = replica;
     applied = 0;
     commitHint = 0;
     written = false;
@@ -83,29 +87,11 @@ public final class LogBlockMetadataChecks {
    * Checks that an idle log ends in a sync block, which records that all entries up to index {@code
    * last} were fsynced.
    */
-  public void requireDurabilityProof(Path directory, long last) {
-    if (!written) {
-      return;
-    }
-    try {
-      LastLogBlock newest = LastLogBlock.of(disk, directory);
-      boolean proven =
-          // A log segment without entries needs no block that marks entries as fsynced, because
-          // the previous segment's footer already records that.
-          newest == null
-              || (newest.isSyncBlock() && newest.last() == last && newest.commit() >= commitHint);
-      if (!proven) {
-        throw fail(
-            "IDLE_IS_PROVEN",
-            "is idle, but its last block "
-                + newest
-                + " does not record that the log is fsynced up to index "
-                + last
-                + " with commit index "
-                + commitHint);
-      }
-    } catch (IOException e) {
-      throw fail("IDLE_IS_PROVEN", "is idle with an unreadable log: " + e);
+  public void requireDurabilityProof(long last) {
+    String missing =
+        written && owner != null ? layout.checkIdleLog(disk, owner, last, commitHint) : null;
+    if (missing != null) {
+      throw fail("IDLE_IS_PROVEN", "is idle, but " + missing);
     }
   }
 }

@@ -22,10 +22,16 @@ final class MembershipLogChecks {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final int slot;
+
+  /** Whether the Raft stage calls the storage itself, before it reports its commit index. */
+  private final boolean appendsInline;
+
   private final TreeMap<Long, Membership> held = new TreeMap<>();
   private final Set<MembershipAt> everWritten = new HashSet<>();
 
-  MembershipLogChecks(Simulation simulation, ProtocolChecks protocol, int slot) {
+  MembershipLogChecks(
+      Simulation simulation, ProtocolChecks protocol, int slot, boolean appendsInline) {
+    this.appendsInline = appendsInline;
     this.simulation = simulation;
     this.protocol = protocol;
     this.slot = slot;
@@ -77,7 +83,21 @@ final class MembershipLogChecks {
   void onAppend(MembershipAt at, long term) {
     long before = held.isEmpty() ? 0 : held.lastKey();
     boolean leads = protocol.isLeader(slot, term);
-    if (leads && protocol.committed().lastTerm() < term) {
+    if (leads && appendsInline) {
+      simulation.world(
+          simulation.now(),
+          slot,
+          "check membership entry",
+          () -> requireCommitted(at, term, before));
+    } else if (leads) {
+      requireCommitted(at, term, before);
+    }
+    held.put(at.id().index(), at.membership());
+    everWritten.add(at);
+  }
+
+  private void requireCommitted(MembershipAt at, long term, long before) {
+    if (protocol.committed().lastTerm() < term) {
       throw fail(
           "CHANGE_IN_OWN_TERM",
           "appended a membership at "
@@ -85,7 +105,7 @@ final class MembershipLogChecks {
               + " before committing an entry of its term; the committed log is "
               + protocol.committed());
     }
-    if (leads && before > protocol.commitIndex()) {
+    if (before > protocol.commitIndex()) {
       throw fail(
           "ONE_CHANGE_AT_A_TIME",
           "appended a membership at "
@@ -94,8 +114,6 @@ final class MembershipLogChecks {
               + before
               + " committed");
     }
-    held.put(at.id().index(), at.membership());
-    everWritten.add(at);
   }
 
   private SimulationFailure fail(String check, String what) {

@@ -29,6 +29,9 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
 
   private final long[] heartbeatTerm;
 
+  /** Whether heartbeats are due at multiples of the interval, as in groups that may quiesce. */
+  private boolean aligned;
+
   public MessageRateChecks(Simulation simulation, ConfiguredNodeLimits[] settings) {
     this.simulation = simulation;
     this.settings = settings;
@@ -39,11 +42,18 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
     this.heartbeatTerm = new long[nodes];
   }
 
+  /** Expects heartbeats at multiples of the interval, so a late one shortens the next gap. */
+  public MessageRateChecks withAlignedHeartbeats(boolean enabled) {
+    aligned = enabled;
+    return this;
+  }
+
   private static boolean isRequest(Message message) {
     return message instanceof Message.AppendEntries
         || message instanceof Message.Heartbeat
         || message instanceof Message.SnapshotChunk
         || message instanceof Message.Release
+        || message instanceof Message.Rest
         || message instanceof Message.ReadIndex
         || message instanceof Message.PreVote
         || message instanceof Message.RequestVote;
@@ -69,7 +79,7 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
     if (isRequest(message)) {
       // The last chunk of a snapshot is answered on arrival and again after installation.
       repliesOwed[to][from] += message instanceof Message.SnapshotChunk ? 2 : 1;
-    } else if (message instanceof Message.HeartbeatReply) {
+    } else if (message instanceof Message.HeartbeatReply || message instanceof Message.RestReply) {
       Arrays.fill(earlyHeartbeats[to], 0);
     }
   }
@@ -85,15 +95,23 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
       Arrays.fill(earlyHeartbeats[from], 0);
     }
     long interval = (long) (settings[from].heartbeatNanos() / MAX_CLOCK_RATE);
-    if (simulation.now() - lastHeartbeatAt[from][to] < interval
-        && ++earlyHeartbeats[from][to] > 1) {
+    long dueAt = lastHeartbeatAt[from][to] + interval;
+    boolean isEarly = simulation.now() < dueAt;
+    // A heartbeat for a read does not postpone an aligned one, which can then look early too.
+    if (isEarly && ++earlyHeartbeats[from][to] > (aligned ? 2 : 1)) {
       throw simulation.failure(
           "HEARTBEAT_DUE",
           Names.id(from)
               + " sent "
               + Names.id(to)
-              + " two heartbeats ahead of schedule without receiving a reply in between");
+              + " too many heartbeats ahead of schedule without receiving a reply in between");
     }
-    lastHeartbeatAt[from][to] = simulation.now();
+    if (!aligned) {
+      lastHeartbeatAt[from][to] = simulation.now();
+    } else if (!isEarly) {
+      // Count the heartbeat as sent at the earliest time at which its interval can have begun.
+      long longest = (long) (settings[from].heartbeatNanos() * MAX_CLOCK_RATE);
+      lastHeartbeatAt[from][to] = Math.max(dueAt, simulation.now() - longest);
+    }
   }
 }

@@ -21,8 +21,11 @@ import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -99,6 +102,22 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
+  public void saveFoundingAsync(Founding next, Completion done) {
+    if (!storage.onlyHandsOver()) {
+      RaftStorage.super.saveFoundingAsync(next, done);
+      return;
+    }
+    storage.saveFoundingAsync(
+        next,
+        failure -> {
+          if (failure == null) {
+            checks.onBootstrapSaved(next);
+          }
+          done.completed(failure);
+        });
+  }
+
+  @Override
   public Map<Incarnation, StartPair> remembered() {
     return storage.remembered();
   }
@@ -136,9 +155,34 @@ public final class ObservedStorage implements RaftStorage {
       Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
     @Nullable Incarnation[] forgotten = new Incarnation[1];
     checks.writeMetadata(() -> forgotten[0] = storage.remember(of, pair, isMember));
-    StartPair newest = storage.remembered().get(of);
-    checks.onPeerBootIdSaved(of, newest == null ? pair : newest);
+    onRemembered(of, pair);
     return forgotten[0];
+  }
+
+  @Override
+  public void rememberAsync(
+      Incarnation of,
+      StartPair pair,
+      Predicate<Incarnation> isMember,
+      BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
+    if (!storage.onlyHandsOver()) {
+      RaftStorage.super.rememberAsync(of, pair, isMember, done);
+      return;
+    }
+    storage.rememberAsync(
+        of,
+        pair,
+        isMember,
+        (evicted, failure) -> {
+          if (failure == null) {
+            onRemembered(of, pair);
+          }
+          done.accept(evicted, failure);
+        });
+  }
+
+  private void onRemembered(Incarnation of, StartPair pair) {
+    checks.onPeerBootIdSaved(of, storage.remembered().getOrDefault(of, pair));
   }
 
   @Override
@@ -181,6 +225,15 @@ public final class ObservedStorage implements RaftStorage {
   @Override
   public void onRoom(RoomListener listener) {
     storage.onRoom(checks.writes().observeFreeSpace(listener));
+  }
+
+  @Override
+  public void onFailure(Consumer<IOException> listener) {
+    storage.onFailure(
+        cause -> {
+          checks.onFailure();
+          listener.accept(cause);
+        });
   }
 
   @Override

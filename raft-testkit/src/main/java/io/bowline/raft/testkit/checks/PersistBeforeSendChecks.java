@@ -124,7 +124,9 @@ public final class PersistBeforeSendChecks {
       if (reply.matched()) {
         checkMatchIndex(from, reply);
       }
-    } else if (message instanceof Message.HeartbeatReply) {
+    } else if (message instanceof Message.Rest) {
+      requireVote(from, message.term(), Names.id(from), message);
+    } else if (message instanceof Message.HeartbeatReply || message instanceof Message.RestReply) {
       requireTerm(from, message);
     } else if (message instanceof Message.AppendEntries || message instanceof Message.Heartbeat) {
       requireVote(from, message.term(), Names.id(from), message);

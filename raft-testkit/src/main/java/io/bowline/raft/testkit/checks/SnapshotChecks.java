@@ -10,8 +10,6 @@ import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
 import io.bowline.raft.testkit.simulation.Marks;
-import io.bowline.raft.testkit.simulation.Names;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -117,7 +115,7 @@ final class SnapshotChecks {
    * Checks that installing a snapshot discards the log only if the log lacks the snapshot's last
    * entry.
    */
-  LogTermModel onInstall(SnapshotMeta snapshot, LogTermModel log) {
+  LogTermModel onInstall(SnapshotMeta snapshot, LogTermModel log, List<SimulatedFile> files) {
     EntryId last = snapshot.last();
     if (log.contains(last.index(), last.term())) {
       throw protocol.fail(
@@ -125,7 +123,7 @@ final class SnapshotChecks {
           slot,
           "discarded log " + log + " although it contains the snapshot's last entry " + last);
     }
-    requireDurable();
+    requireDurable(files);
     marks.hit(SnapshotCoverage.SNAPSHOT_INSTALLED);
     return committedPrefix(last);
   }
@@ -134,14 +132,10 @@ final class SnapshotChecks {
    * Checks that every finished snapshot file (one that no longer has a temporary name) would
    * survive a power cut (durability.md rule F7).
    */
-  private void requireDurable() {
-    Path directory = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
-    for (String name : disk.list(directory)) {
-      SimulatedFile file = disk.fileAt(directory.resolve(name));
-      if (name.endsWith(".snapshot") && file != null && !file.isOnDisk(0, file.size())) {
-        throw protocol.fail(
-            "SNAPSHOT_IS_DURABLE", slot, "discarded its log before " + name + " was durable");
-      }
+  private void requireDurable(List<SimulatedFile> files) {
+    if (!files.stream().allMatch(file -> file.isOnDisk(0, file.size()))) {
+      throw protocol.fail(
+          "SNAPSHOT_IS_DURABLE", slot, "discarded its log before a snapshot was durable");
     }
   }
 }

@@ -13,11 +13,12 @@ import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
+import io.bowline.raft.testkit.disk.DiskLayout;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.disk.SimulatedFile;
 import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
@@ -26,6 +27,7 @@ import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +52,7 @@ public final class StorageChecks {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final SimulatedDisk disk;
+  private final DiskLayout layout;
   private final int slot;
   private final DurableStateModel durable;
   private final Marks marks;
@@ -69,16 +72,21 @@ public final class StorageChecks {
   private @Nullable Identity identity;
 
   public StorageChecks(
-      Simulation simulation, ProtocolChecks protocol, SimulatedDisk disk, int slot) {
+      Simulation simulation,
+      ProtocolChecks protocol,
+      SimulatedDisk disk,
+      DiskLayout layout,
+      int slot) {
+    this.layout = layout;
     this.simulation = simulation;
     this.protocol = protocol;
     this.disk = disk;
     this.slot = slot;
-    this.durable = new DurableStateModel(disk);
+    this.durable = new DurableStateModel(disk, layout);
     this.marks = simulation.marks();
-    this.writes = new WriteOrderChecks(simulation, disk, durable, slot);
-    this.memberships = new MembershipLogChecks(simulation, protocol, slot);
-    this.hints = new LogBlockMetadataChecks(simulation, disk, slot);
+    this.writes = new WriteOrderChecks(simulation, disk, layout, durable, slot);
+    this.memberships = new MembershipLogChecks(simulation, protocol, slot, layout.sharesLog());
+    this.hints = new LogBlockMetadataChecks(simulation, disk, layout, slot);
     this.snapshots = new SnapshotChecks(protocol, disk, slot);
     durable.startObserving();
   }
@@ -143,6 +151,18 @@ public final class StorageChecks {
     return protocol.members().effectiveAt(log, log.last());
   }
 
+  /** Returns the replica's finished snapshot files, oldest first. */
+  public List<SimulatedFile> snapshotFiles() {
+    if (identity == null) {
+      return List.of();
+    }
+    Path directory = layout.snapshotDirectory(identity.incarnation());
+    return disk.list(directory).stream()
+        .filter(name -> name.endsWith(".snapshot"))
+        .map(name -> Objects.requireNonNull(disk.fileAt(directory.resolve(name))))
+        .toList();
+  }
+
   WriteOrderChecks writes() {
     return writes;
   }
@@ -173,7 +193,8 @@ public final class StorageChecks {
     if (uncounted != null) {
       throw fail("STARTS_COUNTED", uncounted);
     }
-    hints.opened();
+    hints.opened(found.incarnation());
+    durable.setOwner(found.incarnation());
     identity = found;
     protocol.peerBootIds().opened(slot, storage.remembered());
     protocol.bootstrap().opened(slot, found.incarnation());
@@ -186,11 +207,12 @@ public final class StorageChecks {
    * Checks that the recovered state is durable, by recovering it again without the page cache
    * (durability.md rule D-h).
    */
-  public void requireDurableRecovery(Path directory, StorageOptions options) {
+  public void requireDurableRecovery(StorageOptions options) {
     try {
       RaftStorage twin =
-          new SegmentedStorage(
-                  disk.durableCopy(new Prng(1)).mount(), directory, options, Runnable::run)
+          layout
+              .openOffline(
+                  disk.durableCopy(new Prng(1)).mount(), Names.id(slot), options, new Prng(3))
               .resume(Names.CLUSTER, Names.GROUP, Names.id(slot), new Prng(2));
       if (!snapshots.withCompactedPrefix(twin.log()).isSameAs(durable.log())
           || !durable.mayBeRead(twin.ballot())) {
@@ -338,7 +360,7 @@ public final class StorageChecks {
 
   /** Checks a snapshot installation that discards the entire log. */
   Completion onInstall(SnapshotMeta snapshot, Completion done) {
-    log = snapshots.onInstall(snapshot, log);
+    log = snapshots.onInstall(snapshot, log, snapshotFiles());
     memberships.installed(snapshot.membership());
     durable.resetToSnapshot(log);
     return writes.beginWrite(recordingResult(done), List.of(), LogCoverage.LOG_WRITE_FAILED);
@@ -355,6 +377,11 @@ public final class StorageChecks {
       marks.hitIf(failure != null, LogCoverage.SYNC_FAILED);
       recordingResult(done).completed(failure);
     };
+  }
+
+  /** Records that the storage has failed, possibly in a write of another group. */
+  void onFailure() {
+    failed = true;
   }
 
   void onClose() {

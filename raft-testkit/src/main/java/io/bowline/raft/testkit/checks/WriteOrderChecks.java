@@ -5,6 +5,7 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
+import io.bowline.raft.testkit.disk.DiskLayout;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.simulation.Mark;
 import io.bowline.raft.testkit.simulation.Marks;
@@ -27,6 +28,7 @@ final class WriteOrderChecks {
   private final Simulation simulation;
   private final SimulatedDisk disk;
   private final DurableStateModel durable;
+  private final boolean sharesLog;
   private final int slot;
   private final Marks marks;
   private final boolean hashesBuffers;
@@ -35,7 +37,13 @@ final class WriteOrderChecks {
   private long busySince;
   private long fullSince = Long.MAX_VALUE;
 
-  WriteOrderChecks(Simulation simulation, SimulatedDisk disk, DurableStateModel durable, int slot) {
+  WriteOrderChecks(
+      Simulation simulation,
+      SimulatedDisk disk,
+      DiskLayout layout,
+      DurableStateModel durable,
+      int slot) {
+    this.sharesLog = layout.sharesLog();
     this.simulation = simulation;
     this.disk = disk;
     this.durable = durable;
@@ -101,8 +109,12 @@ final class WriteOrderChecks {
     busy = true;
     busySince = simulation.now();
     long hash = hashesBuffers && !batches.isEmpty() ? hash(batches) : 0;
-    // A term-and-vote write needs two fsyncs because it stores two copies (durability.md rule F5).
-    int fsyncs = batches.isEmpty() ? 2 : 1;
+    // A term-and-vote write needs two fsyncs, for its two copies (durability.md rule F5) or for its
+    // block and the proof. If a blocking write takes it along, a shared log may start one more
+    // fsync before it reports the completion.
+    int fsyncs = (batches.isEmpty() ? 2 : 1) + (sharesLog ? 1 : 0);
+    long shortages = disk.failures();
+    boolean wasFull = fullSince != Long.MAX_VALUE;
     long maxFsyncs = disk.counts().logFsyncs - disk.counts().logFiles + fsyncs;
     boolean[] completed = new boolean[1];
     return failure -> {
@@ -112,7 +124,9 @@ final class WriteOrderChecks {
       completed[0] = true;
       busy = false;
       durable.detachCurrentWrite();
-      if (disk.counts().logFsyncs - disk.counts().logFiles > maxFsyncs) {
+      // While a write waits for space in a shared log, writes that use the reserve go ahead.
+      boolean wasOvertaken = sharesLog && (wasFull || disk.failures() > shortages);
+      if (!wasOvertaken && disk.counts().logFsyncs - disk.counts().logFiles > maxFsyncs) {
         throw fail("FORCED_ONCE", "a single storage write used more fsyncs than it needs");
       }
       if (failure == null && hash != 0 && hash != hash(batches)) {

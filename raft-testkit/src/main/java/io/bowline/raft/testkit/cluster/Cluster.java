@@ -10,6 +10,7 @@ import io.bowline.raft.testkit.checks.ServiceRunContext;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.model.ReferenceLog;
 import io.bowline.raft.testkit.checks.model.SessionModel;
+import io.bowline.raft.testkit.disk.DiskLayout;
 import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.service.ForeignCode;
@@ -59,6 +60,8 @@ public final class Cluster {
   private final List<SimulatedClient<?, ?>> neighbourClients = new ArrayList<>();
   private final int machines;
   private final ClusterAge age;
+  private final HostSettings hosts;
+  private final DiskLayout layout;
 
   private boolean healed;
   private final FaultFreePhases faultFreePhases;
@@ -69,6 +72,8 @@ public final class Cluster {
   public Cluster(Simulation simulation, ClusterSettings settings, Served<?, ?> application) {
     this.simulation = simulation;
     this.age = settings.age();
+    this.hosts = settings.hosts();
+    this.layout = DiskLayout.of(hosts.layout());
     int clientCount = settings.clients().size() + (settings.neighbour() ? 1 : 0);
     this.machines = settings.nodes().size() + clientCount;
     this.service = new ServiceRunContext<>(simulation, application, Names.GROUP);
@@ -131,6 +136,14 @@ public final class Cluster {
 
   public ClusterAge age() {
     return age;
+  }
+
+  public HostSettings hosts() {
+    return hosts;
+  }
+
+  public DiskLayout layout() {
+    return layout;
   }
 
   public SimulatedNetwork network() {

@@ -60,8 +60,9 @@ final class ClusterAger {
     for (int slot = 0; slot < settings.initialMemberCount(); slot++) {
       SimulatedDisk disk = new SimulatedDisk(random, SimulatedDisk.IMMEDIATE_FSYNC);
       RaftStorage storage =
-          new SegmentedStorage(
-                  disk.process(), Names.DIRECTORY, cluster.node(slot).options(), Runnable::run)
+          cluster
+              .layout()
+              .openOffline(disk.process(), Names.id(slot), cluster.node(slot).options(), random)
               .bootstrap(Names.CLUSTER, Names.GROUP, Names.id(slot), initial, random);
       disks.add(disk);
       storages.add(storage);
@@ -88,7 +89,9 @@ final class ClusterAger {
         writeSnapshot(storage, snapshot, cluster.service().application().replica());
         storage.beginBehind(snapshot, ClusterAger::requireWritten);
       }
-      setBootCounter(disks.get(slot).process(), storage.identity(), age.starts());
+      if (!settings.hosts().sharesLog()) {
+        setBootCounter(disks.get(slot).process(), storage.identity(), age.starts());
+      }
       cluster.node(slot).disk().replaceWith(disks.get(slot).durableCopy(random));
     }
     cluster.referenceLog().startAfter(age.last().index());

@@ -6,6 +6,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -22,6 +23,7 @@ import java.util.stream.IntStream;
  * @param neighbour whether each host serves a second group with its own workload
  * @param spares how many of the last nodes skip bootstrap and wait for an operator to add them
  * @param age how long the cluster has been in service
+ * @param hosts the storage layout and other settings of the hosts
  */
 public record ClusterSettings(
     NetworkSettings network,
@@ -31,7 +33,8 @@ public record ClusterSettings(
     boolean onlyCommands,
     boolean neighbour,
     int spares,
-    ClusterAge age) {
+    ClusterAge age,
+    HostSettings hosts) {
   /** Maximum number of initial voters. */
   public static final int MAX_NODES = 7;
 
@@ -48,7 +51,16 @@ public record ClusterSettings(
       GroupSettings group,
       boolean onlyCommands,
       boolean neighbour) {
-    this(network, nodes, clients, group, onlyCommands, neighbour, 0, ClusterAge.NEW);
+    this(
+        network,
+        nodes,
+        clients,
+        group,
+        onlyCommands,
+        neighbour,
+        0,
+        ClusterAge.NEW,
+        HostSettings.defaults(StorageLayout.GROUP_DIRECTORY));
   }
 
   /** Returns the number of initial members, which occupy the first slots. */
@@ -70,13 +82,18 @@ public record ClusterSettings(
     List<NodeSettings> all = new ArrayList<>(nodes);
     all.addAll(more);
     return new ClusterSettings(
-        network, all, clients, group, onlyCommands, neighbour, spares + more.size(), age);
+        network, all, clients, group, onlyCommands, neighbour, spares + more.size(), age, hosts);
   }
 
   /** Returns a copy with the given age. The application must support snapshots. */
   public ClusterSettings withAge(ClusterAge other) {
     return new ClusterSettings(
-        network, nodes, clients, group, onlyCommands, neighbour, spares, other);
+        network, nodes, clients, group, onlyCommands, neighbour, spares, other, hosts);
+  }
+
+  public ClusterSettings withHosts(HostSettings other) {
+    return new ClusterSettings(
+        network, nodes, clients, group, onlyCommands, neighbour, spares, age, other);
   }
 
   /**

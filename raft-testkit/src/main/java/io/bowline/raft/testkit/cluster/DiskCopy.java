@@ -1,11 +1,9 @@
 package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.model.Ballot;
-import io.bowline.raft.storage.directory.Renewal;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +47,7 @@ public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
     }
     DiskCopy copy = of(cluster, slot);
     try {
-      Renewal.renew(copy.disk().process(), Names.DIRECTORY, random);
+      cluster.layout().renew(copy.disk().process(), random);
     } catch (IOException refused) {
       return null;
     }

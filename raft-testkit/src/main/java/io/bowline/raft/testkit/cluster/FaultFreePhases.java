@@ -7,7 +7,6 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.checks.coverage.LeadershipTransferCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
-import io.bowline.raft.testkit.faults.CalmFault;
 import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayList;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Controls the intervals of a run that have no faults, in which stricter checks apply.
  *
- * <p>A {@link CalmFault} undoes the active faults and suppresses new ones. Once the nodes have
+ * <p>A {@code CalmFault} undoes the active faults and suppresses new ones. Once the nodes have
  * followed one leader and kept up with it for an election timeout, the phase becomes active and
  * listeners are notified. A leadership transfer deactivates it until the nodes settle again.
  */

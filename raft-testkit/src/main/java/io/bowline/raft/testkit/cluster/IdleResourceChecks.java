@@ -6,7 +6,6 @@ import io.bowline.raft.testkit.checks.IdleCostLimits;
 import io.bowline.raft.testkit.checks.LeakChecks;
 import io.bowline.raft.testkit.checks.StorageChecks;
 import io.bowline.raft.testkit.simulation.Life;
-import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.Spent;
 import java.util.ArrayList;
@@ -61,7 +60,7 @@ public final class IdleResourceChecks {
       if (node.isUp()) {
         requireNoLeak(node, healedSlots.size() == members());
         if (!cluster.protocol().isCorrupted(slot)) {
-          node.checks().hints().requireDurabilityProof(Names.DIRECTORY, node.checks().log().last());
+          node.checks().hints().requireDurabilityProof(node.checks().log().last());
         }
       }
     }
@@ -189,6 +188,7 @@ public final class IdleResourceChecks {
   private @Nullable String excess(SimulatedNode node, Spent spent, int broken) {
     String excess =
         IdleCostLimits.of(MEASUREMENT_NANOS, peers(), groups, node.settings().bounds())
+            .withQuiescence(cluster.hosts().quiesces())
             .withBrokenPeers(broken, simulation.counts().largest())
             .excess(spent, node.isLeader() || leadsNeighbourAlone(node));
     return excess == null

@@ -24,7 +24,9 @@ final class MessageCheckInstaller {
     network.observe(protocol);
     network.observe(new SendWindowChecks(simulation, bounds));
     network.observe(new RetransmitBudget(simulation, bounds));
-    network.observe(new MessageRateChecks(simulation, bounds));
+    network.observe(
+        new MessageRateChecks(simulation, bounds)
+            .withAlignedHeartbeats(cluster.hosts().quiesces()));
     network.observe(stepDownChecks);
     ReadChecks reads = new ReadChecks(simulation, protocol, stepDownChecks, bounds.length);
     network.observe(reads);

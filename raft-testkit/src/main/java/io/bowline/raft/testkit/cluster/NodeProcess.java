@@ -1,8 +1,11 @@
 package io.bowline.raft.testkit.cluster;
 
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -16,6 +19,7 @@ import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -141,17 +145,33 @@ final class NodeProcess {
             .cluster(Names.CLUSTER)
             .node(cluster.id(slot))
             .transport(cluster.network().transport(life, Names.address(slot)))
+            .quiesceAfter(Duration.ofNanos(cluster.hosts().quiesceAfterNanos()))
+            .scrubPause(Duration.ofNanos(cluster.hosts().scrubPauseNanos()))
             .metrics(new CheckingMetricsSink(cluster.protocol(), slot, life, machine.userCode()));
     EnvironmentInjector.inject(builder, world);
     RaftHost opened = builder.open();
     host = opened;
+    HostDirectory shared =
+        cluster.hosts().sharesLog()
+            ? opened.directory(Names.DIRECTORY, machine.options(), NodeProcess::unexpectedGroup)
+            : null;
     StorageProvider watched =
-        ObservedStorage.provider(storage(Names.DIRECTORY, world), machine.checks());
+        ObservedStorage.provider(
+            shared != null ? shared.place(Names.GROUP) : storage(Names.DIRECTORY, world),
+            machine.checks());
     serve(cluster.service(), opened, watched, initial, random.split("embedder"));
     if (neighbour != null) {
-      StorageProvider neighbourStorage = storage(Names.NEIGHBOURS_DIRECTORY, world);
+      StorageProvider neighbourStorage =
+          shared != null
+              ? shared.place(Names.NEIGHBOUR)
+              : storage(Names.NEIGHBOURS_DIRECTORY, world);
       serve(neighbour, opened, neighbourStorage, initial, random.split("neighbour's embedder"));
     }
+  }
+
+  /** The process opens its groups itself, and no operator creates one. */
+  private static GroupBuilder<?, ?> unexpectedGroup(RaftHost host, GroupId group) {
+    throw new IllegalStateException(host.node() + " tried to open group " + group + " by itself");
   }
 
   private StorageProvider storage(Path directory, SimulatedEnvironment world) {

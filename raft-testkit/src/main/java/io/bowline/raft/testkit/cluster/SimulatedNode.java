@@ -10,7 +10,6 @@ import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.simulation.Life;
-import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.SimulatedClock;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -78,7 +77,7 @@ public final class SimulatedNode {
     this.script = new NodeStartupPolicy(cluster, slot);
     this.diskCrash = new DiskOperationCrash(cluster, this);
     this.userCode = new ForeignCode(simulation);
-    this.checks = new StorageChecks(simulation, cluster.protocol(), disk, slot);
+    this.checks = new StorageChecks(simulation, cluster.protocol(), disk, cluster.layout(), slot);
     cluster.protocol().add(slot, checks);
     cluster.protocol().persistence().electionTimeout(slot, settings.electionTimeoutNanos());
   }
@@ -116,7 +115,7 @@ public final class SimulatedNode {
     return userCode;
   }
 
-  StorageOptions options() {
+  public StorageOptions options() {
     return options;
   }
 
@@ -219,7 +218,7 @@ public final class SimulatedNode {
     try {
       fresh.open(initial, random.split("life " + fresh.life().number()));
       if (fresh.life().number() > 1) {
-        checks.requireDurableRecovery(Names.DIRECTORY, options);
+        checks.requireDurableRecovery(options);
       }
       if (script.hasOtherNodesDisk) {
         throw simulation.failure(
@@ -410,7 +409,7 @@ public final class SimulatedNode {
   /** Checks, at the end of a run, that recovery would find all committed entries on this disk. */
   public void requireCommittedOnDisk() {
     cluster.protocol().requireAllCommitted(slot);
-    checks.requireDurableRecovery(Names.DIRECTORY, options);
+    checks.requireDurableRecovery(options);
   }
 
   /** Clears this machine's faults permanently and starts the process if it is down. */

@@ -3,7 +3,6 @@ package io.bowline.raft.testkit.disk;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.ProcessDied;
 import java.io.Closeable;
@@ -136,11 +135,9 @@ public final class ProcessDisk implements Disk {
   @Override
   public void rename(Path from, Path to) throws IOException {
     change(from, true, () -> disk.rename(from, to));
-    boolean isLog = to.startsWith(Names.DIRECTORY) && to.toString().endsWith(".log");
+    boolean isLog = to.startsWith(Names.DIRECTORY) && DiskLayout.isSegment(to);
     disk.counts().logFiles += isLog ? 1 : 0;
-    Path into = to.getParent();
-    boolean isSnapshot = into != null && into.endsWith(SnapshotFiles.DIRECTORY);
-    disk.counts().snapshots += isSnapshot ? 1 : 0;
+    disk.counts().snapshots += DiskLayout.holdsSnapshots(to.getParent()) ? 1 : 0;
     steps.renamed(from);
   }
 

@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.disk;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -240,6 +241,21 @@ public final class SimulatedDisk {
     SimulatedDisk copy = new SimulatedDisk(copyRandom, IMMEDIATE_FSYNC);
     directories.forEach((path, directory) -> copy.directories.put(path, directory.durableCopy()));
     return copy;
+  }
+
+  /**
+   * Returns the durable bytes of the newest log segment under test; none if there is no segment.
+   */
+  ByteBuffer newestDurableSegment() {
+    SimulatedDisk copy = durableCopy(new Prng(0));
+    Path log = Names.DIRECTORY.resolve("log");
+    return copy.list(log).stream()
+        .map(log::resolve)
+        .filter(DiskLayout::isSegment)
+        .max(Path::compareTo)
+        .map(copy::find)
+        .map(file -> file.bytes(0, Math.toIntExact(file.size())))
+        .orElse(ByteBuffer.allocate(0));
   }
 
   /** Returns a copy that includes unsynced data, like a backup of a running machine. */

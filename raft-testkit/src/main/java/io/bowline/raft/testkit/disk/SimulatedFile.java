@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.disk;
 
 import io.bowline.raft.testkit.simulation.Prng;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -150,6 +151,13 @@ public final class SimulatedFile {
     int first = (int) (Math.max(0, from - begin) / SECTOR);
     int last = (int) ((Math.min(PAGE, to - begin) - 1) / SECTOR);
     return (0xff << first) & (0xff >> (7 - last));
+  }
+
+  /** Returns a little-endian copy of up to {@code length} cached bytes. */
+  ByteBuffer bytes(long position, int length) {
+    ByteBuffer copy = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+    read(copy, position);
+    return copy.flip();
   }
 
   public int read(ByteBuffer target, long position) {

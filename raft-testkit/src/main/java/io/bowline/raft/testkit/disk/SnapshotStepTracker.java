@@ -1,6 +1,5 @@
 package io.bowline.raft.testkit.disk;
 
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +8,6 @@ public final class SnapshotStepTracker {
   private static final Path RECEIVED = Path.of("received.tmp");
   private static final Path OWN = Path.of("new.tmp");
   private static final Path LOG = Path.of("log");
-  private static final Path SNAPSHOTS = Path.of(SnapshotFiles.DIRECTORY);
 
   /**
    * After a received snapshot is renamed into place, this many disk modifications count as
@@ -62,16 +60,15 @@ public final class SnapshotStepTracker {
 
   private @Nullable SnapshotStep step(Path file, boolean removes) {
     Path directory = file.getParent();
-    if (file.endsWith(SNAPSHOTS)) {
+    boolean isFile = file.toString().contains(".");
+    if (!isFile && DiskLayout.holdsSnapshots(file)) {
       return installOr(SnapshotStep.PUBLISH);
-    } else if (directory == null) {
-      return null;
-    } else if (directory.endsWith(SNAPSHOTS)) {
+    } else if (DiskLayout.holdsSnapshots(directory)) {
       return removes ? installOr(SnapshotStep.PUBLISH) : written(file);
-    } else if (!directory.endsWith(LOG)) {
+    } else if (directory == null || !directory.endsWith(LOG)) {
       return null;
     }
-    return installOr(removes && file.toString().endsWith(".log") ? SnapshotStep.COMPACT : null);
+    return installOr(removes && DiskLayout.isSegment(file) ? SnapshotStep.COMPACT : null);
   }
 
   /**

@@ -8,7 +8,6 @@ import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 
@@ -190,7 +189,7 @@ sealed interface DamageFault extends Fault {
 
     private void cutPower(Cluster cluster, int slot) {
       SimulatedNode machine = cluster.node(slot);
-      if (machine.settings().blockAlignment() == SimulatedFile.PAGE) {
+      if (cluster.layout().alignsBlocksToPages(machine.options())) {
         cluster.powerCut(slot, survival, CORRUPTION_PROBABILITY);
         return;
       }
@@ -207,12 +206,16 @@ sealed interface DamageFault extends Fault {
     }
   }
 
-  /** Corrupts one of the two stored copies of the term and vote. Recovery must use the other. */
+  /**
+   * Corrupts one of the two stored copies of the term and vote. Recovery must use the other. Does
+   * nothing in a host directory, whose log holds the only copy.
+   */
   record BallotRot(NodeId node, boolean copy, long order) implements DamageFault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      if (!cluster.protocol().node(slot).durable().tryReserveBallotCorruption()) {
+      if (cluster.layout().ballotFiles().isEmpty()
+          || !cluster.protocol().node(slot).durable().tryReserveBallotCorruption()) {
         // Skip the fault. The term and vote are stored twice, and corrupting one copy while the
         // other may be half written could destroy both.
         return () -> {};
@@ -227,8 +230,7 @@ sealed interface DamageFault extends Fault {
      * selects the file.
      */
     private void corrupt(Cluster cluster, SimulatedDisk disk, Prng random) {
-      String name = copy ? "ballot.copy" : "ballot";
-      SimulatedFile file = disk.fileAt(Names.DIRECTORY.resolve(name));
+      SimulatedFile file = disk.fileAt(cluster.layout().ballotFiles().get(copy ? 1 : 0));
       if (file != null && file.size() > 0) {
         long at = random.nextInt(2) * (long) SimulatedFile.PAGE + random.nextInt(500);
         file.damage(at, new byte[] {(byte) (1 + random.nextInt(255))}, true);

@@ -2,14 +2,10 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.MemberChange;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.ClusterSettings;
-import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
-import io.bowline.raft.testkit.simulation.Names;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -25,7 +21,7 @@ import java.util.stream.IntStream;
  * </ol>
  */
 final class LostLeaseSettingScenario {
-  private static final Path SNAPSHOTS = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
+
   private static final long LEASE_NANOS = 2_000_000_000L;
   private static final long POLL_NANOS = 100_000_000L;
   private static final long DRAIN_NANOS = 300_000_000L;
@@ -96,20 +92,19 @@ final class LostLeaseSettingScenario {
     if (cluster.node(voter).isUp() && cluster.mayCorruptDisk(voter)) {
       injector.setIsolated(true);
       cluster.crash(voter);
-      corruptSnapshotHeaders(cluster.node(voter).disk());
+      corruptSnapshotHeaders();
       cluster.protocol().corruptionBudget().lostState(voter);
       cluster.restart(voter);
     }
     injector.schedule(LEASE_NANOS, injector::end);
   }
 
-  private static void corruptSnapshotHeaders(SimulatedDisk disk) {
-    for (String name : disk.list(SNAPSHOTS)) {
-      SimulatedFile file = disk.fileAt(SNAPSHOTS.resolve(name));
-      if (name.endsWith(".snapshot") && file != null && file.size() > 0) {
+  private void corruptSnapshotHeaders() {
+    for (SimulatedFile file : cluster.protocol().node(voter).snapshotFiles()) {
+      if (file.size() > 0) {
         file.damage(0, new byte[] {1}, true);
       }
     }
-    disk.counts().snapshotsCorrupted++;
+    cluster.node(voter).disk().counts().snapshotsCorrupted++;
   }
 }

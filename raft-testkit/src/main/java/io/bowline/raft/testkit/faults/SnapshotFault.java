@@ -2,7 +2,6 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedEnvironment;
@@ -11,10 +10,8 @@ import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
 import io.bowline.raft.testkit.disk.SnapshotStep;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
-import java.nio.file.Path;
 import java.util.List;
 
 /** Faults that affect taking, sending, installing or storing snapshots. */
@@ -188,7 +185,6 @@ sealed interface SnapshotFault extends Fault {
    * @param order the seed that selects the chunks
    */
   record RottenSnapshot(NodeId node, boolean all, long order) implements SnapshotFault {
-    private static final Path DIRECTORY = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
 
     @Override
     public FaultArea area() {
@@ -199,8 +195,7 @@ sealed interface SnapshotFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       SimulatedDisk disk = cluster.node(slot).disk();
-      List<String> kept =
-          disk.list(DIRECTORY).stream().filter(name -> name.endsWith(".snapshot")).toList();
+      List<SimulatedFile> kept = cluster.protocol().node(slot).snapshotFiles();
       boolean isLost = all || kept.size() < 2;
       boolean othersHaveIt = cluster.size() > 2 && cluster.mayCorruptDisk(slot);
       if (kept.isEmpty() || (isLost && !othersHaveIt)) {
@@ -208,8 +203,8 @@ sealed interface SnapshotFault extends Fault {
       }
       cluster.crash(slot);
       Prng random = new Prng(order);
-      for (String name : all ? kept : kept.subList(kept.size() - 1, kept.size())) {
-        damage(disk, DIRECTORY.resolve(name), random);
+      for (SimulatedFile file : all ? kept : kept.subList(kept.size() - 1, kept.size())) {
+        damage(file, random);
       }
       disk.counts().snapshotsCorrupted++;
       if (isLost) {
@@ -223,9 +218,8 @@ sealed interface SnapshotFault extends Fault {
      * Corrupts one byte of a snapshot file. The byte is near the start of a page, because the end
      * of a page may be unused padding.
      */
-    private static void damage(SimulatedDisk disk, Path path, Prng random) {
-      SimulatedFile file = disk.fileAt(path);
-      if (file != null && file.size() > 0) {
+    private static void damage(SimulatedFile file, Prng random) {
+      if (file.size() > 0) {
         long page = random.nextLong(file.size() / SimulatedFile.PAGE);
         long at = page * SimulatedFile.PAGE + random.nextInt(60);
         file.damage(at, new byte[] {(byte) (1 + random.nextInt(255))}, true);

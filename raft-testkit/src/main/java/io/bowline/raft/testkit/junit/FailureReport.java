@@ -8,6 +8,7 @@ import io.bowline.raft.testkit.campaign.Repetition;
 import io.bowline.raft.testkit.campaign.Shrinker;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
@@ -117,6 +118,9 @@ final class FailureReport {
             plan.seed(),
             plan.nodes(),
             plan.clients()));
+    if (plan.layout() == StorageLayout.HOST_DIRECTORY) {
+      text.append(", layout = StorageLayout.HOST_DIRECTORY");
+    }
     if (plan.maxOperations() < Long.MAX_VALUE) {
       text.append(", operations = ").append(plan.maxOperations());
     }

@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.junit;
 
 import io.bowline.raft.testkit.simulation.FaultArea;
+import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -39,6 +40,13 @@ public @interface SimTest {
 
   /** The number of clients, 1 to 16, or 0 to choose randomly per seed. */
   int clients() default 0;
+
+  /**
+   * How the nodes store the group. In a host directory, the group also quiesces when it is idle.
+   *
+   * @return the layout of all nodes
+   */
+  StorageLayout layout() default StorageLayout.GROUP_DIRECTORY;
 
   /** The categories from which random faults are chosen. An empty array disables random faults. */
   FaultArea[] faults() default {

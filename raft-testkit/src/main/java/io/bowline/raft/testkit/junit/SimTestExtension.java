@@ -59,6 +59,7 @@ final class SimTestExtension implements TestTemplateInvocationContextProvider {
             .withNodes(test.nodes())
             .withClients(test.clients())
             .withAreas(areas)
+            .withLayout(test.layout())
             .withMaxOperations(test.operations());
     if (test.seconds() > 0) {
       plan = plan.withLength(Duration.ofSeconds(test.seconds()));

@@ -1,15 +1,18 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.multigroup.HostMessageCodec;
 import io.bowline.raft.testkit.simulation.Event;
 
 /** A host-to-host message in transit, as opposed to the Raft message of one group. */
 final class HostMessageEnvelope extends OneWayPipe.Packet {
   private final SimulatedConnection connection;
+  private final MessageObservers observers;
 
-  HostMessageEnvelope(SimulatedConnection connection, Payload payload) {
+  HostMessageEnvelope(SimulatedConnection connection, MessageObservers observers, Payload payload) {
     super(Event.Kind.DELIVERY, connection.acceptor().life(), bytesOf(payload));
+    this.observers = observers;
     this.connection = connection;
   }
 
@@ -22,6 +25,10 @@ final class HostMessageEnvelope extends OneWayPipe.Packet {
   @Override
   void arrive() {
     if (!connection.isBroken()) {
+      if (HostMessageCodec.decode(Payload.of(bytes())) instanceof HostMessage.ProbeReply) {
+        observers.probeAnswered(
+            connection.dialer().life().slot(), connection.acceptor().life().slot());
+      }
       connection
           .acceptor()
           .deliverHostMessage(connection.dialer().local().node(), Payload.of(bytes()));

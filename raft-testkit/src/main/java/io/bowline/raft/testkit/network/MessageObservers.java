@@ -76,6 +76,10 @@ public final class MessageObservers {
     }
   }
 
+  void probeAnswered(int from, int to) {
+    all.forEach(observer -> observer.probeAnswered(from, to));
+  }
+
   void answered(int client, List<ClientReply> answers) {
     for (ClientReply answer : answers) {
       if (answer instanceof ClientReply.Refused refused

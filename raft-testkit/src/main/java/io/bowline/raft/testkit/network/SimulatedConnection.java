@@ -129,7 +129,7 @@ final class SimulatedConnection {
   }
 
   void sendHostMessage(Payload content) {
-    out.sendInOrder(new HostMessageEnvelope(this, content));
+    out.sendInOrder(new HostMessageEnvelope(this, network.observers(), content));
   }
 
   /** A handshake message in transit. */

@@ -77,6 +77,9 @@ public final class SimulatedNetwork {
     /** Called when a fault altered the message just reported as received. */
     default void altered(int from, int to) {}
 
+    /** Called when a host gets a reply to the probe that replaces quiescent groups' heartbeats. */
+    default void probeAnswered(int from, int to) {}
+
     /** Called when a node tells a client that its request was rejected because of overload. */
     default void overloaded(int client, Refusal.Overloaded over) {}
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
+import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +22,11 @@ class PlanFileTest {
   void faultAreasRoundTrip() {
     assertRoundTrip(PLAN.withAreas(Set.of(FaultArea.DISK, FaultArea.NODE)));
     assertRoundTrip(PLAN.withAreas(Set.of()));
+  }
+
+  @Test
+  void layoutRoundTrips() {
+    assertRoundTrip(PLAN.withLayout(StorageLayout.HOST_DIRECTORY));
   }
 
   private static void assertRoundTrip(RunPlan plan) {

@@ -21,11 +21,13 @@ import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.cluster.NodeSettings;
+import io.bowline.raft.testkit.disk.DiskLayout;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -183,7 +185,9 @@ public final class CheckerFixture {
       this.slot = slot;
       this.nodes = nodes;
       disk = new SimulatedDisk(simulation.random("disk " + slot), this::force);
-      checks = new StorageChecks(simulation, protocol, disk, slot);
+      checks =
+          new StorageChecks(
+              simulation, protocol, disk, DiskLayout.of(StorageLayout.GROUP_DIRECTORY), slot);
       protocol.add(slot, checks);
       protocol.persistence().electionTimeout(slot, 1_000_000_000L);
     }
@@ -325,7 +329,7 @@ public final class CheckerFixture {
 
     /** Checks that recovery without the page cache returns the same state. */
     void requireDurableRecovery() {
-      checks.requireDurableRecovery(DIRECTORY, OPTIONS);
+      checks.requireDurableRecovery(OPTIONS);
     }
   }
 }

@@ -3,10 +3,12 @@ package io.bowline.raft.testkit.checks.model;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.TermRun;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
+import io.bowline.raft.testkit.disk.DiskLayout;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
 import io.bowline.raft.testkit.simulation.Marks;
@@ -62,11 +64,11 @@ public final class DurableStateModel {
     }
 
     /**
-     * Whether all bytes are in the page cache, including both copies of the term and vote
+     * Whether all bytes are in the page cache, including every copy of the term and vote
      * (durability.md rule F5).
      */
-    boolean isComplete() {
-      return ballot == null ? writtenBytes >= bytes : regions.size() >= 2;
+    boolean isComplete(int ballotCopies) {
+      return ballot == null ? writtenBytes >= bytes : regions.size() >= ballotCopies;
     }
   }
 
@@ -74,10 +76,13 @@ public final class DurableStateModel {
   private record Overwritten(long writes, LogTermModel log) {}
 
   private final SimulatedDisk disk;
+  private final DiskLayout layout;
+  private final int ballotCopies;
   private final ArrayDeque<Overwritten> overwritten = new ArrayDeque<>();
   private final ArrayDeque<Write> pending = new ArrayDeque<>();
   private final List<Region> durableRegions = new ArrayList<>();
   private @Nullable Write current;
+  private @Nullable Incarnation owner;
   private LogTermModel log = new LogTermModel();
   private Ballot ballot = Ballot.NONE;
   private long logWrites;
@@ -88,8 +93,15 @@ public final class DurableStateModel {
   private boolean tailMayBeCorrupt;
   private boolean lostTail;
 
-  public DurableStateModel(SimulatedDisk disk) {
+  public DurableStateModel(SimulatedDisk disk, DiskLayout layout) {
     this.disk = disk;
+    this.layout = layout;
+    this.ballotCopies = Math.max(1, layout.ballotFiles().size());
+  }
+
+  /** Sets the replica whose writes the model follows. */
+  public void setOwner(Incarnation replica) {
+    owner = replica;
   }
 
   /**
@@ -144,9 +156,17 @@ public final class DurableStateModel {
     // The log reuses old files by rewriting them from the start, so forget the byte ranges
     // recorded for this file's earlier contents.
     durableRegions.removeIf(before -> before.file() == file && before.from() >= from);
-    if (current != null && !writingMetadata) {
-      current.regions.add(new Region(file, from, to));
-      current.writtenBytes += bytes;
+    if (layout.sharesLog()) {
+      // Catch up now, because the cleaner may delete a segment at any time after a write.
+      applyDurableWrites();
+    }
+    // A blocking write to a shared log takes the queued writes along, so it cannot be ignored.
+    if (current != null && owner != null && (!writingMetadata || layout.sharesLog())) {
+      long end = layout.endOfOwnWrite(file, from, to, owner, current.ballot != null);
+      if (end > from) {
+        current.regions.add(new Region(file, from, end));
+        current.writtenBytes += bytes;
+      }
     }
   }
 
@@ -207,7 +227,7 @@ public final class DurableStateModel {
   }
 
   private boolean isOnDisk(Write write) {
-    if (!write.isComplete()) {
+    if (!write.isComplete(ballotCopies)) {
       return false;
     }
     for (Region region : write.regions) {
