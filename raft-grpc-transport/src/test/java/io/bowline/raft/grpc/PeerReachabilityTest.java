@@ -10,6 +10,7 @@ import io.bowline.raft.grpc.internal.net.HostPort;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.tcp.TcpProxy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -295,8 +296,8 @@ class PeerReachabilityTest {
   void peerWhoseHandshakeTakesLongerThanTheFirstTimeoutIsReached() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
-    try (TcpProxy slow =
-        new TcpProxy(n2.transport.address(), Duration.ofMillis(2_200), socket -> {})) {
+    try (TcpProxy slow = new TcpProxy(n2.transport.address())) {
+      slow.delayFirstReply(Duration.ofMillis(2_200));
       dial(n1, n2, slow.address());
       await().atMost(Duration.ofSeconds(20)).until(() -> n1.send(n2, vote(n1)));
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.tcp.TcpProxy;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;

@@ -1,9 +1,8 @@
 package io.bowline.raft.systemtests;
 
 import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.testkit.tcp.TcpProxy;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,9 +24,7 @@ final class ProxyNetwork implements Network {
     for (int from = 0; from < size; from++) {
       for (int to = 0; to < size; to++) {
         if (from != to) {
-          InetSocketAddress target =
-              new InetSocketAddress(InetAddress.getLoopbackAddress(), ports.get(to));
-          proxies.put(new Link(from, to), new TcpProxy(target));
+          proxies.put(new Link(from, to), new TcpProxy(addresses.get(to)));
         }
       }
     }

@@ -4,13 +4,13 @@ import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.net.InetAddresses;
-import io.bowline.raft.grpc.TcpProxy;
 import io.bowline.raft.grpc.TestHost;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.tcp.TcpProxy;
 import io.grpc.Status;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -57,7 +57,6 @@ class PeerExitDetectorTest {
     /** Closes the current connections and refuses new ones. */
     void stop() throws IOException {
       relay.close();
-      cut(false);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.junit.conformance;
 
+import io.bowline.raft.testkit.tcp.TcpProxy;
 import java.io.IOException;
 
 /**
@@ -29,6 +30,27 @@ public interface Cable extends AutoCloseable {
    * @param target the {@code host:port} to forward to, which must be on this machine
    */
   static Cable tcp(String target) throws IOException {
-    return new TcpFaultProxy(target);
+    TcpProxy proxy = new TcpProxy(target);
+    return new Cable() {
+      @Override
+      public String address() {
+        return proxy.address();
+      }
+
+      @Override
+      public void holdAfter(long bytes) {
+        proxy.holdAfter(bytes);
+      }
+
+      @Override
+      public void cut() {
+        proxy.cut();
+      }
+
+      @Override
+      public void close() throws IOException {
+        proxy.close();
+      }
+    };
   }
 }

@@ -1,4 +1,4 @@
-package io.bowline.raft.systemtests;
+package io.bowline.raft.testkit.tcp;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -7,59 +7,103 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /**
- * A fault-injecting proxy for the connections from one node to another. It imitates a partition by
- * holding back traffic in both directions without losing any. A real partition looks the same to an
- * application, because TCP retransmits the lost packets after it heals. Thread-safe.
+ * A fault-injecting TCP proxy on the loopback interface. It imitates a partition by holding back
+ * traffic in both directions without losing any. A real partition looks the same to an application,
+ * because TCP retransmits the lost packets after it heals. Thread-safe.
  */
-final class TcpProxy implements AutoCloseable {
+public final class TcpProxy implements AutoCloseable {
   private final InetSocketAddress target;
   private final ServerSocket listener;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private final AtomicInteger connectionAttempts = new AtomicInteger();
-  private boolean held; // guarded by this
+  private final Consumer<Socket> accepted;
+
+  // Guarded by this.
+  private boolean held;
+  private long heldAfterBytes = Long.MAX_VALUE;
+  private int writesInProgress;
+
+  private volatile Duration firstReplyDelay = Duration.ZERO;
   private volatile boolean refused;
   private volatile long byteLimit = Long.MAX_VALUE;
   private volatile boolean closed;
 
-  TcpProxy(InetSocketAddress target) throws IOException {
-    this.target = target;
+  /** Starts a proxy for the {@code host:port} of a server on this machine. */
+  public TcpProxy(String target) throws IOException {
+    this(target, socket -> {});
+  }
+
+  /**
+   * Starts a proxy that passes each client-side socket to {@code accepted}. Closing such a socket
+   * also closes the target's side.
+   */
+  public TcpProxy(String target, Consumer<Socket> accepted) throws IOException {
+    int port = Integer.parseInt(target.substring(target.lastIndexOf(':') + 1));
+    this.target = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+    this.accepted = accepted;
     this.listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     daemon("accept", this::accept);
   }
 
   /** Returns the address to connect to in place of the target. */
-  String address() {
+  public String address() {
     return "127.0.0.1:" + listener.getLocalPort();
   }
 
   /** Suspends forwarding. No bytes are forwarded after this method returns. */
-  synchronized void hold() {
+  public synchronized void hold() {
     held = true;
+    try {
+      while (writesInProgress > 0) {
+        wait();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Stalls each direction of each connection once it has carried more than {@code bytes}. */
+  public synchronized void holdAfter(long bytes) {
+    heldAfterBytes = bytes;
+    notifyAll();
+  }
+
+  /** Holds back the target's first bytes on each new connection for the given time. */
+  public void delayFirstReply(Duration delay) {
+    firstReplyDelay = delay;
+  }
+
+  /** Closes all current connections. The proxy still accepts new ones. */
+  public void cut() {
+    drop(sockets.toArray(Socket[]::new));
   }
 
   /** Resets new connections as soon as they are accepted. */
-  void refuse() {
+  public void refuse() {
     refused = true;
   }
 
   /** Resets each connection once it has carried {@code bytes} bytes in either direction. */
-  void resetAfterBytes(long bytes) {
+  public void resetAfterBytes(long bytes) {
     byteLimit = bytes;
   }
 
   /** Returns the number of connection attempts so far. */
-  int connectionAttempts() {
+  public int connectionAttempts() {
     return connectionAttempts.get();
   }
 
   /** Clears all faults and delivers the delayed bytes. */
-  synchronized void release() {
+  public synchronized void release() {
     held = false;
+    heldAfterBytes = Long.MAX_VALUE;
     refused = false;
     byteLimit = Long.MAX_VALUE;
     notifyAll();
@@ -70,9 +114,7 @@ final class TcpProxy implements AutoCloseable {
     closed = true;
     release();
     listener.close();
-    for (Socket socket : sockets) {
-      socket.close();
-    }
+    cut();
   }
 
   private void accept() {
@@ -85,6 +127,7 @@ final class TcpProxy implements AutoCloseable {
           continue;
         }
         sockets.add(inbound);
+        accepted.accept(inbound);
         daemon("dial", () -> dial(inbound));
       }
     } catch (IOException e) {
@@ -97,12 +140,12 @@ final class TcpProxy implements AutoCloseable {
     sockets.add(outbound);
     try {
       // Wait while a partition is being simulated, because a real one also delays new connections.
-      awaitRelease();
+      awaitRelease(0);
       outbound.connect(target, 1_000);
       inbound.setTcpNoDelay(true);
       outbound.setTcpNoDelay(true);
-      daemon("back", () -> pump(outbound, inbound));
-      pump(inbound, outbound);
+      daemon("back", () -> pump(outbound, inbound, firstReplyDelay));
+      pump(inbound, outbound, Duration.ZERO);
     } catch (IOException e) {
       drop(inbound, outbound); // the target is not listening
     } catch (InterruptedException e) {
@@ -110,23 +153,24 @@ final class TcpProxy implements AutoCloseable {
     }
   }
 
-  private void pump(Socket from, Socket to) {
-    byte[] buffer = new byte[64 << 10];
+  private void pump(Socket from, Socket to, Duration delay) {
+    byte[] buffer = new byte[16 << 10];
     try {
+      Thread.sleep(delay.toMillis());
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
       long carried = 0;
       for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
         long remaining = Math.max(0, byteLimit - carried);
-        deliver(out, buffer, (int) Math.min(n, remaining));
         carried += n;
+        deliver(out, buffer, (int) Math.min(n, remaining), carried);
         if (n >= remaining) {
           reset(from, to);
         }
       }
       // Wait while a partition is being simulated, because a real one also delays the close (TCP
       // FIN).
-      awaitRelease();
+      awaitRelease(0);
     } catch (IOException e) {
       // One side has failed; both sockets are closed below.
     } catch (InterruptedException e) {
@@ -135,18 +179,30 @@ final class TcpProxy implements AutoCloseable {
     drop(from, to);
   }
 
-  /** Writes under the lock, so that no write is in progress when {@link #hold} returns. */
-  private synchronized void deliver(OutputStream out, byte[] bytes, int length)
+  /** Writes outside the lock, so that a slow reader does not stall the other connections. */
+  private void deliver(OutputStream out, byte[] bytes, int length, long carried)
       throws IOException, InterruptedException {
-    while (held && !closed) {
-      wait();
+    synchronized (this) {
+      awaitRelease(carried);
+      writesInProgress++;
     }
-    out.write(bytes, 0, length);
+    try {
+      out.write(bytes, 0, length);
+    } finally {
+      synchronized (this) {
+        writesInProgress--;
+        notifyAll();
+      }
+    }
   }
 
-  private synchronized void awaitRelease() throws InterruptedException {
-    while (held && !closed) {
+  /** Waits while traffic is held for a direction that has carried this many bytes. */
+  private synchronized void awaitRelease(long carried) throws IOException, InterruptedException {
+    while ((held || carried > heldAfterBytes) && !closed) {
       wait();
+    }
+    if (closed) {
+      throw new IOException("the proxy is closed");
     }
   }
 
