@@ -63,6 +63,8 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   opens io.bowline.raft.storage.shared to
       io.bowline.raft.testkit;
+  opens io.bowline.raft.storage.common to
+      io.bowline.raft.testkit;
   opens io.bowline.raft.logging to
       io.bowline.raft.testkit;
   opens io.bowline.raft.model to

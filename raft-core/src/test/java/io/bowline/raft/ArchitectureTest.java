@@ -49,6 +49,15 @@ class ArchitectureTest {
       mayUse(RAFT + ".storage", RAFT + ".disk", RAFT + ".model", RAFT + ".storage.snapshot");
 
   @ArchTest
+  static final ArchRule commonStorageUsesNeitherLayout =
+      mayUse(
+          RAFT + ".storage.common",
+          RAFT + ".disk",
+          RAFT + ".model",
+          RAFT + ".storage",
+          RAFT + ".storage.snapshot");
+
+  @ArchTest
   static final ArchRule logDoesNotUseDirectoryPackage =
       mayUse(
           RAFT + ".storage.log",
@@ -65,6 +74,7 @@ class ArchitectureTest {
           RAFT + ".logging",
           RAFT + ".model",
           RAFT + ".storage",
+          RAFT + ".storage.common",
           RAFT + ".storage.log",
           RAFT + ".storage.shared",
           RAFT + ".storage.snapshot");
@@ -77,6 +87,7 @@ class ArchitectureTest {
           RAFT + ".logging",
           RAFT + ".model",
           RAFT + ".storage",
+          RAFT + ".storage.common",
           RAFT + ".storage.snapshot",
           RAFT + ".threads");
 
@@ -90,7 +101,7 @@ class ArchitectureTest {
           RAFT + ".model",
           RAFT + ".runtime..",
           RAFT + ".storage",
-          RAFT + ".storage.shared",
+          RAFT + ".storage.common",
           RAFT + ".transport");
 
   @ArchTest

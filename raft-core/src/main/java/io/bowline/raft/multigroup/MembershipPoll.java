@@ -7,7 +7,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.HostMessage.MembershipReport;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
-import io.bowline.raft.storage.shared.LostReplica;
+import io.bowline.raft.storage.common.LostReplica;
 import io.bowline.raft.transport.Transport;
 import java.util.ArrayList;
 import java.util.Comparator;

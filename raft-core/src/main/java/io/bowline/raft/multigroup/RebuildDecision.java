@@ -6,7 +6,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.MembershipPoll.GroupReport;
-import io.bowline.raft.storage.shared.LostReplica;
+import io.bowline.raft.storage.common.LostReplica;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
-import io.bowline.raft.storage.shared.LostReplica;
+import io.bowline.raft.storage.common.LostReplica;
 import io.bowline.raft.transport.Transport;
 import java.util.List;
 import java.util.Map;

@@ -9,7 +9,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.MembershipPoll.GroupReport;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
-import io.bowline.raft.storage.shared.LostReplica;
+import io.bowline.raft.storage.common.LostReplica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,8 +3,9 @@ package io.bowline.raft.storage.directory;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.Identity;
-import io.bowline.raft.storage.shared.BootFile;
-import io.bowline.raft.storage.shared.DirectoryLock;
+import io.bowline.raft.storage.common.BootFile;
+import io.bowline.raft.storage.common.DirectoryLock;
+import io.bowline.raft.storage.shared.SharedLogEditor;
 import io.bowline.raft.storage.shared.SharedLogInspection;
 import java.io.Closeable;
 import java.io.IOException;
@@ -55,7 +56,7 @@ public final class Confirmation {
       throw OfflineDirectory.lockFailure(directory, e);
     }
     try (lock) {
-      BootFile.confirmHost(disk, directory);
+      SharedLogEditor.confirm(disk, directory);
     }
   }
 }

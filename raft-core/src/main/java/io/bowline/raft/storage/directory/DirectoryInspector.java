@@ -3,7 +3,7 @@ package io.bowline.raft.storage.directory;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.Identity;
-import io.bowline.raft.storage.shared.DirectoryLock;
+import io.bowline.raft.storage.common.DirectoryLock;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;

@@ -16,7 +16,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.Identity.Past;
 import io.bowline.raft.storage.Identity.Recovered;
 import io.bowline.raft.storage.Identity.Starts;
-import io.bowline.raft.storage.shared.TrailingChecksum;
+import io.bowline.raft.storage.common.TrailingChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

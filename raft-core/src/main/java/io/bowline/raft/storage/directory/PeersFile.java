@@ -8,7 +8,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.shared.TrailingChecksum;
+import io.bowline.raft.storage.common.TrailingChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -17,6 +17,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.RoomListener;
 import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.common.LevelCheck;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -14,6 +14,7 @@ import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.common.BootFile;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -240,5 +241,11 @@ public final class SharedLogEditor implements AutoCloseable {
   @Override
   public void close() {
     log.close();
+  }
+
+  /** Calls {@link BootFile#confirm} for a host directory whose lock the caller holds. */
+  public static void confirm(Disk disk, Path directory) throws IOException {
+    SharedLogManifest manifest = SharedLogManifest.read(disk, directory);
+    BootFile.confirm(disk, directory, manifest.id(), manifest.starts());
   }
 }

@@ -8,6 +8,7 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.common.TrailingChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

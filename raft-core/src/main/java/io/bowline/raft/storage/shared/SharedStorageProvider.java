@@ -11,6 +11,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.common.LevelCheck;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;

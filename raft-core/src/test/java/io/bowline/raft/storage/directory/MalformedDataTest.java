@@ -11,7 +11,7 @@ import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.storage.shared.RebuildJournal;
+import io.bowline.raft.storage.common.RebuildJournal;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.SnapshotReader;

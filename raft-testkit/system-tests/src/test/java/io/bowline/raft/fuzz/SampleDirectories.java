@@ -16,16 +16,16 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.StoredFile;
+import io.bowline.raft.storage.common.RebuildJournal;
 import io.bowline.raft.storage.directory.HostSalvage;
 import io.bowline.raft.storage.directory.Migration;
 import io.bowline.raft.storage.directory.Recovery;
 import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.directory.SegmentedStorage;
-import io.bowline.raft.storage.shared.BootFile;
 import io.bowline.raft.storage.shared.DamagedLogInventory;
-import io.bowline.raft.storage.shared.RebuildJournal;
 import io.bowline.raft.storage.shared.SharedLog;
+import io.bowline.raft.storage.shared.SharedLogEditor;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
@@ -69,7 +69,7 @@ final class SampleDirectories {
 
     Disk disk = diskWith("host");
     Path host = ROOT.resolve("host");
-    BootFile.confirmHost(disk, host);
+    SharedLogEditor.confirm(disk, host);
     try (SharedLog log = openHost(disk, host);
         RaftStorage storage = resume(log.storageProvider(GROUP))) {
       storage.bootArchive().add(storage.identity().incarnation(), new Incarnation(1, 2), null);

@@ -1,4 +1,4 @@
-package io.bowline.raft.storage.shared;
+package io.bowline.raft.storage.common;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskReserve;
@@ -14,10 +14,11 @@ import java.util.List;
  * {@code lost+found}, a lock file or the application's own files, does not count.
  */
 public final class EmptyDirectoryCheck {
+  private static final String LOG = "log";
   private static final List<String> DATA_FILES =
-      List.of("ballot", "ballot.copy", SharedLogManifest.NAME, "peers");
+      List.of("ballot", "ballot.copy", "identity", "peers");
   private static final List<String> DATA_DIRECTORIES =
-      List.of(SegmentFiles.LOG, SnapshotFiles.DIRECTORY, ReplicaList.DIRECTORY);
+      List.of(LOG, SnapshotFiles.DIRECTORY, "replicas");
 
   private static final List<String> EXPECTED_NAMES =
       List.of(
@@ -41,8 +42,8 @@ public final class EmptyDirectoryCheck {
         found.add(name);
       }
     }
-    if (!disk.list(directory.resolve(SegmentFiles.LOG)).isEmpty()) {
-      found.add(SegmentFiles.LOG);
+    if (!disk.list(directory.resolve(LOG)).isEmpty()) {
+      found.add(LOG);
     }
     // A host directory keeps each replica's snapshots in a folder named after its incarnation.
     if (disk.list(directory.resolve(SnapshotFiles.DIRECTORY)).stream()

@@ -1,4 +1,4 @@
-package io.bowline.raft.storage.shared;
+package io.bowline.raft.storage.common;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskReserve;
@@ -8,7 +8,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity.Starts;
-import io.bowline.raft.storage.shared.BootRecords.Link;
+import io.bowline.raft.storage.common.BootRecords.Link;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -74,12 +74,6 @@ public final class BootFile implements BootArchive {
     BootRecords records = read(disk, directory, owner, history);
     records.confirm(history);
     new DiskReserve(disk, directory).run(() -> write(disk, directory, records.encode()));
-  }
-
-  /** Like {@link #confirm}, for a host directory. */
-  public static void confirmHost(Disk disk, Path directory) throws IOException {
-    SharedLogManifest manifest = SharedLogManifest.read(disk, directory);
-    confirm(disk, directory, manifest.id(), manifest.starts());
   }
 
   private static BootRecords read(Disk disk, Path directory, long owner, Starts history)

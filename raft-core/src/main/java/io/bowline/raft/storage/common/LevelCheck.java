@@ -1,4 +1,4 @@
-package io.bowline.raft.storage.shared;
+package io.bowline.raft.storage.common;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch.MembershipAt;

@@ -1,4 +1,4 @@
-package io.bowline.raft.storage.shared;
+package io.bowline.raft.storage.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

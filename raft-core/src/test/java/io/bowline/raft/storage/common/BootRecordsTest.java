@@ -1,11 +1,11 @@
-package io.bowline.raft.storage.shared;
+package io.bowline.raft.storage.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.BootArchive.Verdict;
 import io.bowline.raft.storage.Identity.Starts;
-import io.bowline.raft.storage.shared.BootRecords.Link;
+import io.bowline.raft.storage.common.BootRecords.Link;
 import java.util.HexFormat;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
