@@ -20,6 +20,8 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   exports io.bowline.raft.multigroup to
       io.bowline.raft.testkit;
+  exports io.bowline.raft.host.rebuild to
+      io.bowline.raft.testkit;
   exports io.bowline.raft.storage.shared to
       io.bowline.raft.testkit;
   exports io.bowline.raft.logging to
@@ -64,6 +66,14 @@ module io.bowline.raft {
   opens io.bowline.raft.storage.shared to
       io.bowline.raft.testkit;
   opens io.bowline.raft.storage.common to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.host to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.host.balance to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.host.common to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.host.rebuild to
       io.bowline.raft.testkit;
   opens io.bowline.raft.logging to
       io.bowline.raft.testkit;

@@ -1,13 +1,13 @@
 package io.bowline.raft;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.host.rebuild.MembershipPoll;
+import io.bowline.raft.host.rebuild.RebuildDecision;
+import io.bowline.raft.host.rebuild.ReplacementService;
+import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.MembershipPoll;
-import io.bowline.raft.multigroup.RebuildDecision;
-import io.bowline.raft.multigroup.ReplacementService;
-import io.bowline.raft.multigroup.ReplicaReplacer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.common.DirectoryLock;
 import io.bowline.raft.storage.common.LostReplica;

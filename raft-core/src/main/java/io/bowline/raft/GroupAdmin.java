@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.ReplicaRequestSender;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.FoundingStatus;
 import io.bowline.raft.model.GroupId;
@@ -8,7 +9,6 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.multigroup.HostMessage.Reply;
-import io.bowline.raft.multigroup.ReplicaRequestSender;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.time.Duration;
 import java.util.Collection;

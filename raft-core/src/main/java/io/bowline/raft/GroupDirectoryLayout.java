@@ -1,10 +1,10 @@
 package io.bowline.raft;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.host.rebuild.RebuildDecision;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.multigroup.RebuildDecision;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import java.io.IOException;
 import java.nio.file.Path;

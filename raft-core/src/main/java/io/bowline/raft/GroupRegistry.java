@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.OpenGroups;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;

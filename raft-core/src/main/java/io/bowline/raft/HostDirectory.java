@@ -1,13 +1,13 @@
 package io.bowline.raft;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.host.PacedGroupOpener;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.multigroup.PacedGroupOpener;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.UserCodeGuard;

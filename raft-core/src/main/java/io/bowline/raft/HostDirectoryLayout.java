@@ -1,9 +1,9 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.rebuild.RebuildDecision;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.multigroup.RebuildDecision;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.storage.StorageOptions;

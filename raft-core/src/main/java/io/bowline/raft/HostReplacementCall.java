@@ -1,10 +1,10 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
-import io.bowline.raft.multigroup.ReplicaReplacer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.time.Duration;
 import java.util.Map;

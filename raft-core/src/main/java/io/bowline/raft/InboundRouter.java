@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.MultiGroupServices;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
@@ -9,7 +10,6 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.multigroup.HostMessageCodec;
-import io.bowline.raft.multigroup.MultiGroupServices;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.transport.GroupLink;

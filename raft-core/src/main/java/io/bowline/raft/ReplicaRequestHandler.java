@@ -1,5 +1,11 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.MultiGroupServices;
+import io.bowline.raft.host.ReplicaRequestGuard;
+import io.bowline.raft.host.ReplicaRequestGuard.Verdict;
+import io.bowline.raft.host.ReplicaRequestSender;
+import io.bowline.raft.host.common.HostMessageSender;
+import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.FoundingStatus;
@@ -7,12 +13,6 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.HostMessageSender;
-import io.bowline.raft.multigroup.MultiGroupServices;
-import io.bowline.raft.multigroup.OpenGroups;
-import io.bowline.raft.multigroup.ReplicaRequestGuard;
-import io.bowline.raft.multigroup.ReplicaRequestGuard.Verdict;
-import io.bowline.raft.multigroup.ReplicaRequestSender;
 import io.bowline.raft.runtime.NodeRuntime;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.multigroup.ReplicaReplacer;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -92,8 +92,9 @@ class ArchitectureTest {
           RAFT + ".threads");
 
   @ArchTest
-  static final ArchRule multigroupDoesNotUsePublicApi =
+  static final ArchRule hostDoesNotUsePublicApi =
       mayUse(
+          RAFT + ".host..",
           RAFT + ".multigroup",
           RAFT + ".core",
           RAFT + ".disk",
@@ -145,26 +146,35 @@ class ArchitectureTest {
    */
   @ArchTest
   static void runtimePackagesDependInOneDirection(JavaClasses classes) {
-    String[] order = {
-      ".exec",
-      ".observe",
-      ".request",
-      ".session",
-      ".log",
-      ".apply",
-      ".scrub",
-      ".peer",
-      ".handshake",
-      ""
-    };
+    requireOrder(
+        classes,
+        RAFT + ".runtime",
+        ".exec",
+        ".observe",
+        ".request",
+        ".session",
+        ".log",
+        ".apply",
+        ".scrub",
+        ".peer",
+        ".handshake",
+        "");
+  }
+
+  @ArchTest
+  static void hostPackagesDependInOneDirection(JavaClasses classes) {
+    requireOrder(classes, RAFT + ".host", ".common", ".balance", ".rebuild", "");
+  }
+
+  private static void requireOrder(JavaClasses classes, String parent, String... order) {
     for (int lower = 0; lower < order.length; lower++) {
       for (int higher = lower + 1; higher < order.length; higher++) {
         noClasses()
             .that()
-            .resideInAPackage(RAFT + ".runtime" + order[lower])
+            .resideInAPackage(parent + order[lower])
             .should()
             .dependOnClassesThat()
-            .resideInAPackage(RAFT + ".runtime" + order[higher])
+            .resideInAPackage(parent + order[higher])
             .check(classes);
       }
     }

@@ -2,9 +2,9 @@ package io.bowline.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.host.PacedGroupOpener;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.PacedGroupOpener;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,4 @@
-/**
- * Coordination between hosts that run many groups: coalesced heartbeats, leader balancing, and
- * remote creation and destruction of replicas (docs/design/architecture.md).
- */
+/** The messages that hosts exchange outside of any group, and their encoding. */
 @NullMarked
 package io.bowline.raft.multigroup;
 

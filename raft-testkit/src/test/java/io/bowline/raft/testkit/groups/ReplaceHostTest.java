@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.ReplicaReplacer;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;

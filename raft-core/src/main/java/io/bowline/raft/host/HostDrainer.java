@@ -1,11 +1,12 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host;
 
 import io.bowline.raft.core.Input;
+import io.bowline.raft.host.common.OpenGroups;
+import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostDrain;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.OpenGroups.Replica;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.util.ArrayList;

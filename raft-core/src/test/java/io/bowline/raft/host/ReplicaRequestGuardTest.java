@@ -1,9 +1,10 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.host.ReplicaRequestGuard.Verdict;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.multigroup.ReplicaRequestGuard.Verdict;
+import io.bowline.raft.multigroup.HostMessage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

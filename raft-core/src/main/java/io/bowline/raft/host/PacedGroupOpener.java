@@ -1,9 +1,10 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host;
 
+import io.bowline.raft.host.common.OpenGroups;
+import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.OpenGroups.Replica;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.transport.Transport;
 import java.util.ArrayDeque;

@@ -1,6 +1,9 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host.rebuild;
 
 import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.host.common.HostMessageSender;
+import io.bowline.raft.host.common.OpenGroups;
+import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MemberChange;
@@ -11,10 +14,10 @@ import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.multigroup.HostMessage.MembershipQuery;
 import io.bowline.raft.multigroup.HostMessage.MembershipReport;
 import io.bowline.raft.multigroup.HostMessage.ReplaceReplica;
-import io.bowline.raft.multigroup.OpenGroups.Replica;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.request.AdminRequests;
 import io.bowline.raft.runtime.request.Query;

@@ -1,9 +1,11 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host.rebuild;
 
+import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.multigroup.HostMessage.MembershipReport;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -256,7 +258,7 @@ public final class MembershipPoll {
   }
 
   /** Whether every peer has reported all its groups, or one has and the others had time to. */
-  synchronized boolean isComplete() {
+  public synchronized boolean isComplete() {
     return !fullyReported.isEmpty()
         && (fullyReported.containsAll(addresses.keySet())
             || environment.nanoTime() - firstReportNanos >= SILENT_PEER_NANOS);

@@ -1,5 +1,7 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host.rebuild;
 
+import io.bowline.raft.host.common.OpenGroups;
+import io.bowline.raft.host.rebuild.MembershipPoll.GroupReport;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
@@ -7,7 +9,6 @@ import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.MembershipPoll.GroupReport;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.common.LostReplica;
 import java.util.ArrayList;

@@ -1,11 +1,14 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host.rebuild;
 
+import io.bowline.raft.host.common.HostMessageSender;
+import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.storage.common.LostReplica;
@@ -44,7 +47,7 @@ public final class ReplacementService {
   private final AtomicBoolean connectingBack = new AtomicBoolean();
   private volatile boolean stopped;
 
-  ReplacementService(
+  public ReplacementService(
       NodeId self,
       NodeEnvironment environment,
       Transport transport,
@@ -119,7 +122,7 @@ public final class ReplacementService {
   }
 
   /** Sends this host's address to a peer that may have lost it. */
-  void announceTo(NodeId peer, GroupId group) {
+  public void announceTo(NodeId peer, GroupId group) {
     OpenGroups.Replica replica = openGroups.replica(group);
     Member own = replica == null ? null : replica.runtime().membership().member(self);
     sender.send(
@@ -129,7 +132,7 @@ public final class ReplacementService {
   /**
    * Dials the hosts that announce themselves in the next 30 s, so that this host can answer them.
    */
-  void connectBack(GroupId group) {
+  public void connectBack(GroupId group) {
     if (connectingBack.compareAndSet(false, true)) {
       long start = environment.nanoTime();
       askLeaders(group, () -> environment.nanoTime() - start > CONNECTION_NANOS)
@@ -176,7 +179,7 @@ public final class ReplacementService {
     }
   }
 
-  void onMessage(NodeId from, HostMessage.Replacement message) {
+  public void onMessage(NodeId from, HostMessage.Replacement message) {
     if (message instanceof HostMessage.HostAddress announced) {
       polls.values().forEach(poll -> poll.addPeer(from, announced.address()));
     } else if (message instanceof HostMessage.MembershipQuery query) {
@@ -195,7 +198,7 @@ public final class ReplacementService {
     return stopped;
   }
 
-  void stop() {
+  public void stop() {
     stopped = true;
     polls.values().forEach(MembershipPoll::stop);
   }

@@ -1,11 +1,11 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host.rebuild;
 
+import io.bowline.raft.host.rebuild.MembershipPoll.GroupReport;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.MembershipPoll.GroupReport;
 import io.bowline.raft.storage.common.LostReplica;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

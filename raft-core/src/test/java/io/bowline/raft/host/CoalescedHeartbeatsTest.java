@@ -1,4 +1,4 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host;
 
 import static io.bowline.raft.runtime.exec.ManualEnvironment.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,13 +1,16 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host.balance;
 
 import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.host.common.OpenGroups;
+import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.TransferOutcome;
-import io.bowline.raft.multigroup.OpenGroups.Replica;
+import io.bowline.raft.multigroup.HostMessage;
+import io.bowline.raft.multigroup.LeaderReport;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -25,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Each group's state is read on that group's Raft stage.
  */
-final class LocalLeadershipReporter implements LeaderBalanceAgent.Groups {
+public final class LocalLeadershipReporter implements LeaderBalanceAgent.Groups {
   /**
    * The most recent report on a group that this host leads. While the group stays quiescent (idle),
    * its state cannot change, so the report is reused instead of being collected again.
@@ -38,7 +41,7 @@ final class LocalLeadershipReporter implements LeaderBalanceAgent.Groups {
   private final OpenGroups openGroups;
   private volatile Map<GroupId, Sample> previousSamples = Map.of();
 
-  LocalLeadershipReporter(NodeId self, NodeEnvironment environment, OpenGroups openGroups) {
+  public LocalLeadershipReporter(NodeId self, NodeEnvironment environment, OpenGroups openGroups) {
     this.self = self;
     this.environment = environment;
     this.openGroups = openGroups;

@@ -1,0 +1,5 @@
+/** Evens out leaderships between hosts. Start with {@code LeaderBalanceAgent}. */
+@NullMarked
+package io.bowline.raft.host.balance;
+
+import org.jspecify.annotations.NullMarked;
