@@ -71,7 +71,11 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   opens io.bowline.raft.host.balance to
       io.bowline.raft.testkit;
+  opens io.bowline.raft.host.call to
+      io.bowline.raft.testkit;
   opens io.bowline.raft.host.common to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.host.config to
       io.bowline.raft.testkit;
   opens io.bowline.raft.host.rebuild to
       io.bowline.raft.testkit;

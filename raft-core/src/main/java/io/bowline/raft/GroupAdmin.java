@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.HostCallbacks;
 import io.bowline.raft.host.ReplicaRequestSender;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.FoundingStatus;

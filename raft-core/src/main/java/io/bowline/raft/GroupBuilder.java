@@ -1,6 +1,13 @@
 package io.bowline.raft;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.host.common.HostException;
+import io.bowline.raft.host.config.ConfiguredMembers;
+import io.bowline.raft.host.config.InitialMembersValidator;
+import io.bowline.raft.host.config.RestorePrecheck;
+import io.bowline.raft.host.config.StoragePrecheck;
+import io.bowline.raft.host.rebuild.DirectoryRebuilder;
+import io.bowline.raft.host.rebuild.GroupDirectoryLayout;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
@@ -184,10 +191,14 @@ public final class GroupBuilder<C, R> {
    */
   public RaftNode<C, R> bootstrap(Membership initial) throws RaftException {
     check(initial);
-    host.nodes.requireOpen();
-    StoragePrecheck found = inspectStorage();
-    found.requireEmptyToBootstrap();
-    return open("bootstrap", found, bootstrapping(initial), initial, false);
+    try {
+      host.nodes.requireOpen();
+      StoragePrecheck found = inspectStorage();
+      found.requireEmptyToBootstrap();
+      return open("bootstrap", found, bootstrapping(initial), initial, false);
+    } catch (HostException e) {
+      throw RaftException.of(e);
+    }
   }
 
   /**
@@ -217,7 +228,6 @@ public final class GroupBuilder<C, R> {
 
   private RaftNode<C, R> resumeWith(@Nullable Membership hints) throws RaftException {
     check(hints == null ? List.of() : InitialMembersValidator.addressProblems(hints), null);
-    host.nodes.requireOpen();
     return openOrRebuild(
         hints,
         () -> {
@@ -248,7 +258,6 @@ public final class GroupBuilder<C, R> {
    */
   public RaftNode<C, R> bootstrapOrResume(Membership initial) throws RaftException {
     check(initial);
-    host.nodes.requireOpen();
     return openOrRebuild(
         initial,
         () -> {
@@ -271,11 +280,10 @@ public final class GroupBuilder<C, R> {
    */
   public RaftNode<C, R> join() throws RaftException {
     check(List.of(), null);
-    host.nodes.requireOpen();
     return openOrRebuild(null, this::joinOrResume);
   }
 
-  private RaftNode<C, R> joinOrResume() throws RaftException {
+  private RaftNode<C, R> joinOrResume() throws HostException {
     StoragePrecheck found = inspectStorage();
     found.requireJoinable();
     Membership self = Membership.of(Member.voter(host.node(), host.address()));
@@ -289,20 +297,33 @@ public final class GroupBuilder<C, R> {
   private RaftNode<C, R> openOrRebuild(
       @Nullable Membership hints, DirectoryRebuilder.Opener<RaftNode<C, R>> opener)
       throws RaftException {
-    if (directory == null
-        || !(storageProvider(newEnvironment()) instanceof SegmentedStorage files)) {
-      return opener.open();
+    try {
+      host.nodes.requireOpen();
+      if (directory == null
+          || !(storageProvider(newEnvironment()) instanceof SegmentedStorage files)) {
+        return opener.open();
+      }
+      Map<NodeId, String> peers = new TreeMap<>();
+      if (hints != null) {
+        hints.members().forEach(member -> peers.put(member.id(), member.address()));
+      }
+      GroupDirectoryLayout layout =
+          new GroupDirectoryLayout(
+              host.cluster(),
+              host.node(),
+              host::address,
+              host.environment(),
+              group,
+              directory,
+              files);
+      return host.rebuilder.open(
+          new DirectoryRebuilder.Target(directory, group, peers, layout), opener);
+    } catch (HostException e) {
+      throw RaftException.of(e);
     }
-    Map<NodeId, String> peers = new TreeMap<>();
-    if (hints != null) {
-      hints.members().forEach(member -> peers.put(member.id(), member.address()));
-    }
-    GroupDirectoryLayout layout = new GroupDirectoryLayout(host, group, directory, files);
-    return host.rebuilder.open(
-        new DirectoryRebuilder.Target(directory, group, peers, layout), opener);
   }
 
-  private StoragePrecheck inspectStorage() throws RaftException {
+  private StoragePrecheck inspectStorage() throws HostException {
     return StoragePrecheck.inspect(
         storageProvider(newEnvironment()), storageName(), group, host.node());
   }
@@ -395,7 +416,7 @@ public final class GroupBuilder<C, R> {
       StorageOpener opener,
       @Nullable Membership given,
       boolean listensFirst)
-      throws RaftException {
+      throws HostException {
     GuardedEnvironment environment = newEnvironment();
     environment.guard().logContext().setQuietStart(quietStart);
     GuardedLogger log = environment.log(GroupBuilder.class);
@@ -406,12 +427,14 @@ public final class GroupBuilder<C, R> {
     try {
       opened = opener.open(storageProvider(environment));
     } catch (StorageException e) {
-      throw RaftException.of(e);
+      throw HostException.of(e);
     }
     RaftNode<C, R> node = null;
     try {
       log.routine(found.describeOpened(call, opened.identity()));
-      RestorePrecheck.requireRestorable(log, group, stateMachine, opened);
+      if (!(stateMachine instanceof Snapshottable)) {
+        RestorePrecheck.requireWholeLog(log, group, stateMachine.getClass(), opened);
+      }
       ConfiguredMembers list =
           given == null ? null : new ConfiguredMembers(group, host.node(), given);
       if (list != null && listensFirst) {
@@ -421,7 +444,7 @@ public final class GroupBuilder<C, R> {
       String refusal = host.nodes.add(node);
       if (refusal != null) {
         node = null;
-        throw new RaftException(refusal);
+        throw new HostException(refusal);
       }
       node.runtime().repairer().attachTo(host.scrubber);
       host.drainer.onOpening(node.runtime());
@@ -447,7 +470,7 @@ public final class GroupBuilder<C, R> {
       RaftStorage opened,
       @Nullable Membership given,
       boolean listensFirst)
-      throws RaftException {
+      throws HostException {
     StateMachineAdapter<C, R> adapter =
         new StateMachineAdapter<>(
             stateMachine,
@@ -484,7 +507,7 @@ public final class GroupBuilder<C, R> {
       }
       return new RaftNode<>(host, group, config, new NodeRuntime(setup), adapter, storageName());
     } catch (StorageException e) {
-      throw RaftException.of(e);
+      throw HostException.of(e);
     }
   }
 }

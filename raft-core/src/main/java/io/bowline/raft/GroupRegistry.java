@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.common.HostException;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -46,9 +47,9 @@ final class GroupRegistry implements OpenGroups {
   }
 
   /** Throws if the host is closed. */
-  void requireOpen() throws RaftException {
+  void requireOpen() throws HostException {
     if (closed) {
-      throw new RaftException(closedText());
+      throw new HostException(closedText());
     }
   }
 

@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.config.MemberChangeValidator;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.CatchUp;
 import io.bowline.raft.model.ConfigException;

@@ -1,5 +1,8 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.common.HostException;
+import java.util.Arrays;
+
 /** Thrown when a host or node cannot be opened. The message gives the cause and the remedy. */
 public final class RaftException extends Exception {
   private static final long serialVersionUID = 1L;
@@ -35,7 +38,7 @@ public final class RaftException extends Exception {
     this(Reason.OTHER, message);
   }
 
-  RaftException(Reason reason, String message) {
+  private RaftException(Reason reason, String message) {
     super(message);
     this.reason = reason;
   }
@@ -54,8 +57,22 @@ public final class RaftException extends Exception {
     return reason;
   }
 
-  /** Wraps an exception from a lower layer and reuses its message, which needs no added context. */
-  static RaftException of(Throwable cause) {
-    return new RaftException(String.valueOf(cause.getMessage()), cause);
+  /** Copies an internal exception. Wrapping it would hide the cause that callers inspect. */
+  static RaftException of(HostException failure) {
+    Reason reason =
+        switch (failure.reason()) {
+          case NO_DIRECTORY -> Reason.NO_DIRECTORY;
+          case MADE_BY_BOOTSTRAP -> Reason.MADE_BY_BOOTSTRAP;
+          case MADE_BY_JOIN -> Reason.MADE_BY_JOIN;
+          case OTHER -> Reason.OTHER;
+          case REBUILD_NOT_AGREED -> Reason.REBUILD_NOT_AGREED;
+        };
+    RaftException converted = new RaftException(reason, String.valueOf(failure.getMessage()));
+    if (failure.getCause() != null) {
+      converted.initCause(failure.getCause());
+    }
+    converted.setStackTrace(failure.getStackTrace());
+    Arrays.stream(failure.getSuppressed()).forEach(converted::addSuppressed);
+    return converted;
   }
 }

@@ -3,8 +3,18 @@ package io.bowline.raft;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.host.HostCallbacks;
 import io.bowline.raft.host.HostDrainer;
+import io.bowline.raft.host.HostReplacementCall;
+import io.bowline.raft.host.InboundRouter;
+import io.bowline.raft.host.LogIndexLimiter;
 import io.bowline.raft.host.MultiGroupServices;
+import io.bowline.raft.host.ReplicaDirectory;
+import io.bowline.raft.host.ReplicaRequestHandler;
+import io.bowline.raft.host.StoredReplicas;
+import io.bowline.raft.host.common.HostException;
+import io.bowline.raft.host.rebuild.DirectoryRebuilder;
+import io.bowline.raft.host.rebuild.HostDirectoryLayout;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
@@ -64,7 +74,7 @@ public final class RaftHost implements AutoCloseable {
   final Scrubber scrubber;
   final HostDrainer drainer;
   final LogIndexLimiter indexLimiter;
-  final List<HostDirectory> directories = new CopyOnWriteArrayList<>();
+  final List<ReplicaDirectory> directories = new CopyOnWriteArrayList<>();
 
   private RaftHost(
       ClusterId cluster,
@@ -90,12 +100,13 @@ public final class RaftHost implements AutoCloseable {
             this::scrubTargets,
             builder.scrubBytesPerSecond,
             builder.scrubPause.toNanos());
+    GuardedLogger log = GuardedLogger.of(RaftHost.class);
     this.services =
         new MultiGroupServices(
             node,
             environment,
             transport,
-            GuardedLogger.of(RaftHost.class),
+            log,
             builder.quiesceAfter,
             builder.cacheBytes,
             nodes,
@@ -104,8 +115,9 @@ public final class RaftHost implements AutoCloseable {
         new DirectoryRebuilder(
             node,
             environment,
+            log,
             services.replacements,
-            new StoredReplicas(groups, directories),
+            new StoredReplicas(nodes, directories),
             builder.rebuildWait);
   }
 
@@ -147,10 +159,7 @@ public final class RaftHost implements AutoCloseable {
    */
   public HostDirectory directory(Path path, StorageOptions options, GroupFactory factory)
       throws RaftException {
-    nodes.requireOpen();
-    return rebuilder.open(
-        new HostDirectoryLayout(this, path, options).target(),
-        () -> HostDirectory.open(this, path, options, factory));
+    return openOrRebuild(path, options, () -> HostDirectory.open(this, path, options, factory));
   }
 
   /**
@@ -167,26 +176,39 @@ public final class RaftHost implements AutoCloseable {
    */
   public HostDirectory resumeDirectory(Path path, StorageOptions options, GroupFactory factory)
       throws RaftException {
-    nodes.requireOpen();
-    return rebuilder.open(
-        new HostDirectoryLayout(this, path, options).target(),
+    return openOrRebuild(
+        path,
+        options,
         () -> {
           requireHostDirectory(path);
           return HostDirectory.open(this, path, options, factory);
         });
   }
 
-  private void requireHostDirectory(Path path) throws RaftException {
+  private HostDirectory openOrRebuild(
+      Path path, StorageOptions options, DirectoryRebuilder.Opener<HostDirectory> opener)
+      throws RaftException {
+    try {
+      nodes.requireOpen();
+      HostDirectoryLayout layout =
+          new HostDirectoryLayout(cluster, node, this::address, environment, path, options);
+      return rebuilder.open(layout.target(), opener);
+    } catch (HostException e) {
+      throw RaftException.of(e);
+    }
+  }
+
+  private void requireHostDirectory(Path path) throws HostException {
     try {
       if (!SharedLog.exists(environment().disk(), path)) {
-        throw new RaftException(
-            RaftException.Reason.NO_DIRECTORY,
+        throw new HostException(
+            HostException.Reason.NO_DIRECTORY,
             path
                 + " holds no host directory. Check the path and that the disk is mounted;"
                 + " on a first start, create it with RaftHost.directory");
       }
     } catch (StorageException e) {
-      throw RaftException.of(e);
+      throw HostException.of(e);
     }
   }
 
@@ -232,7 +254,16 @@ public final class RaftHost implements AutoCloseable {
       Predicate<GroupId> selection,
       Duration timeout,
       Consumer<HostReplacement> progress) {
-    return HostReplacementCall.start(this, peers, selection, timeout, progress);
+    return HostReplacementCall.start(
+        node,
+        environment,
+        transport,
+        services,
+        new StoredReplicas(nodes, directories),
+        peers,
+        selection,
+        timeout,
+        progress);
   }
 
   /**
@@ -257,7 +288,7 @@ public final class RaftHost implements AutoCloseable {
     problems.within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(365));
     problems.given("progress", progress, "pass a listener, which may do nothing");
     problems.throwIfAny();
-    HostCallbacks callbacks = new HostCallbacks(this, "drain");
+    HostCallbacks callbacks = services.callbacks("drain");
     CompletableFuture<HostDrain> call =
         drainer.drain(timeout.toNanos(), now -> callbacks.run(() -> progress.accept(now)));
     return callbacks.deliver(call, () -> call.cancel(false));
@@ -320,7 +351,7 @@ public final class RaftHost implements AutoCloseable {
   private List<ScrubTarget> scrubTargets() {
     List<ScrubTarget> targets = new ArrayList<>();
     groups().values().forEach(group -> targets.add(group.runtime().repairer()));
-    directories.forEach(directory -> targets.add(directory.scrubTarget));
+    directories.forEach(directory -> targets.add(directory.scrubTarget()));
     return targets;
   }
 
@@ -368,7 +399,7 @@ public final class RaftHost implements AutoCloseable {
     scrubber.stop();
     services.stop();
     drainer.stop();
-    boolean all = nodes.close(timeout, () -> directories.forEach(HostDirectory::close));
+    boolean all = nodes.close(timeout, () -> directories.forEach(ReplicaDirectory::close));
     try {
       transport.close();
     } finally {
@@ -679,7 +710,7 @@ public final class RaftHost implements AutoCloseable {
                 this);
         hostTransport.start(
             new LocalNode(clusterId, self, Membership.FEATURE_LEVEL, maxMessageBytes),
-            new InboundRouter(self, host.groups, host.services));
+            new InboundRouter(self, host.nodes, host.services));
         if (balancingEnabled) {
           host.services.startBalancing(host.nodes);
         }

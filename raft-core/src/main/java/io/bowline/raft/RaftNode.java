@@ -3,6 +3,14 @@ package io.bowline.raft;
 import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
+import io.bowline.raft.host.call.ClientRequestBatch;
+import io.bowline.raft.host.call.LocalAppliedIndexWatch;
+import io.bowline.raft.host.call.LocalOutcomeFactory;
+import io.bowline.raft.host.call.LocalProposal;
+import io.bowline.raft.host.call.LocalQuery;
+import io.bowline.raft.host.call.OpenSessionProposal;
+import io.bowline.raft.host.call.StatusRequests;
+import io.bowline.raft.host.call.UserCodeRefusals;
 import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClientRequest;
@@ -59,6 +67,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
   private final NodeRuntime runtime;
   private final StateMachineAdapter<C, R> adapter;
   private final String storageName;
+  private final ClientRequestBatch.Limits clientLimits;
+  private final Replica replica;
   private final StatusRequests<NodeStatus> statusRequests;
   final StatusRequests<MembershipOutcome.Done> membershipRequests;
 
@@ -94,6 +104,17 @@ public final class RaftNode<C, R> implements AutoCloseable {
                 new MembershipOutcome.Done(
                     core.committed().id().index(), core.committed().membership()));
     this.sessionKeys = host.environment().random("session keys");
+    this.clientLimits =
+        new ClientRequestBatch.Limits(
+            config.maxCommandBytes(), config.proposalTimeout(), config.electionTimeout());
+    this.replica =
+        new Replica(
+            group,
+            runtime,
+            config.electionTimeout().toNanos(),
+            adapter.snapshots() != null,
+            this::handleClientRequests,
+            () -> beginClose(CLOSE_TIMEOUT));
   }
 
   /**
@@ -129,7 +150,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
       bytes = adapter.encodeCommand(command);
     } catch (Exception | Error thrown) {
       return CompletableFuture.completedFuture(
-          LocalOutcomeFactory.refused(runtime, StateMachineAdapter.encodeFailure(thrown)));
+          LocalOutcomeFactory.refused(runtime, UserCodeRefusals.encodeFailure(thrown)));
     } finally {
       UserCodeGuard.clearInterrupt(interrupted); // clear any interrupt that the codec set
     }
@@ -144,7 +165,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     StackSpaceProbe.require();
     Payload bytes = Payload.of(payload);
     LocalProposal<R> proposal =
-        new LocalProposal<>(runtime, adapter, type, session, bytes, deadline());
+        new LocalProposal<>(runtime, adapter.replies(), type, session, bytes, deadline());
     runtime.tracer().onSubmitted(proposal, proposal.outcome());
     Refusal refusal = adapter.checkDecodable(bytes);
     if (refusal == null) {
@@ -322,10 +343,6 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return snapshot(null);
   }
 
-  boolean supportsSnapshots() {
-    return adapter.snapshots() != null;
-  }
-
   CompletableFuture<SnapshotOutcome> snapshot(@Nullable Duration timeout) {
     StackSpaceProbe.require();
     CompletableFuture<SnapshotOutcome> outcome = new CompletableFuture<>();
@@ -350,8 +367,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
   void handleClientRequests(List<ClientRequest> batch, Greetings greetings, ReplyBuffer replies) {
     BlockedCallDetector.Call call = runtime.guard().watch("the command codec or the tracer");
     try {
-      new ClientRequestBatch<>(
-              group, runtime, adapter, config, host.environment().nanoTime(), replies)
+      new ClientRequestBatch(
+              group, runtime, adapter, clientLimits, host.environment().nanoTime(), replies)
           .process(batch, greetings);
     } finally {
       call.end();
@@ -363,7 +380,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   Replica replica() {
-    return new Replica(group, runtime, config.electionTimeout().toNanos());
+    return replica;
   }
 
   GroupAdmin groupAdmin(Duration within) {

@@ -1,5 +1,7 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.config.PropertiesFile;
+import io.bowline.raft.host.config.PropertyReader;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.storage.StorageOptions;

@@ -1,5 +1,7 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.call.ClientRequestBatch;
+import io.bowline.raft.host.call.UserCodeRefusals;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
@@ -18,7 +20,7 @@ record StateMachineAdapter<C, R>(
     Codec<C> commands,
     Codec<R> replies,
     QueryHandlerRegistry typedQueries)
-    implements Applier {
+    implements Applier, ClientRequestBatch.Decoder {
   @Override
   public void apply(Commands cursor) throws Exception {
     stateMachine.apply(new DecodingCommittedBatch<>(cursor, commands));
@@ -91,13 +93,8 @@ record StateMachineAdapter<C, R>(
     return requireEncoded(commands.encode(command), "encoded a command to null");
   }
 
-  /**
-   * Checks that a command can be decoded before it is proposed, because an undecodable log entry
-   * would halt every replica permanently. The decoded value is discarded.
-   *
-   * @return the refusal, or null if the command decodes
-   */
-  @Nullable Refusal checkDecodable(Payload command) {
+  @Override
+  public @Nullable Refusal checkDecodable(Payload command) {
     boolean interrupted = Thread.currentThread().isInterrupted();
     try {
       if (commands.decode(command.view()) != null) {
@@ -105,37 +102,14 @@ record StateMachineAdapter<C, R>(
       }
       return new Refusal.Invalid("the codec decoded the command to null");
     } catch (Throwable e) {
-      rethrowIfFatal(e);
-      return new Refusal.Invalid("the codec cannot decode the command: " + e);
+      return UserCodeRefusals.decodeFailure(e);
     } finally {
       UserCodeGuard.clearInterrupt(interrupted); // clear any interrupt that the codec set
     }
   }
 
-  /** Returns the refusal for a command that the codec failed to encode. */
-  static Refusal encodeFailure(Throwable thrown) {
-    rethrowIfFatal(thrown);
-    return new Refusal.Invalid("the codec threw on encode: " + thrown);
-  }
-
-  /** Returns the refusal for a query that threw. The failure affects only that read. */
-  static Refusal queryFailure(Throwable thrown) {
-    rethrowIfFatal(thrown);
-    return new Refusal.Invalid("the query threw " + thrown);
-  }
-
-  private static void rethrowIfFatal(Throwable thrown) {
-    if (thrown instanceof Error error && UserCodeGuard.isFatal(error)) {
-      throw error;
-    }
-  }
-
-  R decodeReply(Payload encoded) {
-    return replies.decode(encoded.view());
-  }
-
-  /** Answers a client's encoded query, typed or not, and returns the encoded reply. */
-  byte[] answerEncoded(Payload request) throws Exception {
+  @Override
+  public byte[] answerEncoded(Payload request) throws Exception {
     byte[] typed = typedQueries.answerEncoded(request);
     return typed != null ? typed : encodeReply(query(commands.decode(request.view())));
   }

@@ -3,8 +3,8 @@
  * opens a {@code RaftNode} for each group. The application supplies the {@code StateMachine} to
  * replicate.
  *
- * <p>The package-private classes adapt this API to the runtime. No other package in this module
- * depends on this one.
+ * <p>The package-private classes adapt the public types to the internal packages below this one. No
+ * other package in this module depends on this one.
  */
 @NullMarked
 package io.bowline.raft;

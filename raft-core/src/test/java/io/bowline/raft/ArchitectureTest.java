@@ -3,9 +3,12 @@ package io.bowline.raft;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
@@ -15,6 +18,7 @@ import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -103,7 +107,28 @@ class ArchitectureTest {
           RAFT + ".runtime..",
           RAFT + ".storage",
           RAFT + ".storage.common",
+          RAFT + ".storage.directory",
+          RAFT + ".storage.shared",
+          RAFT + ".storage.snapshot",
           RAFT + ".transport");
+
+  /** An internal class that needs no type of the public API belongs in a package below it. */
+  @ArchTest
+  static void apiPackageHoldsOnlyPublicTypesAndTheirAdapters(JavaClasses classes) {
+    Predicate<JavaClass> isApi =
+        one ->
+            one.getPackageName().equals(RAFT) && one.getModifiers().contains(JavaModifier.PUBLIC);
+    assertThat(classes.getPackage(RAFT).getClasses())
+        .filteredOn(one -> one.isTopLevelClass() && !one.getSimpleName().equals("package-info"))
+        .filteredOn(isApi.negate())
+        .isNotEmpty()
+        .allMatch(
+            one ->
+                one.getDirectDependenciesFromSelf().stream()
+                    .map(Dependency::getTargetClass)
+                    .anyMatch(isApi),
+            "uses a public type of its package");
+  }
 
   @ArchTest
   static final ArchRule transportUsesModelOnly = mayUse(RAFT + ".transport", RAFT + ".model");
@@ -163,7 +188,8 @@ class ArchitectureTest {
 
   @ArchTest
   static void hostPackagesDependInOneDirection(JavaClasses classes) {
-    requireOrder(classes, RAFT + ".host", ".common", ".balance", ".rebuild", "");
+    requireOrder(
+        classes, RAFT + ".host", ".common", ".config", ".call", ".balance", ".rebuild", "");
   }
 
   private static void requireOrder(JavaClasses classes, String parent, String... order) {
@@ -275,7 +301,7 @@ class ArchitectureTest {
   static void analysisCoversTheExpectedPackages(JavaClasses all) {
     Set<String> packages = new TreeSet<>();
     all.forEach(one -> packages.add(one.getPackageName()));
-    org.assertj.core.api.Assertions.assertThat(packages)
+    assertThat(packages)
         .contains(
             RAFT + ".model",
             RAFT + ".core",

@@ -4,6 +4,7 @@ import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.bowline.raft.host.InboundRouter;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
@@ -160,7 +161,7 @@ class ClientRequestBatchTest {
     Client client = new Client();
     SessionHeader any = new SessionHeader(1, new SessionKey(1, 2), 1, 1);
 
-    new InboundRouter(host.node(), host.groups, host.services)
+    new InboundRouter(host.node(), host.nodes, host.services)
         .requests(
             List.of(
                 new ClientRequest.Greet(1, GROUP, TIMEOUT, null),
@@ -302,7 +303,7 @@ class ClientRequestBatchTest {
     volatile @Nullable Error thrown;
 
     void send(ClientRequest... requests) {
-      new InboundRouter(host.node(), host.groups, host.services).requests(List.of(requests), this);
+      new InboundRouter(host.node(), host.nodes, host.services).requests(List.of(requests), this);
     }
 
     ClientReply awaitReply(long id) throws InterruptedException {

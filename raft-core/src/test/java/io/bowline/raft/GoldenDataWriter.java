@@ -108,7 +108,8 @@ final class GoldenDataWriter {
               .bootstrap(alone("n1"));
       GoldenDataHost.read(node);
       FoundingId id = requireNonNull(node.status().join().founding().founding());
-      assertThat(directory.destroy(destroyed, id, node.status().join().incarnation()).join())
+      assertThat(
+              directory.replicas.destroy(destroyed, id, node.status().join().incarnation()).join())
           .isEmpty();
     }
     try (GoldenDataHost n1 = new GoldenDataHost(network, "n1")) {
@@ -165,7 +166,7 @@ final class GoldenDataWriter {
               .resume();
       NodeStatus status = node.status().join();
       FoundingId id = requireNonNull(status.founding().founding());
-      assertThat(directory.destroy(JOINED_GROUP, id, status.incarnation()).join())
+      assertThat(directory.replicas.destroy(JOINED_GROUP, id, status.incarnation()).join())
           .contains("the cleanup is interrupted");
     }
   }

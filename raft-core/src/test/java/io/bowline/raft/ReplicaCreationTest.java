@@ -84,7 +84,7 @@ class ReplicaCreationTest {
   @Test
   void newReplicasAvoidDirectoriesThatAreShortOfSpaceOrCannotBeWritten() throws RaftException {
     directory("crowded");
-    directory("unwritable").close();
+    directory("unwritable").replicas.close();
     GroupId joined = GroupId.of("joined");
 
     assertThat(admin(30).create(NEW, SELF).join().problems()).isEmpty();

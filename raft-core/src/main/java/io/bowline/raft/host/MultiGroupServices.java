@@ -132,6 +132,12 @@ public final class MultiGroupServices implements HostMessageSender {
     return quiesceAfterNanos(electionTimeout, usesSharedLog) > 0 ? resources : null;
   }
 
+  /** Returns the callbacks of one call of the host's method {@code operation}. */
+  public HostCallbacks callbacks(String operation) {
+    return new HostCallbacks(
+        log.withContext(self, null), environment, replacements::isStopped, operation);
+  }
+
   @Override
   public void send(NodeId to, HostMessage message) {
     Throwable failure =

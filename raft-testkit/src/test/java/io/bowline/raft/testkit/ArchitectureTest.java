@@ -32,7 +32,7 @@ class ArchitectureTest {
       List.of(
           "io.bowline.raft.disk.FileDisk",
           "io.bowline.raft.disk.LockFile",
-          "io.bowline.raft.PropertiesFile",
+          "io.bowline.raft.host.config.PropertiesFile",
           "io.bowline.raft.disk.OpenRetry",
           "io.bowline.raft.disk.ShortageException",
           "io.bowline.raft.runtime.exec.BlockedCallDetector",

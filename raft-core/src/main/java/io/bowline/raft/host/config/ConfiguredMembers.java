@@ -1,5 +1,6 @@
-package io.bowline.raft;
+package io.bowline.raft.host.config;
 
+import io.bowline.raft.host.common.HostException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
@@ -14,16 +15,16 @@ import java.util.List;
  * supplies fallback addresses and never changes the membership, because a startup configuration may
  * be older than the last membership change.
  */
-record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
+public record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
 
   /**
    * Throws if the node is reopened during an unfinished bootstrap with a member list other than the
    * one that it stored when the bootstrap began (identity.md rule 9).
    */
-  void requireUnchangedDuringBootstrap(Identity stored) throws RaftException {
+  public void requireUnchangedDuringBootstrap(Identity stored) throws HostException {
     boolean bootstrapping = !stored.founding().isComplete() && !stored.past().joined();
     if (bootstrapping && list.listHash() != stored.list().listHash()) {
-      throw new RaftException(
+      throw new HostException(
           "the directory of group '"
               + group
               + "' was created with the member list "
@@ -47,7 +48,7 @@ record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
    * @param bootstrapped whether bootstrap is complete; until then only this node's address is
    *     compared
    */
-  void logDifferences(Membership current, boolean bootstrapped, GuardedLogger log) {
+  public void logDifferences(Membership current, boolean bootstrapped, GuardedLogger log) {
     warnIfOwnAddressDiffers(current, log);
     List<String> differences = bootstrapped ? differences(current) : List.of();
     if (!differences.isEmpty()) {

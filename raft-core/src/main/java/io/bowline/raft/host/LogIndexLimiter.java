@@ -1,5 +1,7 @@
-package io.bowline.raft;
+package io.bowline.raft.host;
 
+import io.bowline.raft.host.common.OpenGroups;
+import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.shared.SharedLog;
@@ -21,30 +23,30 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Thread-safe.
  */
-final class LogIndexLimiter {
+public final class LogIndexLimiter {
   private static final int HEAP_DIVISOR = 16;
 
   /** The indexes are measured each time that they may have grown by this fraction of the limit. */
   private static final int CHECK_DIVISOR = 16;
 
-  private final GroupRegistry nodes;
+  private final OpenGroups nodes;
   private final Executor background;
   private final List<SharedLog> logs = new CopyOnWriteArrayList<>();
   private final AtomicLong writes = new AtomicLong();
   private volatile long limitBytes;
 
-  LogIndexLimiter(GroupRegistry nodes, NodeEnvironment environment) {
+  public LogIndexLimiter(OpenGroups nodes, NodeEnvironment environment) {
     this.nodes = nodes;
     this.background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
     this.limitBytes = environment.maxHeapBytes() / HEAP_DIVISOR;
   }
 
   /** Replaces the limit, which tests could not reach otherwise. */
-  void setLimit(long bytes) {
+  public void setLimit(long bytes) {
     limitBytes = bytes;
   }
 
-  void watch(SharedLog log) {
+  public void watch(SharedLog log) {
     logs.add(log);
     log.onAppend(this::onAppend);
   }
@@ -57,7 +59,7 @@ final class LogIndexLimiter {
     }
   }
 
-  long indexBytes() {
+  public long indexBytes() {
     return shares().stream().mapToLong(Map.Entry::getValue).sum();
   }
 
@@ -82,7 +84,7 @@ final class LogIndexLimiter {
       if (remaining <= limit / 2 || share.getValue() <= minShare) {
         break;
       }
-      RaftNode<?, ?> node = nodes.open.get(share.getKey());
+      Replica node = nodes.replica(share.getKey());
       if (node != null && node.supportsSnapshots()) {
         node.runtime().snapshot(outcome -> {}); // the node logs a failure, and is asked again
         remaining -= share.getValue();

@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.call;
 
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
@@ -18,6 +18,7 @@ import io.bowline.raft.runtime.request.ProposalTracer;
 import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.transport.Greetings;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -30,7 +31,24 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Created and run on the transport thread that received the batch.
  */
-final class ClientRequestBatch<C, R> {
+public final class ClientRequestBatch {
+  /** The steps that need the application's codecs. */
+  public interface Decoder {
+    /**
+     * Checks that a command can be decoded before it is proposed, because an undecodable log entry
+     * would halt every replica permanently. The decoded value is discarded.
+     *
+     * @return the refusal, or null if the command decodes
+     */
+    @Nullable Refusal checkDecodable(Payload command);
+
+    /** Answers a client's encoded query, typed or not, and returns the encoded reply. */
+    byte[] answerEncoded(Payload request) throws Exception;
+  }
+
+  /** The settings of the group that bound a request. */
+  public record Limits(int maxCommandBytes, Duration proposalTimeout, Duration electionTimeout) {}
+
   private static final Refusal NO_HANDSHAKE =
       new Refusal.Closed(
           "the connection must complete the client handshake with the group before it "
@@ -38,23 +56,23 @@ final class ClientRequestBatch<C, R> {
 
   private final GroupId group;
   private final NodeRuntime runtime;
-  private final StateMachineAdapter<C, R> adapter;
-  private final RaftConfig config;
+  private final Decoder decoder;
+  private final Limits limits;
   private final long nowNanos;
   private final ReplyBuffer replies;
   private final ProposalTracer traces;
 
-  ClientRequestBatch(
+  public ClientRequestBatch(
       GroupId group,
       NodeRuntime runtime,
-      StateMachineAdapter<C, R> adapter,
-      RaftConfig config,
+      Decoder decoder,
+      Limits limits,
       long nowNanos,
       ReplyBuffer replies) {
     this.group = group;
     this.runtime = runtime;
-    this.adapter = adapter;
-    this.config = config;
+    this.decoder = decoder;
+    this.limits = limits;
     this.nowNanos = nowNanos;
     this.replies = replies;
     this.traces = runtime.tracer();
@@ -65,7 +83,7 @@ final class ClientRequestBatch<C, R> {
    * group's bootstrap ID, which distinguishes this group from an earlier one with the same name.
    * Any other request is refused unless a handshake on its connection confirmed the current ID.
    */
-  void process(List<ClientRequest> batch, Greetings greetings) {
+  public void process(List<ClientRequest> batch, Greetings greetings) {
     FoundingId bootstrapId = runtime.bootstrapId();
     if (bootstrapId == null) {
       Refusal notYet = NodeRuntime.notBootstrapped(runtime.bootstrapStatus());
@@ -111,7 +129,7 @@ final class ClientRequestBatch<C, R> {
     FoundingId pinned = greet.pinned();
     if (pinned == null || pinned.equals(bootstrapId)) {
       greetings.tell(greet.group(), bootstrapId);
-      replies.add(new ClientReply.Founded(greet.id(), bootstrapId, config.maxCommandBytes()));
+      replies.add(new ClientReply.Founded(greet.id(), bootstrapId, limits.maxCommandBytes()));
       runtime.membershipPublisher().subscribe(greetings, replies);
     } else {
       greetings.forget(greet.group());
@@ -178,7 +196,7 @@ final class ClientRequestBatch<C, R> {
   }
 
   private long deadline(ClientRequest request) {
-    return nowNanos + Math.min(request.timeoutNanos(), config.proposalTimeout().toNanos());
+    return nowNanos + Math.min(request.timeoutNanos(), limits.proposalTimeout().toNanos());
   }
 
   /**
@@ -189,15 +207,15 @@ final class ClientRequestBatch<C, R> {
     long deadline = deadline(query);
     return query.mode().needsLeader() || query.mode() instanceof ReadMode.AtLeast
         ? deadline
-        : nowNanos + Math.min(deadline - nowNanos, config.electionTimeout().toNanos());
+        : nowNanos + Math.min(deadline - nowNanos, limits.electionTimeout().toNanos());
   }
 
   private @Nullable Refusal validate(Payload command) {
     int bytes = command.length();
-    return bytes > config.maxCommandBytes()
+    return bytes > limits.maxCommandBytes()
         ? new Refusal.Invalid(
-            "a command of " + bytes + " bytes exceeds maxCommandBytes=" + config.maxCommandBytes())
-        : adapter.checkDecodable(command);
+            "a command of " + bytes + " bytes exceeds maxCommandBytes=" + limits.maxCommandBytes())
+        : decoder.checkDecodable(command);
   }
 
   private void refuse(long id, Refusal refusal) {
@@ -260,7 +278,7 @@ final class ClientRequestBatch<C, R> {
         if (bufferFull != null) {
           return new Answer(() -> refused(bufferFull), 0);
         }
-        Payload encoded = Payload.of(adapter.answerEncoded(query));
+        Payload encoded = Payload.of(decoder.answerEncoded(query));
         Refusal tooLarge = replies.checkReplySize(encoded.length());
         if (tooLarge != null) {
           return new Answer(() -> refused(tooLarge), 0);
@@ -268,7 +286,7 @@ final class ClientRequestBatch<C, R> {
         return new Answer(
             () -> replies.add(new ClientReply.Done(id, lastApplied, encoded)), encoded.length());
       } catch (Exception | Error e) {
-        Refusal why = StateMachineAdapter.queryFailure(e);
+        Refusal why = UserCodeRefusals.queryFailure(e);
         return new Answer(() -> refused(why), 0);
       }
     }

@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

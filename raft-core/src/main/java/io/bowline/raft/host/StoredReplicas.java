@@ -1,20 +1,21 @@
-package io.bowline.raft;
+package io.bowline.raft.host;
 
+import io.bowline.raft.host.common.OpenGroups;
+import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Finds and creates a host's replicas for a {@link ReplicaReplacer}. Thread-safe. */
-record StoredReplicas(Map<GroupId, RaftNode<?, ?>> open, List<HostDirectory> directories)
+public record StoredReplicas(OpenGroups open, List<ReplicaDirectory> directories)
     implements ReplicaReplacer.LocalReplicas {
   @Override
   public @Nullable Incarnation incarnation(GroupId group) {
-    RaftNode<?, ?> node = open.get(group);
+    Replica node = open.replica(group);
     if (node != null) {
       return node.runtime().observer().incarnation();
     }
@@ -27,7 +28,7 @@ record StoredReplicas(Map<GroupId, RaftNode<?, ?>> open, List<HostDirectory> dir
 
   @Override
   public CompletableFuture<String> join(GroupId group) {
-    HostDirectory directory = ReplicaRequestHandler.directoryFor(directories, group);
+    ReplicaDirectory directory = ReplicaRequestHandler.directoryFor(directories, group);
     if (directory == null) {
       return CompletableFuture.completedFuture(
           "the group is not open on this host: open it with join(), or open a host directory");

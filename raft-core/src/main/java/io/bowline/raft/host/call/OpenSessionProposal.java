@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.call;
 
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Outcome;
@@ -17,19 +17,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <S> the session object that the caller receives
  */
-final class OpenSessionProposal<S> extends Proposal {
+public final class OpenSessionProposal<S> extends Proposal {
   private final NodeRuntime runtime;
   private final LongFunction<S> newSession;
   private final CompletableFuture<Outcome<S>> outcome = new CompletableFuture<>();
 
-  OpenSessionProposal(
+  public OpenSessionProposal(
       NodeRuntime runtime, SessionKey key, LongFunction<S> newSession, long deadlineNanos) {
     super(EntryType.SESSION_OPEN, null, key.payload(), deadlineNanos, null);
     this.runtime = runtime;
     this.newSession = newSession;
   }
 
-  CompletableFuture<Outcome<S>> outcome() {
+  public CompletableFuture<Outcome<S>> outcome() {
     return outcome;
   }
 
@@ -39,7 +39,7 @@ final class OpenSessionProposal<S> extends Proposal {
   }
 
   @Override
-  protected void refused(Refusal refusal) {
+  public void refused(Refusal refusal) {
     outcome.complete(LocalOutcomeFactory.refused(runtime, refusal));
   }
 

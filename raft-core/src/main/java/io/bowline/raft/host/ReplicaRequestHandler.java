@@ -1,9 +1,6 @@
-package io.bowline.raft;
+package io.bowline.raft.host;
 
-import io.bowline.raft.host.MultiGroupServices;
-import io.bowline.raft.host.ReplicaRequestGuard;
 import io.bowline.raft.host.ReplicaRequestGuard.Verdict;
-import io.bowline.raft.host.ReplicaRequestSender;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.model.Founding;
@@ -29,21 +26,21 @@ import org.jspecify.annotations.Nullable;
  * are one atomic step. Answers are sent outside the lock, because the application may supply its
  * own transport.
  */
-final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
+public final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
   private static final int MAX_PROBLEM_LENGTH = 2_000;
   private static final String LEFTOVER_REMEDY =
       " is left over from a destroyed group, destroy it and repeat the request";
 
   private final NodeId self;
   private final OpenGroups openGroups;
-  private final List<HostDirectory> directories;
+  private final List<ReplicaDirectory> directories;
   private final ReplicaRequestGuard guard;
   private final HostMessageSender sender;
 
-  ReplicaRequestHandler(
+  public ReplicaRequestHandler(
       NodeId self,
       OpenGroups openGroups,
-      List<HostDirectory> directories,
+      List<ReplicaDirectory> directories,
       ReplicaRequestGuard guard,
       HostMessageSender sender) {
     this.self = self;
@@ -131,7 +128,7 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
   private synchronized CompletableFuture<HostMessage> start(
       HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
     GroupId group = request.group();
-    HostDirectory directory = directoryFor(directories, group);
+    ReplicaDirectory directory = directoryFor(directories, group);
     if (directory == null) {
       return CompletableFuture.completedFuture(
           answer(
@@ -181,13 +178,14 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
 
   /**
    * Returns the directory that runs the operations on a group: the one that is busy with it, holds
-   * it or has unfinished work for it, or else the first. {@link HostDirectory#createReplica} may
+   * it or has unfinished work for it, or else the first. {@link ReplicaDirectory#createReplica} may
    * store a new replica in another directory.
    */
-  static @Nullable HostDirectory directoryFor(List<HostDirectory> directories, GroupId group) {
+  static @Nullable ReplicaDirectory directoryFor(
+      List<ReplicaDirectory> directories, GroupId group) {
     return directories.stream()
         .min(
-            Comparator.comparing((HostDirectory one) -> one.describeOperation(group) == null)
+            Comparator.comparing((ReplicaDirectory one) -> one.describeOperation(group) == null)
                 .thenComparing(one -> !one.holds(group))
                 .thenComparing(one -> !one.awaitsCleanup(group)))
         .orElse(null);
@@ -224,7 +222,7 @@ final class ReplicaRequestHandler implements MultiGroupServices.RequestHandler {
     // create is still allowed if this host has never destroyed a replica: however old the request
     // is, it cannot bring a destroyed replica back.
     if (verdict == Verdict.UNKNOWN
-        && (destroys || directories.stream().anyMatch(HostDirectory::hasEverDestroyed))) {
+        && (destroys || directories.stream().anyMatch(ReplicaDirectory::hasEverDestroyed))) {
       return "stale request: the host has restarted or changed many groups, and may have " + change;
     }
     return null;

@@ -1,6 +1,7 @@
-package io.bowline.raft;
+package io.bowline.raft.host;
 
-import io.bowline.raft.host.MultiGroupServices;
+import io.bowline.raft.host.common.OpenGroups;
+import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
@@ -17,26 +18,25 @@ import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.TransportHandler;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Routes everything that the transport receives to the addressed group. Called on transport
  * threads; never blocks.
  */
-final class InboundRouter implements TransportHandler {
+public final class InboundRouter implements TransportHandler {
   private final NodeId self;
-  private final Map<GroupId, RaftNode<?, ?>> groups;
+  private final OpenGroups groups;
   private final MultiGroupServices services;
 
-  InboundRouter(NodeId self, Map<GroupId, RaftNode<?, ?>> groups, MultiGroupServices services) {
+  public InboundRouter(NodeId self, OpenGroups groups, MultiGroupServices services) {
     this.self = self;
     this.groups = groups;
     this.services = services;
   }
 
   private @Nullable NodeRuntime runtime(GroupId group) {
-    RaftNode<?, ?> node = groups.get(group);
+    Replica node = groups.replica(group);
     return node == null ? null : node.runtime();
   }
 
@@ -111,7 +111,7 @@ final class InboundRouter implements TransportHandler {
       while (to < batch.size() && batch.get(to).group().equals(group)) {
         to++;
       }
-      RaftNode<?, ?> node = groups.get(group);
+      Replica node = groups.replica(group);
       if (node == null) {
         refuse(batch.subList(from, to), group, buffer);
       } else {
@@ -128,9 +128,9 @@ final class InboundRouter implements TransportHandler {
    * serves other groups.
    */
   private static void dispatch(
-      RaftNode<?, ?> node, List<ClientRequest> batch, ReplySink replies, ReplyBuffer buffer) {
+      Replica node, List<ClientRequest> batch, ReplySink replies, ReplyBuffer buffer) {
     try {
-      node.handleClientRequests(batch, replies.greetings(), buffer);
+      node.clientRequests().handle(batch, replies.greetings(), buffer);
     } catch (Throwable e) {
       node.runtime().reportUserCodeFailure("the command codec", e);
     }

@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.call;
 
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.runtime.NodeRuntime;
@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * Bounds the outstanding requests for one view of a node's status. Such a request cannot be
  * refused, so callers beyond the limit share the newest outstanding future. Thread-safe.
  */
-final class StatusRequests<T> {
-  static final int MAX_OUTSTANDING = 256;
+public final class StatusRequests<T> {
+  public static final int MAX_OUTSTANDING = 256;
 
   private final NodeRuntime runtime;
   private final Function<CoreStatus, T> view;
@@ -20,12 +20,12 @@ final class StatusRequests<T> {
   private int outstanding;
   private @Nullable CompletableFuture<T> newest;
 
-  StatusRequests(NodeRuntime runtime, Function<CoreStatus, T> view) {
+  public StatusRequests(NodeRuntime runtime, Function<CoreStatus, T> view) {
     this.runtime = runtime;
     this.view = view;
   }
 
-  CompletableFuture<T> request() {
+  public CompletableFuture<T> request() {
     CompletableFuture<T> result = new CompletableFuture<>();
     synchronized (this) {
       if (outstanding >= MAX_OUTSTANDING && newest != null) {

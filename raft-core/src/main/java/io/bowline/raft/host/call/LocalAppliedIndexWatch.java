@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.call;
 
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Reach;
@@ -7,19 +7,19 @@ import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.AppliedIndexWatch;
 import java.util.concurrent.CompletableFuture;
 
-/** A pending {@link RaftNode#watch} call. Its outcome completes a future. */
-final class LocalAppliedIndexWatch extends AppliedIndexWatch {
+/** A pending {@code RaftNode.watch} call. Its outcome completes a future. */
+public final class LocalAppliedIndexWatch extends AppliedIndexWatch {
   private final NodeRuntime runtime;
   private final long watched;
   private final CompletableFuture<Outcome<Long>> outcome = new CompletableFuture<>();
 
-  LocalAppliedIndexWatch(NodeRuntime runtime, long index, Reach reach, long deadlineNanos) {
+  public LocalAppliedIndexWatch(NodeRuntime runtime, long index, Reach reach, long deadlineNanos) {
     super(index, reach, deadlineNanos);
     this.runtime = runtime;
     this.watched = index;
   }
 
-  CompletableFuture<Outcome<Long>> outcome() {
+  public CompletableFuture<Outcome<Long>> outcome() {
     return outcome;
   }
 
@@ -30,7 +30,7 @@ final class LocalAppliedIndexWatch extends AppliedIndexWatch {
   }
 
   @Override
-  protected void refused(Refusal refusal) {
+  public void refused(Refusal refusal) {
     outcome.complete(LocalOutcomeFactory.refused(runtime, refusal));
   }
 }

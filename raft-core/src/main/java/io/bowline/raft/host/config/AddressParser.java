@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.config;
 
 import org.jspecify.annotations.Nullable;
 
@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Checks that a member address has the form {@code host:port}, with an IPv6 address in brackets.
  * The transport may restrict hosts and ports further.
  */
-final class AddressParser {
+public final class AddressParser {
   private static final int MAX_PORT = 65_535;
 
   /** Allows for a port and a host name of up to 253 characters (RFC 1035). */
@@ -15,7 +15,7 @@ final class AddressParser {
   private AddressParser() {}
 
   /** Returns the reason why the address is invalid, or null if it is valid. */
-  static @Nullable String problem(String address) {
+  public static @Nullable String problem(String address) {
     int colon = address.lastIndexOf(':');
     if (colon <= 0 || colon == address.length() - 1) {
       return "has no port. Use host:port";

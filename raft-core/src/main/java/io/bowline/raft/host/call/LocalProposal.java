@@ -1,5 +1,6 @@
-package io.bowline.raft;
+package io.bowline.raft.host.call;
 
+import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
@@ -11,24 +12,24 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A proposal from a caller in this process. Its outcome completes a future. */
-final class LocalProposal<R> extends Proposal {
+public final class LocalProposal<R> extends Proposal {
   private final NodeRuntime runtime;
-  private final StateMachineAdapter<?, R> adapter;
+  private final Codec<R> replies;
   private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();
 
-  LocalProposal(
+  public LocalProposal(
       NodeRuntime runtime,
-      StateMachineAdapter<?, R> adapter,
+      Codec<R> replies,
       EntryType type,
       @Nullable SessionHeader session,
       Payload payload,
       long deadlineNanos) {
     super(type, session, payload, deadlineNanos, null);
     this.runtime = runtime;
-    this.adapter = adapter;
+    this.replies = replies;
   }
 
-  CompletableFuture<Outcome<R>> outcome() {
+  public CompletableFuture<Outcome<R>> outcome() {
     return outcome;
   }
 
@@ -46,7 +47,7 @@ final class LocalProposal<R> extends Proposal {
     }
     R decoded;
     try {
-      decoded = adapter.decodeReply(encoded);
+      decoded = replies.decode(encoded.view());
     } catch (Throwable e) { // the command was applied; only its reply is lost
       outcome.complete(
           new Outcome.Unknown<>(
@@ -60,7 +61,7 @@ final class LocalProposal<R> extends Proposal {
   }
 
   @Override
-  protected void refused(Refusal refusal) {
+  public void refused(Refusal refusal) {
     runtime.tracer().finishTrace(this, refusal);
     outcome.complete(LocalOutcomeFactory.refused(runtime, refusal));
   }

@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.config;
 
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.Problems;
@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * blank or invalid value reads as empty, and {@link #throwIfInvalid} then reports all invalid ones
  * together. The keys that were asked for are the known keys. Not thread-safe.
  */
-final class PropertyReader {
+public final class PropertyReader {
   private static final String PREFIX = "bowline.";
   private static final int MAX_SUGGESTION_EDITS = 3;
 
@@ -33,7 +33,7 @@ final class PropertyReader {
   private final List<String> knownKeys = new ArrayList<>();
   private final Problems problems;
 
-  PropertyReader(Properties properties, String sourceName) {
+  public PropertyReader(Properties properties, String sourceName) {
     problems = new Problems(sourceName);
     // stringPropertyNames includes inherited defaults, but omits values such as put(key, 64).
     Map<String, String> all = new TreeMap<>();
@@ -76,7 +76,7 @@ final class PropertyReader {
   }
 
   /** Reads {@code bowline.NAME} with a parser that throws {@link IllegalArgumentException}. */
-  <T> Optional<T> read(String name, Function<String, T> parser) {
+  public <T> Optional<T> read(String name, Function<String, T> parser) {
     knownKeys.add(PREFIX + name);
     Property property = byNormalizedKey.get(normalize(PREFIX + name));
     if (property == null || property.value().isEmpty()) {
@@ -90,23 +90,23 @@ final class PropertyReader {
     }
   }
 
-  Optional<Duration> duration(String name) {
+  public Optional<Duration> duration(String name) {
     return read(name, Units::parseDuration);
   }
 
-  Optional<Long> bytes(String name) {
+  public Optional<Long> bytes(String name) {
     return read(name, Units::parseBytes);
   }
 
-  Optional<Integer> intBytes(String name) {
+  public Optional<Integer> intBytes(String name) {
     return read(name, text -> toInt(Units.parseBytes(text), text));
   }
 
-  Optional<Integer> count(String name) {
+  public Optional<Integer> count(String name) {
     return read(name, text -> toInt(Units.parseCount(text), text));
   }
 
-  Optional<Boolean> flag(String name) {
+  public Optional<Boolean> flag(String name) {
     return read(name, PropertyReader::parseFlag);
   }
 
@@ -127,7 +127,7 @@ final class PropertyReader {
   }
 
   /** Calls a validating constructor. If it fails, records its problems and returns the fallback. */
-  <T> T validate(Supplier<T> constructor, T fallback) {
+  public <T> T validate(Supplier<T> constructor, T fallback) {
     try {
       return constructor.get();
     } catch (ConfigException e) {
@@ -136,16 +136,16 @@ final class PropertyReader {
     }
   }
 
-  void throwIfInvalid() {
+  public void throwIfInvalid() {
     problems.throwIfAny();
   }
 
-  List<String> knownKeys() {
+  public List<String> knownKeys() {
     return List.copyOf(knownKeys);
   }
 
   /** Describes each key that is neither known nor listed. Omits values, which may be secrets. */
-  List<String> unknownKeyWarnings(Collection<String> otherKeys) {
+  public List<String> unknownKeyWarnings(Collection<String> otherKeys) {
     List<String> valid = Stream.concat(knownKeys.stream(), otherKeys.stream()).toList();
     Map<String, Property> unknown = new TreeMap<>(byNormalizedKey);
     valid.forEach(key -> unknown.remove(normalize(key)));

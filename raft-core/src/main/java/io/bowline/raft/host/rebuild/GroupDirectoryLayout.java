@@ -1,19 +1,29 @@
-package io.bowline.raft;
+package io.bowline.raft.host.rebuild;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.host.rebuild.RebuildDecision;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /** The steps of a rebuild that are specific to a group's own directory. */
-record GroupDirectoryLayout(RaftHost host, GroupId group, Path path, SegmentedStorage storage)
+public record GroupDirectoryLayout(
+    ClusterId cluster,
+    NodeId node,
+    Supplier<String> address,
+    NodeEnvironment environment,
+    GroupId group,
+    Path path,
+    SegmentedStorage storage)
     implements DirectoryRebuilder.Layout {
   @Override
   public RebuildDecision.Contents inspect() throws IOException {
@@ -31,12 +41,12 @@ record GroupDirectoryLayout(RaftHost host, GroupId group, Path path, SegmentedSt
               + ": correct the path");
     }
     if (!storage.exists()) {
-      Membership self = Membership.of(Member.voter(host.node(), host.address()));
-      RandomGenerator random = host.environment().random("rebuild " + group);
-      storage.join(host.cluster(), group, host.node(), self, random).close();
+      Membership self = Membership.of(Member.voter(node, address.get()));
+      RandomGenerator random = environment.random("rebuild " + group);
+      storage.join(cluster, group, node, self, random).close();
     } else {
       // The process that created the replica may have died before its last fsync.
-      host.environment().disk().syncDirectory(path);
+      environment.disk().syncDirectory(path);
     }
   }
 }

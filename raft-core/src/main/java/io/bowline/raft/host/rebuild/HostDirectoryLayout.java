@@ -1,9 +1,10 @@
-package io.bowline.raft;
+package io.bowline.raft.host.rebuild;
 
-import io.bowline.raft.host.rebuild.RebuildDecision;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.storage.StorageOptions;
@@ -14,39 +15,45 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /** The steps of a rebuild that are specific to a host directory. */
-record HostDirectoryLayout(RaftHost host, Path path, StorageOptions options)
+public record HostDirectoryLayout(
+    ClusterId cluster,
+    NodeId node,
+    Supplier<String> address,
+    NodeEnvironment environment,
+    Path path,
+    StorageOptions options)
     implements DirectoryRebuilder.Layout {
-  DirectoryRebuilder.Target target() {
+  public DirectoryRebuilder.Target target() {
     return new DirectoryRebuilder.Target(path, null, Map.of(), this);
   }
 
   @Override
   public RebuildDecision.Contents inspect() throws IOException {
     DamagedLogInventory inventory =
-        DamagedLogInventory.read(host.environment().disk(), path, host.cluster(), host.node());
+        DamagedLogInventory.read(environment.disk(), path, cluster, node);
     return new RebuildDecision.Contents(
         inventory::owns, inventory.replicas(), inventory.isComplete());
   }
 
   @Override
   public void createReplicas(Set<GroupId> groups) throws IOException {
-    NodeEnvironment environment = host.environment();
     RandomGenerator random = environment.random("rebuild " + path);
-    Membership self = Membership.of(Member.voter(host.node(), host.address()));
+    Membership self = Membership.of(Member.voter(node, address.get()));
     SharedLog.Dependencies dependencies =
         new SharedLog.Dependencies(
             environment.disk(),
             environment.executor(Stage.LOG),
             environment.executor(Stage.BACKGROUND),
             random);
-    try (SharedLog log = SharedLog.open(path, host.cluster(), host.node(), options, dependencies)) {
+    try (SharedLog log = SharedLog.open(path, cluster, node, options, dependencies)) {
       for (GroupId group : groups) {
         StorageProvider storage = log.storageProvider(group);
         if (!storage.exists()) {
-          storage.join(host.cluster(), group, host.node(), self, random).close();
+          storage.join(cluster, group, node, self, random).close();
         }
       }
     }

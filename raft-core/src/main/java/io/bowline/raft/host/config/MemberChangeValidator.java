@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.config;
 
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Validates the arguments of a membership change. Checks that depend on the current membership are
  * left to the leader.
  */
-final class MemberChangeValidator {
+public final class MemberChangeValidator {
   /**
    * The largest number of individual changes in one membership change request: four for each member
    * of the largest allowed group.
@@ -22,7 +22,7 @@ final class MemberChangeValidator {
   private MemberChangeValidator() {}
 
   /** Throws a {@code ConfigException} that lists every problem, if there are any. */
-  static void requireValid(List<MemberChange> changes, Duration within, long withinBytes) {
+  public static void requireValid(List<MemberChange> changes, Duration within, long withinBytes) {
     Problems problems = new Problems("the membership change");
     problems.within("changes", changes.size(), 1, MAX_CHANGES);
     problems.within("within", within, Duration.ofNanos(1), Duration.ofDays(365));

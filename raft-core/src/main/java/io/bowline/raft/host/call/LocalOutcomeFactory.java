@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.call;
 
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
@@ -6,7 +6,7 @@ import io.bowline.raft.runtime.NodeRuntime;
 import java.util.Objects;
 
 /** Builds the outcomes of requests that were made in this process. */
-final class LocalOutcomeFactory {
+public final class LocalOutcomeFactory {
   private LocalOutcomeFactory() {}
 
   /**
@@ -22,7 +22,7 @@ final class LocalOutcomeFactory {
    * Adds the refusal to the node's statistics, and returns a {@code NotCommitted} outcome that
    * names the current leader so that the caller can retry there.
    */
-  static <T> Outcome<T> refused(NodeRuntime runtime, Refusal refusal) {
+  public static <T> Outcome<T> refused(NodeRuntime runtime, Refusal refusal) {
     runtime.refusals().count(refusal);
     return new Outcome.NotCommitted<>(refusal, runtime.view().leader());
   }

@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.config;
 
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
@@ -11,11 +11,11 @@ import java.util.Map;
 /**
  * Validates the member list for a bootstrap: all members must be voters with distinct addresses.
  */
-final class InitialMembersValidator {
+public final class InitialMembersValidator {
   private InitialMembersValidator() {}
 
   /** Returns every problem that prevents {@code self} from bootstrapping with this list. */
-  static List<String> problems(Membership list, NodeId self) {
+  public static List<String> problems(Membership list, NodeId self) {
     List<String> problems = addressProblems(list);
     for (Member member : list.members()) {
       if (member.role() != Member.Role.VOTER) {
@@ -50,7 +50,7 @@ final class InitialMembersValidator {
    * Reports malformed and duplicate addresses in a member list. It checks both the list for a
    * bootstrap and the fallback addresses that are passed to {@code GroupBuilder.resume}.
    */
-  static List<String> addressProblems(Membership list) {
+  public static List<String> addressProblems(Membership list) {
     List<String> problems = new ArrayList<>();
     Map<String, NodeId> addresses = new LinkedHashMap<>();
     for (Member member : list.members()) {

@@ -1,11 +1,13 @@
-package io.bowline.raft;
+package io.bowline.raft.host;
 
+import io.bowline.raft.host.config.AddressParser;
 import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.transport.Transport;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
@@ -13,22 +15,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Validates and starts {@link RaftHost#replaceLostReplicas}, and calls back the application. */
-final class HostReplacementCall {
+/** Validates and starts {@code RaftHost.replaceLostReplicas}, and calls back the application. */
+public final class HostReplacementCall {
   /** Lets the replacer end the call itself, with an up-to-date result. */
   private static final long TIMEOUT_GRACE_NANOS = 500_000_000L;
 
   private HostReplacementCall() {}
 
-  static CompletableFuture<HostReplacement> start(
-      RaftHost host,
+  public static CompletableFuture<HostReplacement> start(
+      NodeId self,
+      NodeEnvironment environment,
+      Transport transport,
+      MultiGroupServices services,
+      StoredReplicas local,
       Map<NodeId, String> peers,
       Predicate<GroupId> selection,
       Duration timeout,
       Consumer<HostReplacement> progress) {
     Problems problems = new Problems("replaceLostReplicas");
     problems.unless(
-        peers.keySet().stream().anyMatch(peer -> !peer.equals(host.node())),
+        peers.keySet().stream().anyMatch(peer -> !peer.equals(self)),
         "peers=%s: give the address of at least one other host",
         peers);
     peers.forEach(
@@ -40,22 +46,21 @@ final class HostReplacementCall {
     problems.within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(365));
     problems.given("progress", progress, "pass a listener, which may do nothing");
     problems.unless(
-        host.transport().supportsHostMessages(),
+        transport.supportsHostMessages(),
         "the transport must support host messages, as GrpcTransport does");
     problems.throwIfAny();
 
-    HostCallbacks callbacks = new HostCallbacks(host, "replaceLostReplicas");
+    HostCallbacks callbacks = services.callbacks("replaceLostReplicas");
     Map<GroupId, Boolean> selected = new TreeMap<>();
     ReplicaReplacer replacer =
-        host.services.replacements.replace(
+        services.replacements.replace(
             null,
             group -> selected.computeIfAbsent(group, selection::test),
             peers,
-            new StoredReplicas(host.groups, host.directories),
+            local,
             timeout.toNanos(),
             now -> callbacks.run(() -> progress.accept(now)));
     // The replacer checks the timeout between its calls of the selection, which may block.
-    NodeEnvironment environment = host.environment();
     Runnable cancelTimer =
         environment.schedule(
             environment.nanoTime() + timeout.toNanos() + TIMEOUT_GRACE_NANOS, replacer::stop);

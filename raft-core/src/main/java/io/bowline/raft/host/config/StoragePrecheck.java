@@ -1,7 +1,8 @@
-package io.bowline.raft;
+package io.bowline.raft.host.config;
 
-import io.bowline.raft.RaftException.Reason;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.host.common.HostException;
+import io.bowline.raft.host.common.HostException.Reason;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
@@ -15,31 +16,30 @@ import org.jspecify.annotations.Nullable;
  *
  * @param owner the stored identity, or {@code null} if the storage is empty
  */
-record StoragePrecheck(String storageName, GroupId group, NodeId self, @Nullable Identity owner) {
-  // Logs under the name of the public class that users know.
-
-  static StoragePrecheck inspect(
+public record StoragePrecheck(
+    String storageName, GroupId group, NodeId self, @Nullable Identity owner) {
+  public static StoragePrecheck inspect(
       StorageProvider storage, String storageName, GroupId group, NodeId self)
-      throws RaftException {
+      throws HostException {
     try {
       return new StoragePrecheck(
           storageName, group, self, storage.exists() ? storage.owner() : null);
     } catch (StorageException e) {
-      throw RaftException.of(e);
+      throw HostException.of(e);
     }
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return owner == null;
   }
 
   /**
    * Rejects a second bootstrap, which would discard the replica's vote and acknowledged entries.
    */
-  void requireEmptyToBootstrap() throws RaftException {
+  public void requireEmptyToBootstrap() throws HostException {
     if (owner != null) {
       boolean joined = owner.past().joined();
-      throw new RaftException(
+      throw new HostException(
           joined ? Reason.MADE_BY_JOIN : Reason.MADE_BY_BOOTSTRAP,
           describeContents(owner)
               + (joined ? ". Call join() or resume()" : ". Call resume()")
@@ -52,18 +52,18 @@ record StoragePrecheck(String storageName, GroupId group, NodeId self, @Nullable
    * expects a new replica, so opening the storage would hide that it already holds data, possibly
    * of a different group.
    */
-  void requireJoinable() throws RaftException {
+  public void requireJoinable() throws HostException {
     if (owner != null && !owner.past().joined()) {
-      throw new RaftException(
+      throw new HostException(
           Reason.MADE_BY_BOOTSTRAP,
           describeContents(owner)
               + ": resume it; to join, choose an empty directory, or run `bowline renew` on this one");
     }
   }
 
-  void requireResumable() throws RaftException {
+  public void requireResumable() throws HostException {
     if (owner == null) {
-      throw new RaftException(
+      throw new HostException(
           Reason.NO_DIRECTORY,
           storageName
               + " holds no storage. If data is expected, the path is wrong or the disk is"
@@ -85,7 +85,7 @@ record StoragePrecheck(String storageName, GroupId group, NodeId self, @Nullable
   }
 
   /** Describes whether the replica was created or resumed. */
-  String describeOpened(String call, Identity opened) {
+  public String describeOpened(String call, Identity opened) {
     String done =
         owner != null
             ? "is resuming incarnation " + opened.incarnation() + ", " + describeHistory(owner)

@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.call;
 
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
@@ -9,18 +9,18 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 
 /** A read from a caller in this process. Its outcome completes a future. */
-final class LocalQuery<R> extends Query {
+public final class LocalQuery<R> extends Query {
   private final NodeRuntime runtime;
   private final Callable<R> query;
   private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();
 
-  LocalQuery(NodeRuntime runtime, Callable<R> query, ReadMode mode, long deadlineNanos) {
+  public LocalQuery(NodeRuntime runtime, Callable<R> query, ReadMode mode, long deadlineNanos) {
     super(mode, 0, deadlineNanos, null);
     this.runtime = runtime;
     this.query = query;
   }
 
-  CompletableFuture<Outcome<R>> outcome() {
+  public CompletableFuture<Outcome<R>> outcome() {
     return outcome;
   }
 
@@ -31,13 +31,13 @@ final class LocalQuery<R> extends Query {
       return new Answer(
           () -> outcome.complete(LocalOutcomeFactory.committed(runtime, lastApplied, answer)), 0);
     } catch (Exception | Error e) {
-      Refusal why = StateMachineAdapter.queryFailure(e);
+      Refusal why = UserCodeRefusals.queryFailure(e);
       return new Answer(() -> refused(why), 0);
     }
   }
 
   @Override
-  protected void refused(Refusal refusal) {
+  public void refused(Refusal refusal) {
     outcome.complete(LocalOutcomeFactory.refused(runtime, refusal));
   }
 }

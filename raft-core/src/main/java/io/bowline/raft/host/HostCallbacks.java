@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host;
 
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -6,34 +6,37 @@ import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 
 /** Delivers the progress and result of an operation on a whole host to the callback executor. */
-record HostCallbacks(RaftHost host, String operation) {
-  private static final GuardedLogger LOG = GuardedLogger.of(RaftHost.class);
+public record HostCallbacks(
+    GuardedLogger log,
+    NodeEnvironment environment,
+    BooleanSupplier isHostClosed,
+    String operation) {
   private static final long START_TIMEOUT_NANOS = 250_000_000L;
 
   /** Returns the application's future. {@code onEnd} runs when it completes or is cancelled. */
-  <T> CompletableFuture<T> deliver(CompletableFuture<T> internal, Runnable onEnd) {
+  public <T> CompletableFuture<T> deliver(CompletableFuture<T> internal, Runnable onEnd) {
     CompletableFuture<T> result = new CompletableFuture<>();
     CompletableFuture<?> unused = internal.thenAccept(last -> run(() -> result.complete(last)));
     unused = result.whenComplete((last, cancelled) -> onEnd.run());
     return result;
   }
 
-  void run(Runnable callback) {
+  public void run(Runnable callback) {
     Runnable guarded =
         () -> {
           Throwable failure = UserCodeGuard.attempt(callback);
           if (failure != null) {
-            LOG.withContext(host.node(), null)
-                .warn(failure, "the progress listener of " + operation + " threw");
+            log.warn(failure, "the progress listener of " + operation + " threw");
           }
         };
     // A closed host has no threads.
-    if (host.services.replacements.isStopped()) {
+    if (isHostClosed.getAsBoolean()) {
       guarded.run();
     } else {
-      executor(host.environment()).execute(guarded);
+      executor(environment).execute(guarded);
     }
   }
 
@@ -41,7 +44,7 @@ record HostCallbacks(RaftHost host, String operation) {
    * Returns the callback executor with a fallback: if it rejects a task, or has not started the
    * task after {@link #START_TIMEOUT_NANOS}, another thread runs the task.
    */
-  static Executor executor(NodeEnvironment environment) {
+  public static Executor executor(NodeEnvironment environment) {
     return task -> {
       AtomicBoolean started = new AtomicBoolean();
       Runnable once =

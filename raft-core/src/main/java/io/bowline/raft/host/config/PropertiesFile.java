@@ -1,4 +1,4 @@
-package io.bowline.raft;
+package io.bowline.raft.host.config;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,12 +11,12 @@ import java.nio.file.Path;
 import java.util.Properties;
 
 /** Reads a properties file in any of the encodings in which common editors save it. */
-final class PropertiesFile {
+public final class PropertiesFile {
   private static final int MAX_BYTES = 1 << 20;
 
   private PropertiesFile() {}
 
-  static Properties read(Path file) throws IOException {
+  public static Properties read(Path file) throws IOException {
     if (Files.isDirectory(file)) {
       throw new IOException(file + " is a directory: give the path of a properties file");
     }

@@ -1,5 +1,6 @@
-package io.bowline.raft;
+package io.bowline.raft.host;
 
+import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.runtime.scrub.ReplicaRepairer;
 import io.bowline.raft.runtime.scrub.ScrubTarget;
 import io.bowline.raft.storage.StoredFile;
@@ -8,7 +9,7 @@ import java.util.List;
 import java.util.Objects;
 
 /** Presents the shared log of a host directory to the scrubber. */
-record SharedLogScrubTarget(SharedLog log, GroupRegistry nodes) implements ScrubTarget {
+record SharedLogScrubTarget(SharedLog log, OpenGroups nodes) implements ScrubTarget {
   @Override
   public List<StoredFile> files() {
     return log.storedFiles();
@@ -17,7 +18,7 @@ record SharedLogScrubTarget(SharedLog log, GroupRegistry nodes) implements Scrub
   @Override
   public List<ReplicaRepairer> replicas() {
     return log.openGroups().stream()
-        .map(nodes.open::get)
+        .map(nodes::replica)
         .filter(Objects::nonNull)
         .map(node -> node.runtime().repairer())
         .filter(ReplicaRepairer::isOpen)

@@ -1,10 +1,7 @@
-package io.bowline.raft;
+package io.bowline.raft.host.rebuild;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.host.rebuild.MembershipPoll;
-import io.bowline.raft.host.rebuild.RebuildDecision;
-import io.bowline.raft.host.rebuild.ReplacementService;
-import io.bowline.raft.host.rebuild.ReplicaReplacer;
+import io.bowline.raft.host.common.HostException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -42,10 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The first three steps block the opening thread. After a crash, the next start continues from
  * the journal, even if rebuilding has been turned off. Thread-safe for different directories.
  */
-final class DirectoryRebuilder {
-  // Logs under the name of the public class that users know.
-  private static final GuardedLogger LOG = GuardedLogger.of(RaftHost.class);
-
+public final class DirectoryRebuilder {
   /** A disk that keeps corrupting data needs an operator, not another copy of the data. */
   private static final int MAX_REBUILDS = 3;
 
@@ -68,8 +62,8 @@ final class DirectoryRebuilder {
   }
 
   /** Opens a directory in the ordinary way. It must change nothing if the directory is corrupt. */
-  interface Opener<T> {
-    T open() throws RaftException;
+  public interface Opener<T> {
+    T open() throws HostException;
   }
 
   /**
@@ -78,7 +72,8 @@ final class DirectoryRebuilder {
    * @param group its only group, or null for a host directory
    * @param peers the addresses that the application has configured, if any
    */
-  record Target(Path path, @Nullable GroupId group, Map<NodeId, String> peers, Layout layout) {}
+  public record Target(
+      Path path, @Nullable GroupId group, Map<NodeId, String> peers, Layout layout) {}
 
   private record Inquiry(MembershipPoll poll, AtomicLong lastUsedNanos) {}
 
@@ -86,6 +81,7 @@ final class DirectoryRebuilder {
 
   private final NodeId self;
   private final NodeEnvironment environment;
+  private final GuardedLogger logger;
   private final ReplacementService service;
   private final ReplicaReplacer.LocalReplicas local;
 
@@ -95,28 +91,30 @@ final class DirectoryRebuilder {
   private final Map<Path, Inquiry> inquiries = new ConcurrentSkipListMap<>();
   private final Map<Path, Rebuild> rebuilds = new ConcurrentSkipListMap<>();
 
-  DirectoryRebuilder(
+  public DirectoryRebuilder(
       NodeId self,
       NodeEnvironment environment,
+      GuardedLogger logger,
       ReplacementService service,
       ReplicaReplacer.LocalReplicas local,
       @Nullable Duration maxWait) {
     this.self = self;
     this.environment = environment;
+    this.logger = logger;
     this.service = service;
     this.local = local;
     this.maxWait = maxWait;
   }
 
   /** Whether the group's replica on this host is in a directory that is being rebuilt. */
-  boolean isRebuilding(GroupId group) {
+  public boolean isRebuilding(GroupId group) {
     return rebuilds.values().stream().anyMatch(rebuild -> rebuild.groups().contains(group));
   }
 
-  <T> T open(Target target, Opener<T> opener) throws RaftException {
+  public <T> T open(Target target, Opener<T> opener) throws HostException {
     try {
       return continueAndOpen(target, opener);
-    } catch (RaftException first) {
+    } catch (HostException first) {
       if (maxWait == null || !isCorruption(first)) {
         throw first;
       }
@@ -124,7 +122,7 @@ final class DirectoryRebuilder {
     // Read everything again, because a faulty cable or memory can garble one read of intact data.
     try {
       return continueAndOpen(target, opener);
-    } catch (RaftException second) {
+    } catch (HostException second) {
       if (!isCorruption(second)) {
         throw second;
       }
@@ -134,17 +132,17 @@ final class DirectoryRebuilder {
   }
 
   /** Either step can find corruption, because an interrupted rebuild reopens the new files. */
-  private <T> T continueAndOpen(Target target, Opener<T> opener) throws RaftException {
+  private <T> T continueAndOpen(Target target, Opener<T> opener) throws HostException {
     continueRebuild(target);
     return opener.open();
   }
 
-  private static boolean isCorruption(RaftException failure) {
+  private static boolean isCorruption(HostException failure) {
     return failure.getCause() instanceof StorageException cause && cause.isCorrupt();
   }
 
   @SuppressWarnings("try") // the lock is held but never referenced
-  private void beginRebuild(Target target, RaftException damage) throws RaftException {
+  private void beginRebuild(Target target, HostException damage) throws HostException {
     try (Closeable lock = lock(target)) {
       Rebuild interrupted = rebuilds.remove(target.path());
       if (interrupted != null) {
@@ -172,7 +170,7 @@ final class DirectoryRebuilder {
       RebuildDecision.Contents contents = target.layout().inspect().including(journal.replicas());
       RebuildDecision decision = awaitDecision(target, contents);
       if (decision.obstacle() != null) {
-        throw notRebuilt(RaftException.Reason.REBUILD_NOT_AGREED, damage, decision.obstacle());
+        throw notRebuilt(HostException.Reason.REBUILD_NOT_AGREED, damage, decision.obstacle());
       }
       if (!contents.isComplete()) {
         log(target)
@@ -187,14 +185,14 @@ final class DirectoryRebuilder {
       journal.begin(decision.replicas());
       log(target).info("the leaders agreed; setting the corrupt files aside", "in", journal.root());
     } catch (IOException e) {
-      throw notRebuilt(RaftException.Reason.OTHER, damage, String.valueOf(e.getMessage()));
+      throw notRebuilt(HostException.Reason.OTHER, damage, String.valueOf(e.getMessage()));
     }
   }
 
-  private static RaftException notRebuilt(
-      RaftException.Reason reason, RaftException damage, String why) {
-    RaftException refusal =
-        new RaftException(
+  private static HostException notRebuilt(
+      HostException.Reason reason, HostException damage, String why) {
+    HostException refusal =
+        new HostException(
             reason, "cannot rebuild the directory from peers: " + why + ". " + damage.getMessage());
     refusal.initCause(damage.getCause());
     return refusal;
@@ -235,7 +233,7 @@ final class DirectoryRebuilder {
 
   /** Carries out the remaining steps of the rebuild that the journal records, if there is one. */
   @SuppressWarnings("try") // the lock is held but never referenced
-  private void continueRebuild(Target target) throws RaftException {
+  private void continueRebuild(Target target) throws HostException {
     try {
       RebuildJournal journal = journal(target);
       if (journal.phase() == Phase.MOVING) {
@@ -254,7 +252,7 @@ final class DirectoryRebuilder {
         startReplacing(target, journal);
       }
     } catch (IOException e) {
-      throw RaftException.of(StorageException.of(target.path() + " cannot be opened", e));
+      throw HostException.of(StorageException.of(target.path() + " cannot be opened", e));
     }
   }
 
@@ -317,6 +315,6 @@ final class DirectoryRebuilder {
   }
 
   private GuardedLogger log(Target target) {
-    return LOG.withContext(self, target.group());
+    return logger.withContext(self, target.group());
   }
 }

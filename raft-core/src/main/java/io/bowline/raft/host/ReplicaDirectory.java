@@ -1,0 +1,465 @@
+package io.bowline.raft.host;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.host.common.HostException;
+import io.bowline.raft.host.common.OpenGroups;
+import io.bowline.raft.host.common.OpenGroups.Replica;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.scrub.ScrubTarget;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.shared.DestroyJournal;
+import io.bowline.raft.storage.shared.SharedLog;
+import io.bowline.raft.transport.Transport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens, creates and destroys the replicas of one host directory. The operations run on the
+ * lifecycle stage. Each returns a future with an error message, which is empty on success.
+ *
+ * <p>Thread-safe.
+ */
+public final class ReplicaDirectory {
+  /**
+   * Opens replicas in this directory as the application's {@code GroupFactory} describes them. The
+   * calls block. With {@code quiet}, a replica logs its start at DEBUG.
+   */
+  public interface Application {
+    /** Bootstraps a replica, or creates a joining replica if {@code initial} is null. */
+    void create(GroupId group, @Nullable Membership initial) throws Exception;
+
+    void resume(GroupId group, boolean quiet) throws Exception;
+
+    void bootstrapOrResume(GroupId group, Membership initial, boolean quiet) throws Exception;
+
+    /** Deletes the application's own data for a destroyed replica. */
+    void destroyed(GroupId group) throws Exception;
+  }
+
+  /** A blocking operation that opens or destroys a replica. */
+  private interface ReplicaOperation {
+    void run() throws Exception;
+  }
+
+  private static final int MAX_FULLY_LOGGED_STARTS = 8;
+
+  /** A log needs three segments and a spare beyond its live data. */
+  private static final int AMPLE_FREE_SEGMENTS = 4;
+
+  private final NodeId self;
+  private final NodeEnvironment environment;
+  private final Transport transport;
+  private final GuardedLogger logger;
+  private final Path path;
+  private final double ampleFreeBytes;
+  private final SharedLog log;
+  private final DestroyJournal journal;
+  private final ScrubTarget scrubTarget;
+  private final Application application;
+  private final OpenGroups openGroups;
+  private final List<ReplicaDirectory> directories;
+  private final ReplicaRequestGuard requestGuard;
+
+  /** The groups with an operation in progress, each with a description of its current step. */
+  private final Map<GroupId, Supplier<String>> operations = new ConcurrentHashMap<>();
+
+  private final Set<PacedGroupOpener> openers = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
+
+  /**
+   * Reads the directory's journal of destroyed replicas. {@code directories} is the host's live
+   * list.
+   */
+  public ReplicaDirectory(
+      NodeId self,
+      NodeEnvironment environment,
+      Transport transport,
+      GuardedLogger logger,
+      Path path,
+      StorageOptions options,
+      SharedLog log,
+      Application application,
+      OpenGroups openGroups,
+      List<ReplicaDirectory> directories,
+      ReplicaRequestGuard requestGuard)
+      throws StorageException {
+    this.self = self;
+    this.environment = environment;
+    this.transport = transport;
+    this.logger = logger;
+    this.path = path;
+    this.log = log;
+    this.application = application;
+    this.openGroups = openGroups;
+    this.directories = directories;
+    this.requestGuard = requestGuard;
+    this.ampleFreeBytes = (double) AMPLE_FREE_SEGMENTS * options.segmentBytes();
+    this.journal = new DestroyJournal(environment.disk(), path);
+    this.scrubTarget = new SharedLogScrubTarget(log, openGroups);
+  }
+
+  public ScrubTarget scrubTarget() {
+    return scrubTarget;
+  }
+
+  SortedSet<GroupId> groups() {
+    return log.groups();
+  }
+
+  /** Opens the stored groups that are not open yet, and returns the result for each. */
+  public Map<GroupId, CompletableFuture<String>> resumeAll(IntConsumer progress) {
+    return openPaced(groups(), application::resume, progress);
+  }
+
+  /**
+   * Like {@link #resumeAll}, but opens the given groups and bootstraps those that are not stored.
+   */
+  public Map<GroupId, CompletableFuture<String>> bootstrapOrResumeAll(
+      Map<GroupId, Membership> initial, IntConsumer progress) {
+    Map<GroupId, Membership> members = new TreeMap<>(initial);
+    return openPaced(
+        members.keySet(),
+        (group, quiet) -> {
+          finishDestroy(group);
+          application.bootstrapOrResume(
+              group, Objects.requireNonNull(members.get(group), "initial members"), quiet);
+        },
+        progress);
+  }
+
+  private interface GroupOpener {
+    void open(GroupId group, boolean quiet) throws Exception;
+  }
+
+  private Map<GroupId, CompletableFuture<String>> openPaced(
+      Set<GroupId> wanted, GroupOpener opening, IntConsumer progress) {
+    Set<GroupId> all = new TreeSet<>(wanted);
+    all.removeIf(this::isOpen);
+    Set<GroupId> fullyLogged = new TreeSet<>(all.stream().limit(MAX_FULLY_LOGGED_STARTS).toList());
+    if (all.size() > fullyLogged.size()) {
+      long stored = groups().stream().filter(all::contains).count();
+      logger
+          .withContext(self, null)
+          .info(
+              "opening "
+                  + all.size()
+                  + " groups; all but the first "
+                  + fullyLogged.size()
+                  + " log their start at DEBUG",
+              "stored",
+              stored,
+              "new",
+              all.size() - stored);
+    }
+    PacedGroupOpener opener =
+        new PacedGroupOpener(
+            self,
+            environment,
+            transport,
+            openGroups,
+            all,
+            group -> run(group, () -> opening.open(group, !fullyLogged.contains(group))),
+            progress);
+    openers.add(opener);
+    if (closed) {
+      opener.stop();
+    }
+    Map<GroupId, CompletableFuture<String>> problems = opener.start();
+    var unused =
+        CompletableFuture.allOf(problems.values().toArray(new CompletableFuture<?>[0]))
+            .thenRun(() -> openers.remove(opener));
+    return problems;
+  }
+
+  /** Runs the operation in the background. The result is an error message, or empty on success. */
+  private CompletableFuture<String> run(GroupId group, ReplicaOperation work) {
+    operations.put(group, () -> "the operation is queued behind those of other groups");
+    CompletableFuture<String> problem = new CompletableFuture<>();
+    environment
+        .executor(Stage.LIFECYCLE)
+        .execute(
+            () -> {
+              operations.put(
+                  group,
+                  () -> "the host is waiting for its disk, the GroupFactory or the state machine");
+              String why = "";
+              try {
+                work.run();
+              } catch (Exception e) {
+                why = e.getMessage() == null ? e.toString() : e.getMessage();
+              } catch (Error e) {
+                why = e.toString();
+                throw e; // Rethrow the error so that the executor logs its stack trace.
+              } finally {
+                operations.remove(group);
+                problem.complete(why);
+              }
+            });
+    return problem;
+  }
+
+  private boolean isOpen(GroupId group) {
+    return openGroups.replica(group) != null;
+  }
+
+  boolean holds(GroupId group) {
+    return groups().contains(group);
+  }
+
+  /**
+   * Returns the incarnation (the unique storage ID) of the group's replica, or null if this
+   * directory has no such replica. Does no I/O.
+   */
+  @Nullable Incarnation incarnation(GroupId group) {
+    try {
+      return log.storageProvider(group).owner().incarnation();
+    } catch (StorageException absent) {
+      return null;
+    }
+  }
+
+  /**
+   * Whether a replica of the group was destroyed here and {@code GroupFactory.destroyed}, which
+   * deletes the application's own data for it, has not succeeded yet.
+   */
+  boolean awaitsCleanup(GroupId group) {
+    return journal.contains(group);
+  }
+
+  boolean hasEverDestroyed() {
+    return journal.wasEverUsed();
+  }
+
+  /** Describes the running operation on the group, or returns null if there is none. */
+  @Nullable String describeOperation(GroupId group) {
+    Supplier<String> step = operations.get(group);
+    return step == null ? null : step.get();
+  }
+
+  /** Returns the bootstrap ID of the group's replica, or null if it has none yet. Does no I/O. */
+  @Nullable FoundingId bootstrapId(GroupId group) {
+    try {
+      Founding founding = log.storageProvider(group).owner().founding();
+      return founding.isComplete() ? founding.id() : null;
+    } catch (StorageException absent) {
+      return null;
+    }
+  }
+
+  /**
+   * Bootstraps a replica, or creates a joining replica if {@code initial} is null, in the host's
+   * most suitable directory. If this directory holds a replica that an identical request could have
+   * created, that replica is kept, and opened if necessary.
+   */
+  CompletableFuture<String> createReplica(GroupId group, @Nullable Membership initial) {
+    // A replica that has met another group of its name stays out of bootstrap until it is reopened
+    // (identity.md rule 7). That group may have been destroyed since.
+    Replica node = openGroups.replica(group);
+    boolean reopens =
+        node != null
+            && initial != null
+            && holds(group)
+            && bootstrapId(group) == null
+            && node.runtime().bootstrapStatus().stopped() != null;
+    return closeAndRun(group, reopens ? node : null, () -> openReplica(group, initial));
+  }
+
+  private void openReplica(GroupId group, @Nullable Membership initial) throws Exception {
+    finishDestroy(group);
+    if (!holds(group)) {
+      chooseDirectory().application.create(group, initial);
+      return;
+    }
+    Identity found = log.storageProvider(group).owner();
+    if (initial == null ? !found.past().joined() : found.list().listHash() != initial.listHash()) {
+      FoundingId bootstrapId = bootstrapId(group);
+      throw new HostException(
+          "the host already has a different replica of group '"
+              + group
+              + (bootstrapId == null ? "'" : "', with bootstrap ID " + bootstrapId)
+              + ". Destroy that first");
+    } else if (!isOpen(group)) {
+      application.resume(group, false);
+    }
+  }
+
+  /** Returns the directory with the fewest groups among those with the most headroom. Blocks. */
+  private ReplicaDirectory chooseDirectory() {
+    record Candidate(ReplicaDirectory directory, double headroom, int groups) {}
+    return directories.stream()
+        .map(one -> new Candidate(one, one.headroom(), one.groups().size()))
+        .min(
+            Comparator.comparingDouble(Candidate::headroom)
+                .reversed()
+                .thenComparingInt(Candidate::groups))
+        .map(Candidate::directory)
+        .orElse(this);
+  }
+
+  /**
+   * Rates the room for a new group, from 0 for no free space to 1 for {@link #AMPLE_FREE_SEGMENTS}
+   * or more. The result is negative if the log cannot be written now.
+   */
+  private double headroom() {
+    if (!log.isWritable() || log.isShortOfSpace()) {
+      return -1;
+    }
+    try {
+      return Math.min(1, environment.disk().usableBytes(path) / ampleFreeBytes);
+    } catch (IOException unknown) {
+      return 0;
+    }
+  }
+
+  /** Like {@link #run}, but first closes the node, if there is one. */
+  private CompletableFuture<String> closeAndRun(
+      GroupId group, @Nullable Replica node, ReplicaOperation work) {
+    if (node == null) {
+      return run(group, work);
+    }
+    operations.put(
+        group,
+        () -> {
+          String blocker = node.runtime().closeBlocker();
+          return "the replica is closing" + (blocker == null ? "" : ", and " + blocker);
+        });
+    return node.closer().get().thenCompose(closed -> run(group, work));
+  }
+
+  /**
+   * Closes and erases this directory's replica of the group, and then asks the application to
+   * delete its own data. Fails if the replica has a different bootstrap ID, because it then belongs
+   * to another group with the same name.
+   *
+   * @param incarnation the storage ID of the replica to erase; if null, nothing is erased, and only
+   *     the unfinished cleanup of an earlier destroy request is run
+   */
+  public CompletableFuture<String> destroy(
+      GroupId group, FoundingId bootstrapId, @Nullable Incarnation incarnation) {
+    String other = reasonNotToDestroy(group, bootstrapId);
+    return closeAndRun(
+        group,
+        other == null ? openGroups.replica(group) : null,
+        () -> {
+          if (other != null) {
+            throw new HostException(other);
+          }
+          if (incarnation != null && incarnation.equals(incarnation(group))) {
+            log.runWithReserve(() -> journal.begin(group, incarnation));
+            requestGuard.recordChange(group);
+            log.destroy(group);
+            journal.confirm(group);
+          }
+          finishDestroy(group);
+        });
+  }
+
+  /**
+   * Calls {@code GroupFactory.destroyed} if the application has not yet deleted its own data for a
+   * destroyed replica of the group. Blocks until that call returns.
+   */
+  private void finishDestroy(GroupId group) throws HostException, StorageException {
+    if (!journal.contains(group)) {
+      return;
+    }
+    // Do not ask the application to delete its data if this host has a replica of the group,
+    // because that replica uses the data. This happens if the destroy was recorded but never
+    // carried out, or if the group has since been created again, manually or by an older release.
+    boolean hasReplica =
+        holds(group) || isOpen(group) || directories.stream().anyMatch(other -> other.holds(group));
+    if (!hasReplica) {
+      if (journal.isInDoubt(group)) {
+        throw new HostException(
+            "a log write failed while group '"
+                + group
+                + "' was being destroyed. Restart the host and repeat the request");
+      }
+      notifyDestroyed(group);
+    }
+    journal.remove(group);
+  }
+
+  private void notifyDestroyed(GroupId group) throws HostException {
+    boolean wasInterrupted = Thread.currentThread().isInterrupted();
+    try {
+      application.destroyed(group);
+    } catch (Exception | Error e) {
+      throw new HostException(
+          "the replica of group '"
+              + group
+              + "' is erased, but GroupFactory.destroyed threw "
+              + e
+              + ". Fix the cause and repeat the request",
+          e);
+    } finally {
+      UserCodeGuard.clearInterrupt(wasInterrupted);
+    }
+  }
+
+  /**
+   * Asks the application to delete its data for each replica whose destruction was interrupted, for
+   * example by a crash. A failure affects only that group, so it is logged and the directory still
+   * opens.
+   */
+  public void finishInterruptedDestroys() {
+    for (GroupId group : journal.groups()) {
+      try {
+        finishDestroy(group);
+      } catch (HostException | StorageException e) {
+        logger
+            .withContext(self, group)
+            .warn(e, "cleanup of a destroyed replica failed; destroy the group again to retry");
+      }
+    }
+  }
+
+  private @Nullable String reasonNotToDestroy(GroupId group, FoundingId expected) {
+    if (!holds(group)) {
+      return isOpen(group)
+          ? "the host's replica of group '" + group + "' is not stored in a host directory"
+          : null;
+    }
+    try {
+      Founding found = log.storageProvider(group).owner().founding();
+      return found.isComplete() && !expected.equals(found.id())
+          ? "the host's replica of group '"
+              + group
+              + "' has bootstrap ID "
+              + found.id()
+              + ", not "
+              + expected
+          : null;
+    } catch (StorageException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  public void close() {
+    log.close();
+    closed = true;
+    openers.forEach(PacedGroupOpener::stop);
+  }
+}

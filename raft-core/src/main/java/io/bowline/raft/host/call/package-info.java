@@ -1,0 +1,8 @@
+/**
+ * Turns the calls of {@code RaftNode} and the requests of remote clients into requests of the
+ * runtime, and delivers their outcomes.
+ */
+@NullMarked
+package io.bowline.raft.host.call;
+
+import org.jspecify.annotations.NullMarked;
