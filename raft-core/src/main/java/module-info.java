@@ -18,7 +18,7 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   exports io.bowline.raft.bootstrap to
       io.bowline.raft.testkit;
-  exports io.bowline.raft.multigroup to
+  exports io.bowline.raft.host.common to
       io.bowline.raft.testkit;
   exports io.bowline.raft.host.rebuild to
       io.bowline.raft.testkit;
@@ -60,8 +60,6 @@ module io.bowline.raft {
   opens io.bowline.raft.disk to
       io.bowline.raft.testkit;
   opens io.bowline.raft.bootstrap to
-      io.bowline.raft.testkit;
-  opens io.bowline.raft.multigroup to
       io.bowline.raft.testkit;
   opens io.bowline.raft.storage.shared to
       io.bowline.raft.testkit;

@@ -2,14 +2,14 @@ package io.bowline.raft;
 
 import io.bowline.raft.host.HostCallbacks;
 import io.bowline.raft.host.ReplicaRequestSender;
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostMessage.Reply;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.FoundingStatus;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.HostMessage.Reply;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.time.Duration;
 import java.util.Collection;

@@ -99,7 +99,6 @@ class ArchitectureTest {
   static final ArchRule hostDoesNotUsePublicApi =
       mayUse(
           RAFT + ".host..",
-          RAFT + ".multigroup",
           RAFT + ".core",
           RAFT + ".disk",
           RAFT + ".logging",

@@ -3,6 +3,8 @@ package io.bowline.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostMessageCodec;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
@@ -12,8 +14,6 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.HostMessageCodec;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.StorageFixture;

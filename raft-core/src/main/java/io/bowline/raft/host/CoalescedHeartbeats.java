@@ -2,12 +2,12 @@ package io.bowline.raft.host;
 
 import io.bowline.raft.core.CoreConfig;
 import io.bowline.raft.core.Effect;
+import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.runtime.QuiescentGroups;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.transport.Transport;

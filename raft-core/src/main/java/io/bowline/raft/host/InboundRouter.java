@@ -1,5 +1,6 @@
 package io.bowline.raft.host;
 
+import io.bowline.raft.host.common.HostMessageCodec;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.ClientReply;
@@ -10,7 +11,6 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.multigroup.HostMessageCodec;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.transport.GroupLink;

@@ -2,14 +2,14 @@ package io.bowline.raft.host;
 
 import io.bowline.raft.host.balance.LeaderBalanceAgent;
 import io.bowline.raft.host.balance.LocalLeadershipReporter;
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostMessageCodec;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.rebuild.ReplacementService;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.HostMessageCodec;
 import io.bowline.raft.runtime.HostResources;
 import io.bowline.raft.runtime.ReceiveBudget;
 import io.bowline.raft.runtime.exec.NodeEnvironment;

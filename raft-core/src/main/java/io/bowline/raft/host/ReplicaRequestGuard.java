@@ -1,7 +1,7 @@
 package io.bowline.raft.host;
 
+import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.multigroup.HostMessage;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;

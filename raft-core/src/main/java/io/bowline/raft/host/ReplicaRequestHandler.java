@@ -1,6 +1,7 @@
 package io.bowline.raft.host;
 
 import io.bowline.raft.host.ReplicaRequestGuard.Verdict;
+import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.model.Founding;
@@ -9,7 +10,6 @@ import io.bowline.raft.model.FoundingStatus;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.runtime.NodeRuntime;
 import java.util.Comparator;
 import java.util.List;

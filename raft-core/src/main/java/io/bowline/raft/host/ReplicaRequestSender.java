@@ -1,12 +1,12 @@
 package io.bowline.raft.host;
 
+import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.util.Map;
 import java.util.TreeMap;

@@ -3,8 +3,8 @@ package io.bowline.raft.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.host.ReplicaRequestGuard.Verdict;
+import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.multigroup.HostMessage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

@@ -1,10 +1,10 @@
 package io.bowline.raft.host.balance;
 
+import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageSender;
+import io.bowline.raft.host.common.LeaderReport;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.LeaderReport;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.bowline.raft.host.balance;
 
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.LeaderReport;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.LeaderReport;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

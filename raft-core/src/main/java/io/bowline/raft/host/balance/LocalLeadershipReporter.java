@@ -1,6 +1,8 @@
 package io.bowline.raft.host.balance;
 
 import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.LeaderReport;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.GroupId;
@@ -9,8 +11,6 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.TransferOutcome;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.LeaderReport;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.util.ArrayList;
 import java.util.Iterator;

@@ -1,7 +1,6 @@
 package io.bowline.raft.host.common;
 
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.HostMessage;
 
 /**
  * Sends host messages to another host or to this one, without a delivery guarantee. Thread-safe and

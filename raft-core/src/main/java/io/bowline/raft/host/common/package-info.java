@@ -1,6 +1,6 @@
 /**
- * The types that all host services use: the view of the open groups, and the sender of host
- * messages.
+ * The types that all host services use: the messages between hosts, the view of the open groups,
+ * and {@code HostException}.
  */
 @NullMarked
 package io.bowline.raft.host.common;

@@ -1,12 +1,12 @@
 package io.bowline.raft.host.rebuild;
 
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostMessage.MembershipReport;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.HostMessage.MembershipReport;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.storage.common.LostReplica;

@@ -1,6 +1,10 @@
 package io.bowline.raft.host.rebuild;
 
 import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostMessage.MembershipQuery;
+import io.bowline.raft.host.common.HostMessage.MembershipReport;
+import io.bowline.raft.host.common.HostMessage.ReplaceReplica;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
@@ -14,10 +18,6 @@ import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.HostMessage.MembershipQuery;
-import io.bowline.raft.multigroup.HostMessage.MembershipReport;
-import io.bowline.raft.multigroup.HostMessage.ReplaceReplica;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.request.AdminRequests;
 import io.bowline.raft.runtime.request.Query;

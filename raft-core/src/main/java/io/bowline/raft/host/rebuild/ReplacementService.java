@@ -1,5 +1,6 @@
 package io.bowline.raft.host.rebuild;
 
+import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.logging.GuardedLogger;
@@ -8,7 +9,6 @@ import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.HostMessage;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.storage.common.LostReplica;

@@ -2,10 +2,10 @@ package io.bowline.raft.host.balance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.LeaderReport;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.LeaderReport;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.groups;
 
-import io.bowline.raft.multigroup.HostMessage;
+import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.testkit.simulation.Names;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

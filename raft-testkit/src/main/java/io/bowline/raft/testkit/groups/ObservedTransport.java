@@ -1,12 +1,12 @@
 package io.bowline.raft.testkit.groups;
 
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostMessageCodec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.HostMessageCodec;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.Transport;
 import io.bowline.raft.transport.TransportHandler;

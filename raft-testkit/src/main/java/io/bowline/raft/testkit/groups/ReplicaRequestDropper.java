@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.groups;
 
-import io.bowline.raft.multigroup.HostMessage;
+import io.bowline.raft.host.common.HostMessage;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;

@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.network;
 
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostMessageCodec;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.multigroup.HostMessage;
-import io.bowline.raft.multigroup.HostMessageCodec;
 import io.bowline.raft.testkit.simulation.Event;
 
 /** A host-to-host message in transit, as opposed to the Raft message of one group. */

@@ -1,4 +1,4 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host.common;
 
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;

@@ -1,4 +1,4 @@
-package io.bowline.raft.multigroup;
+package io.bowline.raft.host.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
