@@ -21,7 +21,7 @@ class LogIndexLimiterTest {
   private static final long LIMIT = (long) MAX_WRITES * SharedLog.INDEX_BYTES_PER_WRITE;
 
   @Test
-  void busyGroupsCompactLongBeforeTheirSnapshotIntervalAndAQuietOneIsLeftAlone(@TempDir Path root)
+  void largeGroupsCompactLongBeforeTheirSnapshotIntervalAndASmallOneIsLeftAlone(@TempDir Path root)
       throws Exception {
     try (OneNodeGroups groups = new OneNodeGroups(root)) {
       RaftHost host = groups.host(builder -> {});
@@ -54,6 +54,20 @@ class LogIndexLimiterTest {
                 return host.indexLimiter.indexBytes() <= LIMIT;
               });
       assertThat(nodes.get(0).runtime().snapshots().newest()).isNull();
+
+      // One snapshot frees nothing. A group that stays idle after it must still be able to shrink.
+      RaftNode<String, Long> idle = nodes.get(0);
+      host.indexLimiter.setLimit(Long.MAX_VALUE);
+      for (int i = 0; i < 2 * MAX_WRITES; i++) {
+        committed(idle.propose("x"));
+      }
+      host.indexLimiter.setLimit(LIMIT);
+      await()
+          .until(
+              () -> {
+                write.run();
+                return host.indexLimiter.indexBytes() <= LIMIT;
+              });
     }
   }
 }

@@ -86,7 +86,7 @@ public final class LogIndexLimiter {
       }
       Replica node = nodes.replica(share.getKey());
       if (node != null && node.supportsSnapshots()) {
-        node.runtime().snapshot(outcome -> {}); // the node logs a failure, and is asked again
+        node.runtime().repairer().shrinkLog();
         remaining -= share.getValue();
       }
     }

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.scrub;
 
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.RaftEvent;
 import io.bowline.raft.model.SnapshotOutcome;
@@ -140,6 +141,24 @@ public final class ReplicaRepairer implements ScrubTarget {
       apply.requestSnapshot(outcome -> onSnapshot(outcome, index));
     }
     return snapshotFailure;
+  }
+
+  /**
+   * Takes a snapshot so that the log can be compacted. The log is normally kept from the older
+   * snapshot, which an idle replica would never replace. If no entry was applied since the newest
+   * one, that fallback is therefore given up.
+   */
+  public void shrinkLog() {
+    SnapshotFiles snapshots = Objects.requireNonNull(storage.snapshots());
+    List<EntryId> before = snapshots.kept();
+    apply.requestSnapshot(
+        outcome -> { // the node logs a failure
+          if (outcome instanceof SnapshotOutcome.Taken taken
+              && before.stream().anyMatch(last -> last.index() == taken.index())) {
+            snapshots.discardBefore(taken.index());
+            writer.compact(taken.index());
+          }
+        });
   }
 
   /** The snapshot of an earlier repair may have been found corrupt since. */
