@@ -8,6 +8,7 @@ import io.bowline.raft.host.config.RestorePrecheck;
 import io.bowline.raft.host.config.StoragePrecheck;
 import io.bowline.raft.host.rebuild.DirectoryRebuilder;
 import io.bowline.raft.host.rebuild.GroupDirectoryLayout;
+import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
@@ -501,6 +502,7 @@ public final class GroupBuilder<C, R> {
             host.services.requestBudget,
             host.services.sharedResources(config.electionTimeout(), usesSharedLog));
 
+    BlockedCallDetector.Call call = environment.guard().watch("loading the stored state");
     try {
       if (!opened.identity().founding().mayHaveLog() && host.rebuilder.isRebuilding(group)) {
         ReplicatedState.invalidateDurableState(adapter, opened);
@@ -508,6 +510,8 @@ public final class GroupBuilder<C, R> {
       return new RaftNode<>(host, group, config, new NodeRuntime(setup), adapter, storageName());
     } catch (StorageException e) {
       throw HostException.of(e);
+    } finally {
+      call.end();
     }
   }
 }

@@ -4,7 +4,9 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.HostCallbacks;
 import io.bowline.raft.host.ReplicaDirectory;
 import io.bowline.raft.host.common.HostException;
+import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.logging.NodeLogContext;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -168,11 +170,30 @@ public final class HostDirectory {
 
     @Override
     public void destroyed(GroupId group) throws Exception {
-      factory.destroyed(host, group);
+      BlockedCallDetector.Call call = watch(group);
+      try {
+        factory.destroyed(host, group);
+      } finally {
+        call.end();
+      }
     }
 
     private GroupBuilder<?, ?> describe(GroupId group) {
-      return factory.describe(host, group).storage(log.storageProvider(group));
+      BlockedCallDetector.Call call = watch(group);
+      try {
+        return factory.describe(host, group).storage(log.storageProvider(group));
+      } finally {
+        call.end();
+      }
+    }
+
+    private BlockedCallDetector.Call watch(GroupId group) {
+      return host.environment()
+          .blockedCalls()
+          .begin(
+              "the GroupFactory",
+              new NodeLogContext(host.node(), group),
+              BlockedCallDetector.SHORT_CALL_SECONDS);
     }
   }
 }

@@ -35,7 +35,7 @@ class ArchitectureTest {
           "io.bowline.raft.host.config.PropertiesFile",
           "io.bowline.raft.disk.OpenRetry",
           "io.bowline.raft.disk.ShortageException",
-          "io.bowline.raft.runtime.exec.BlockedCallDetector",
+          "io.bowline.raft.logging.BlockedCallDetector",
           "io.bowline.raft.disk.LocalDiskFile",
           "io.bowline.raft.disk.ReadAheadFile",
           "io.bowline.raft.disk.ReadAheadScanner",

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
@@ -8,7 +9,6 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.exec.Actor;
-import io.bowline.raft.runtime.exec.BlockedCallDetector;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.NodeEnvironment;

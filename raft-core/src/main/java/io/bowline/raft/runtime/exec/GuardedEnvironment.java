@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.exec;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.exec;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;

@@ -3,6 +3,7 @@ package io.bowline.raft.runtime.exec;
 import io.bowline.raft.core.FailoverWarmup;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.threads.DaemonThreadFactory;
 import java.security.SecureRandom;
 import java.util.EnumMap;

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.exec;
 
+import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.logging.NodeLogContext;

@@ -5,6 +5,7 @@ import com.google.common.collect.MapMaker;
 import io.bowline.raft.grpc.Authenticator;
 import io.bowline.raft.grpc.Authorizer;
 import io.bowline.raft.grpc.Caller;
+import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.transport.LocalNode;
@@ -22,6 +23,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +38,11 @@ public final class AccessControl {
   public static final String BEARER = "Bearer ";
 
   private static final Caller ANONYMOUS = new Caller(Caller.Role.CLIENT, "anybody");
+
+  /** The user's checks run on network threads, where blocking stalls many connections. */
+  private static final BlockedCallDetector BLOCKED_CALLS =
+      new BlockedCallDetector(
+          CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run)::execute);
 
   /** The gRPC services that a host exposes. */
   public enum Endpoint {
@@ -267,12 +275,19 @@ public final class AccessControl {
   }
 
   private static String nameOf(Authenticator authenticator, String token) throws RejectedException {
+    BlockedCallDetector.Call call = watch("the Authenticator");
     try {
       return authenticator.nameOf(token).orElseThrow(() -> new RejectedException("invalid token"));
       // Do not report the exception's message, which may contain the client's secret token.
     } catch (RuntimeException | Error e) {
       throw new RejectedException("the authenticator threw " + e.getClass().getName());
+    } finally {
+      call.end();
     }
+  }
+
+  private static BlockedCallDetector.Call watch(String source) {
+    return BLOCKED_CALLS.begin(source, null, BlockedCallDetector.SHORT_CALL_SECONDS);
   }
 
   /**
@@ -297,6 +312,7 @@ public final class AccessControl {
 
   /** Returns why the caller may not use the group, or null if it may. */
   public @Nullable String denialReason(Caller caller, GroupId group) {
+    BlockedCallDetector.Call call = watch("the Authorizer");
     try {
       return authorizer.allows(caller, group)
           ? null
@@ -307,6 +323,8 @@ public final class AccessControl {
           + group
           + "': the authorizer threw "
           + e.getClass().getName();
+    } finally {
+      call.end();
     }
   }
 

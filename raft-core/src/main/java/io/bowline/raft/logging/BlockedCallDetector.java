@@ -1,8 +1,5 @@
-package io.bowline.raft.runtime.exec;
+package io.bowline.raft.logging;
 
-import io.bowline.raft.logging.GuardedLogger;
-import io.bowline.raft.logging.LogThrottle;
-import io.bowline.raft.logging.NodeLogContext;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -13,7 +10,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs the stack of any thread of a host that stays in one call of user code for too long.
+ * Logs the stack of any thread that stays in one call of user code for too long.
  *
  * <p>Each thread counts the calls that it enters and leaves. Once a second, a check compares the
  * counts with the previous ones. Counting checks instead of time makes a call cost no clock
@@ -30,7 +27,7 @@ public final class BlockedCallDetector {
   public static final int SNAPSHOT_CALL_SECONDS = 60;
 
   /** Reports nothing. For environments whose tasks have no thread of their own. */
-  static final BlockedCallDetector DISABLED = new BlockedCallDetector(check -> {});
+  public static final BlockedCallDetector DISABLED = new BlockedCallDetector(check -> {});
 
   private static final GuardedLogger LOG = GuardedLogger.of(BlockedCallDetector.class);
 
@@ -50,7 +47,7 @@ public final class BlockedCallDetector {
   private long checks;
 
   /** Creates a detector whose {@code scheduler} runs a task after one second. */
-  BlockedCallDetector(Consumer<Runnable> scheduler) {
+  public BlockedCallDetector(Consumer<Runnable> scheduler) {
     this.scheduler = scheduler;
   }
 
@@ -58,8 +55,9 @@ public final class BlockedCallDetector {
    * Marks the current thread as being in user code until {@link Call#end}. Calls may nest.
    *
    * @param source names the code in the log; a constant
+   * @param node identifies the node in the log, or null if it is unknown
    */
-  Call begin(String source, NodeLogContext node, int limitSeconds) {
+  public Call begin(String source, @Nullable NodeLogContext node, int limitSeconds) {
     Call call = calls.get();
     if (this != DISABLED) {
       call.begin(source, node, limitSeconds);
@@ -69,7 +67,7 @@ public final class BlockedCallDetector {
   }
 
   /** Restarts the time limit of the current thread's call, if it is in one. */
-  void onProgress() {
+  public void onProgress() {
     calls.get().steps.incrementAndGet();
   }
 
@@ -110,10 +108,10 @@ public final class BlockedCallDetector {
         throttles
             .computeIfAbsent(source, any -> new LogThrottle(CHECKS_BETWEEN_WARNINGS))
             .acquire(checks);
-    if (node != null && suppressed != LogThrottle.SUPPRESSED) {
+    if (suppressed != LogThrottle.SUPPRESSED) {
       Throwable stack = new Throwable("the stack of thread " + call.thread.getName());
       stack.setStackTrace(call.thread.getStackTrace());
-      LOG.withContext(node)
+      (node == null ? LOG : LOG.withContext(node))
           .warn(
               stack,
               source
@@ -144,7 +142,7 @@ public final class BlockedCallDetector {
 
     private Call() {}
 
-    private void begin(String inner, NodeLogContext context, int limit) {
+    private void begin(String inner, @Nullable NodeLogContext context, int limit) {
       String outer = source;
       if (outer == null) {
         node = context;

@@ -1,9 +1,7 @@
-package io.bowline.raft.runtime.exec;
+package io.bowline.raft.logging;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.logging.GuardedLogger;
-import io.bowline.raft.logging.NodeLogContext;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import java.util.ArrayDeque;
