@@ -3,26 +3,25 @@ package io.bowline.raft.fuzz;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.MatchResult;
 
 /**
- * Replaces one structure of a valid directory, such as a header or a log block, recomputes its
+ * Edits one structure of a valid directory, such as a header or a log block, recomputes its
  * checksums, and reads the directory.
  *
- * <p>The first byte of an input selects the structure. If the second is {@link #TRUNCATE}, the file
- * ends after the new content, which is the rest of the input. Fuzzing whole files would spend most
- * mutations on padding.
+ * <p>The first byte of an input selects the structure. Each edit then has a two-byte offset, an
+ * operation byte, and 1, 2, 4 or 8 new bytes. Fuzzing the files themselves would spend most
+ * mutations on padding, or shift every field.
  */
 final class StoredFileTarget implements FuzzTarget {
-  private static final byte TRUNCATE = 1;
-  private static final int PREFIX_BYTES = 2;
-  private static final int PAGE = 4096;
+  /** The operation that ends the file at the offset. The others give the number of new bytes. */
+  private static final byte TRUNCATE = (byte) 0xff;
 
-  /** The longest header from which {@link Checksums} reads a length. */
-  private static final int HEADER_BYTES = 128;
+  private static final int PAGE = 4096;
 
   private record Structure(String file, String magic, int from, int to) {}
 
@@ -61,10 +60,7 @@ final class StoredFileTarget implements FuzzTarget {
     List<byte[]> seeds = new ArrayList<>();
     for (Structure structure : structures) {
       byte[] file = directories.files().get(structure.file());
-      int length = structure.to() - structure.from();
-      byte[] seed = new byte[PREFIX_BYTES + length];
-      seed[0] = (byte) seeds.size();
-      System.arraycopy(file, structure.from(), seed, PREFIX_BYTES, length);
+      byte[] seed = {(byte) seeds.size(), 0, 0, 0, file[structure.from()]};
       // Wrong checksums would stop every input early, and the fuzzer would find nothing.
       assertThat(mutate(structure, seed)).as("checksums of %s", structure).isEqualTo(file);
       seeds.add(seed);
@@ -74,24 +70,30 @@ final class StoredFileTarget implements FuzzTarget {
 
   @Override
   public void run(byte[] input) throws Exception {
-    if (input.length >= PREFIX_BYTES) {
+    if (input.length > 0) {
       Structure structure = structures.get(Byte.toUnsignedInt(input[0]) % structures.size());
       directories.readWith(structure.file(), mutate(structure, input));
     }
   }
 
   private byte[] mutate(Structure structure, byte[] input) {
-    byte[] original = directories.files().get(structure.file());
-    int from = structure.from();
-    int end = from + input.length - PREFIX_BYTES;
-    boolean isWholeFile = original.length < PAGE;
-    int length = isWholeFile ? end : Math.max(original.length, Math.max(end, from + HEADER_BYTES));
-    byte[] file = Arrays.copyOf(original, length);
-    System.arraycopy(input, PREFIX_BYTES, file, from, end - from);
-    Checksums.recompute(file, structure.magic(), from);
-    if (input[1] == TRUNCATE) {
-      file = Arrays.copyOf(file, end);
+    byte[] file = directories.files().get(structure.file()).clone();
+    int length = file.length;
+    ByteBuffer edits = ByteBuffer.wrap(input).position(1);
+    while (edits.remaining() >= 3) {
+      int at = structure.from() + edits.getChar() % (structure.to() - structure.from());
+      byte operation = edits.get();
+      if (operation == TRUNCATE) {
+        length = at;
+      } else {
+        int count = Math.min(1 << (operation & 3), file.length - at);
+        edits.get(file, at, Math.min(count, edits.remaining()));
+      }
     }
+    // A small file ends with its checksum, so it is cut first.
+    file = file.length < PAGE ? Arrays.copyOf(file, length) : file;
+    Checksums.recompute(file, structure.magic(), structure.from());
+    file = Arrays.copyOf(file, length);
     if (structure.file().equals("backup")) {
       Checksums.trailing(file);
     }
