@@ -57,7 +57,7 @@ final class MessageTargets {
     @Override
     public List<byte[]> seeds() throws IOException {
       EntryBatch entries =
-          EntryBatch.builder(new EntryId(1, 1), 1, 256, 0)
+          EntryBatch.builder(new EntryId(1, 1), 1, MEMBERS.encode().length, 0)
               .add(EntryType.MEMBERSHIP, MEMBERS.encode())
               .build();
       Message append = new Message.AppendEntries(N1, 1, 1, EntryId.ZERO, entries, 0);

@@ -138,7 +138,7 @@ final class SampleDirectories {
 
   private static void readHost(Disk disk, Path path) throws Exception {
     allowIoException(() -> DamagedLogInventory.read(disk, path, CLUSTER, NODE));
-    allowIoException(() -> HostSalvage.plan(disk, path, null, null, file -> {}).text());
+    allowIoException(() -> HostSalvage.plan(disk, path, CLUSTER, NODE, file -> {}).text());
     allowIoException(
         () -> {
           try (SharedLog log = openHost(disk, path)) {
