@@ -1,9 +1,11 @@
 package io.bowline.raft.cli;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -114,7 +116,7 @@ final class AdminRefusalScenarios {
     tour.sendControlToAll("close stuck");
   }
 
-  void snapshotFailures() {
+  void snapshotFailures() throws IOException {
     tour.section(
         "Snapshots that fail",
         "Group `solo` has one voter, `plain` does not support snapshots, and `new` "
@@ -143,8 +145,45 @@ final class AdminRefusalScenarios {
         });
     assertThat(tour.directory.toFile().list()).noneMatch(name -> name.startsWith("other.backup"));
     tour.awaitStatus("solo", view -> view.getSnapshotWorkCount() == 0);
+    write("solo", 1);
+    withFault(
+        "snapshot-stalls",
+        "writing the next snapshot stalls too",
+        () -> tour.assertRefused("snapshot --group solo --within 1", "TIMED_OUT"));
+    tour.awaitStatus("solo", view -> view.getSnapshotWorkCount() == 0);
     tour.sendControl(1, "close new");
     tour.sendControl(1, "close plain");
+    lostState();
+  }
+
+  private void lostState() throws IOException {
+    tour.bootstrap("lost", 2);
+    // The log is compacted up to the older of the two snapshots that a node keeps.
+    for (int i = 0; i < 3; i++) {
+      write("lost", 100);
+      assertThat(tour.runUnrecorded("admin snapshot --group lost").exit()).isZero();
+    }
+    tour.sendControl(2, "close lost");
+    tour.sendControl(1, "close lost");
+    tour.note("n1 restarts group lost with corrupt snapshots, while n2 is down");
+    try (Stream<Path> files = Files.list(tour.directory.resolve("shop/n1/lost/snapshots"))) {
+      for (Path file : files.filter(name -> name.toString().endsWith(".snapshot")).toList()) {
+        byte[] bytes = Files.readAllBytes(file);
+        // Most of a small snapshot is padding, so corrupt a byte of the state itself.
+        bytes[new String(bytes, ISO_8859_1).indexOf("x".repeat(100))] ^= 1;
+        Files.write(file, bytes);
+      }
+    }
+    tour.sendControl(1, "resume lost");
+    tour.assertRefused("snapshot --group lost --only", "STATE_LOST");
+    tour.sendControl(1, "close lost");
+  }
+
+  /** Writes commands of 1,000 bytes, and waits until n1 has applied them. */
+  private void write(String group, int count) throws IOException {
+    long applied = tour.view(group).getApplied() + count;
+    tour.sendControl(1, "write " + group + " " + "x".repeat(1_000) + " " + count);
+    tour.awaitStatus(group, view -> view.getApplied() >= applied);
   }
 
   private void withFault(String name, String note, Runnable during) {
