@@ -3,38 +3,33 @@ package io.bowline.raft.systemtests;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.lab.Pacer;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /** Submits small writes at a fixed rate, without waiting for replies, and records their latency. */
 final class FixedRateWriter implements AutoCloseable {
-  private static final long INTERVAL_MILLIS = 10;
-
   private record Write(long sentNanos, long latencyNanos, boolean committed) {}
 
   private final RaftClient<Command, List<Count>> client;
-  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+  private final Pacer pacer = new Pacer(Duration.ofMillis(1), this::write);
   private final ConcurrentLinkedQueue<Write> writes = new ConcurrentLinkedQueue<>();
 
   /** Starts sending one write every 10 ms. */
   FixedRateWriter(List<String> addresses) {
-    this(addresses, INTERVAL_MILLIS, 1);
+    this(addresses, 100);
   }
 
-  FixedRateWriter(List<String> addresses, long intervalMillis, int writesPerTick) {
+  FixedRateWriter(List<String> addresses, int perSecond) {
     client = IncrementWorkload.client(addresses, Duration.ofSeconds(15));
-    var unused =
-        timer.scheduleAtFixedRate(
-            () -> write(writesPerTick), 0, intervalMillis, TimeUnit.MILLISECONDS);
+    pacer.rate(perSecond);
+    pacer.start();
   }
 
-  private void write(int writesPerTick) {
-    for (int i = 0; i < writesPerTick; i++) {
+  private void write(int count) {
+    for (int i = 0; i < count; i++) {
       write();
     }
   }
@@ -78,7 +73,7 @@ final class FixedRateWriter implements AutoCloseable {
 
   @Override
   public void close() {
-    timer.shutdownNow();
+    pacer.close();
     client.close();
   }
 }

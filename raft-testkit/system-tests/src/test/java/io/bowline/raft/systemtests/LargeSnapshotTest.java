@@ -84,7 +84,7 @@ class LargeSnapshotTest {
         new ChaosCluster("large-snapshot", "real", network, node -> OPTIONS)) {
       cluster.nodes.startAll();
       cluster.awaitConverged();
-      try (FixedRateWriter writes = new FixedRateWriter(network.addresses(), 1, 2)) {
+      try (FixedRateWriter writes = new FixedRateWriter(network.addresses(), 2_000)) {
         StressCluster.runFor(WARM_UP);
         long quiet = System.nanoTime();
         StressCluster.runFor(BASELINE_TIME);

@@ -3,8 +3,10 @@ package io.bowline.raft.systemtests;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.lab.Pacer;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -12,13 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Proposes commands to the node in this process and counts the outcomes. It runs either closed-loop
  * (each caller waits for its outcome) or open-loop (at a fixed rate).
  */
 final class StressLoadGenerator implements AutoCloseable {
-  private static final long TICK_MILLIS = 2;
+  private static final Duration TICK = Duration.ofMillis(2);
   private static final long RETRY_MILLIS = 5;
   private static final long SLACK_NANOS = 1_000_000_000L;
 
@@ -41,6 +44,7 @@ final class StressLoadGenerator implements AutoCloseable {
   private final AtomicLong peakPending = new AtomicLong();
   private volatile String limit = "";
   private final AtomicInteger generation = new AtomicInteger();
+  private @Nullable Pacer pacer;
 
   StressLoadGenerator(RaftNode<Command, List<Count>> node, long timeoutNanos) {
     this.node = node;
@@ -49,7 +53,8 @@ final class StressLoadGenerator implements AutoCloseable {
 
   /** Starts {@code count} callers, each keeping one command of the given size in flight. */
   void startClosedLoop(int count, int bytes) {
-    int ownGeneration = generation.incrementAndGet();
+    stop();
+    int ownGeneration = generation.get();
     Command add = command(bytes);
     for (int i = 0; i < count; i++) {
       scheduler.execute(() -> runCaller(ownGeneration, add));
@@ -82,26 +87,27 @@ final class StressLoadGenerator implements AutoCloseable {
 
   /** Starts proposing commands of the given size at a fixed rate. */
   void startOpenLoop(int perSecond, int bytes) {
-    int ownGeneration = generation.incrementAndGet();
+    stop();
+    int ownGeneration = generation.get();
     Command add = command(bytes);
-    long started = System.nanoTime();
-    long before = sent.get();
-    var unused =
-        scheduler.scheduleAtFixedRate(
-            () -> {
-              long due = (long) ((System.nanoTime() - started) * 1e-9 * perSecond);
-              while (ownGeneration == generation.get() && sent.get() - before < due) {
+    pacer =
+        new Pacer(
+            TICK,
+            due -> {
+              for (int i = 0; i < due && ownGeneration == generation.get(); i++) {
                 propose(add, wasCommitted -> {});
               }
-            },
-            0,
-            TICK_MILLIS,
-            TimeUnit.MILLISECONDS);
+            });
+    pacer.rate(perSecond);
+    pacer.start();
   }
 
   /** Stops proposing. Calls in flight still complete. */
   void stop() {
     generation.incrementAndGet();
+    if (pacer != null) {
+      pacer.close();
+    }
   }
 
   private static Command command(int bytes) {

@@ -1,21 +1,18 @@
 package io.bowline.raft.examples.lab;
 
 import io.bowline.raft.client.ClientTransport;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Drives an open-loop workload: a background thread issues calls at a fixed rate without waiting
  * for replies.
  */
 public final class OpenLoopDriver implements AutoCloseable {
-  private static final long TICK_NANOS = 4_000_000;
-
   private final BatchingClientTransport transport;
-  private final Thread thread = new Thread(this::run, "open load");
+  private final Pacer pacer = new Pacer(Duration.ofMillis(4), this::send);
   private List<Runnable> callers = List.of();
-  private volatile int perSecond;
-  private volatile boolean stopped;
+  private int nextCaller;
 
   /** Creates a driver that sends batched requests through the given transport. */
   public OpenLoopDriver(ClientTransport delegate) {
@@ -33,46 +30,29 @@ public final class OpenLoopDriver implements AutoCloseable {
    */
   public void start(List<? extends Runnable> oneCallEach) {
     callers = List.copyOf(oneCallEach);
-    thread.start();
+    pacer.start();
   }
 
   /** Sets the total number of calls per second across all clients. */
   public void rate(int value) {
-    perSecond = value;
+    pacer.rate(value);
   }
 
-  /**
-   * The driver thread's loop. At short intervals it picks the next client in turn, which sends, in
-   * one message, as many calls as are needed to keep up with the rate.
-   */
-  private void run() {
-    long before = System.nanoTime();
-    double due = 0;
-    for (int callerIndex = 0; !stopped; callerIndex = (callerIndex + 1) % callers.size()) {
-      LockSupport.parkNanos(TICK_NANOS);
-      long now = System.nanoTime();
-      due += (now - before) * 1e-9 * perSecond;
-      before = now;
-      Runnable caller = callers.get(callerIndex);
-      int count = (int) due;
-      transport.runBatched(
-          () -> {
-            for (int i = 0; i < count; i++) {
-              caller.run();
-            }
-          });
-      due %= 1;
-    }
+  /** Lets the next client in turn send all due calls in one message. */
+  private void send(int count) {
+    Runnable caller = callers.get(nextCaller);
+    nextCaller = (nextCaller + 1) % callers.size();
+    transport.runBatched(
+        () -> {
+          for (int i = 0; i < count; i++) {
+            caller.run();
+          }
+        });
   }
 
   /** Stops issuing calls and waits for the driver thread to exit. */
   @Override
   public void close() {
-    stopped = true;
-    try {
-      thread.join();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    pacer.close();
   }
 }
