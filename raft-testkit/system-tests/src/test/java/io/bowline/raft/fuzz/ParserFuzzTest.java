@@ -87,7 +87,6 @@ class ParserFuzzTest {
             "-artifact_prefix=" + results + "/",
             "-max_total_time=" + SECONDS,
             "-timeout=60",
-            "-len_control=0",
             corpus.toString())
         .redirectErrorStream(true)
         .redirectOutput(log.toFile())

@@ -60,7 +60,12 @@ final class StoredFileTarget implements FuzzTarget {
     List<byte[]> seeds = new ArrayList<>();
     for (Structure structure : structures) {
       byte[] file = directories.files().get(structure.file());
-      byte[] seed = {(byte) seeds.size(), 0, 0, 0, file[structure.from()]};
+      // Three edits that change nothing. Jazzer is slow to try inputs longer than its seeds.
+      byte[] seed = new byte[1 + 3 * (3 + Long.BYTES)];
+      ByteBuffer out = ByteBuffer.wrap(seed).put((byte) seeds.size());
+      for (char offset = 8; out.hasRemaining(); offset = (char) (offset + 8)) {
+        out.putChar(offset).put((byte) 3).put(file, structure.from() + offset, Long.BYTES);
+      }
       // Wrong checksums would stop every input early, and the fuzzer would find nothing.
       assertThat(mutate(structure, seed)).as("checksums of %s", structure).isEqualTo(file);
       seeds.add(seed);
