@@ -125,6 +125,31 @@ class MigrationTest {
   }
 
   @Test
+  void logWhoseTimeDecreasesBetweenBlocksIsRefused() throws IOException {
+    Path file = old.resolve("n1/" + LAST_SEGMENT);
+    byte[] bytes = Files.readAllBytes(file);
+    ByteBuffer log = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    int block = 0;
+    while (log.getInt(block) != BLOCK_MAGIC || log.getInt(block + 88) == 0) {
+      block += 512;
+    }
+    // Give the block's entries the time 0, and recompute all three levels of checksums.
+    CRC32C headers = new CRC32C();
+    int end = block + 128 + log.getInt(block + 92);
+    for (int frame = block + 128; frame < end; frame += 40 + log.getInt(frame)) {
+      log.putLong(frame + 24, 0).putInt(frame + 36, Fields.checksum(log, frame, 36, new CRC32C()));
+      headers.update(bytes, frame, 40);
+    }
+    log.putInt(block + 104, (int) headers.getValue());
+    log.putInt(block + 124, Fields.checksum(log, block, 124, new CRC32C()));
+    Files.write(file, bytes);
+
+    assertThatThrownBy(() -> write(plan("n1 n2-deposed"), new FileDisk(), target))
+        .isInstanceOf(StorageException.class)
+        .hasMessageContaining("is malformed");
+  }
+
+  @Test
   void emptyMemberJoinsTheMigratedGroup(@TempDir Path empty) throws Exception {
     write(plan("n1 n2"), new FileDisk(), target);
     RaftNode<byte[], Long> leader = group("n1", new Counters(), target).resume();

@@ -242,12 +242,18 @@ public final class Migration {
 
     @Override
     public void visit(LegacyLog.Entry entry) throws IOException {
-      EntryBatch converted;
       try {
-        converted = converter.convert(entry);
+        copy(entry);
       } catch (IllegalArgumentException | BufferUnderflowException e) {
-        throw LegacyDirectory.malformed(source.path(), "entry " + entry.id(), e);
+        throw LegacyDirectory.malformed(source.path(), "the log up to " + entry.id(), e);
       }
+      if (pending.isEmpty()) {
+        progress.accept(written.index());
+      }
+    }
+
+    private void copy(LegacyLog.Entry entry) throws IOException {
+      EntryBatch converted = converter.convert(entry);
       pending.add(converted);
       pendingBytes += converted.byteLength();
       if (pendingBytes >= WRITE_BATCH_BYTES || entry.id().index() >= lastEntry().index()) {
@@ -255,7 +261,6 @@ public final class Migration {
         pending.clear();
         pendingBytes = 0;
         written = entry.id();
-        progress.accept(written.index());
       }
     }
   }
