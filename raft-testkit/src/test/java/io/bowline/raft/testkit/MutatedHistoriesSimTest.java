@@ -284,6 +284,8 @@ class MutatedHistoriesSimTest {
       List<ObservedCall> log = new ArrayList<>(truth);
       log.removeIf(seen -> seen.request().query());
       log.sort(Comparator.comparingLong(ObservedCall::index));
+      // The indexes of an old cluster do not start at 1.
+      service.referenceLog().startAfter(log.isEmpty() ? 0 : log.get(0).index() - 1);
       for (ObservedCall seen : log) {
         long serial = truth.indexOf(seen) + 1L;
         service
