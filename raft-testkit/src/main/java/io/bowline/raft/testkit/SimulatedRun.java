@@ -133,8 +133,7 @@ public final class SimulatedRun {
     StorageLayout layout = plan.layout();
     if (served instanceof Ledger) {
       initialSettings = initialSettings.withAge(ClusterAge.ofSeed(plan.seed()));
-    }
-    if (layout == null) {
+    } else if (layout == null) {
       layout = StorageLayout.GROUP_DIRECTORY;
     }
     initialSettings =
@@ -236,6 +235,23 @@ public final class SimulatedRun {
       cluster.service().checkHistory();
     }
     new IdleResourceChecks(simulation, cluster).check(healthySlots());
+    if (served instanceof Ledger && settings.hosts().quiesces()) {
+      wakeWithLeaseRead();
+    }
+  }
+
+  /**
+   * Sends a lease read to the leader of the idle group. The workload rarely pauses for long enough
+   * that a lease expires while the group is quiescent.
+   */
+  private void wakeWithLeaseRead() {
+    int leader = cluster.leaderSlot();
+    if (healthySlots().contains(leader)) {
+      cluster.history().allowLastCall();
+      cluster.operators().readByLease(leader);
+      simulation.runUntil(simulation.now() + SECOND);
+      await("answer a read after quiescence", () -> cluster.history().pending() == 0);
+    }
   }
 
   /**

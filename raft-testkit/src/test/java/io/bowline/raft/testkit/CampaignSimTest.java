@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import io.bowline.raft.testkit.checks.CheckedCallHistory;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.RunObserver;
+import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -58,6 +59,7 @@ class CampaignSimTest {
             """);
     RunPlan plan =
         RunPlan.of(0x8C041296576L)
+            .withLayout(StorageLayout.GROUP_DIRECTORY)
             .withNodes(3)
             .withClients(1)
             .withMaxOperations(0)

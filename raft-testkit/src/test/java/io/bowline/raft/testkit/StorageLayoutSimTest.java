@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.testkit.cluster.HostSettings;
 import io.bowline.raft.testkit.faults.NodeFault;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.time.Duration;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -72,6 +75,16 @@ class StorageLayoutSimTest {
   void annotationChoosesTheLayout(SimCluster cluster) {
     assertThat(cluster.plan().layout()).isEqualTo(StorageLayout.HOST_DIRECTORY);
     assertThat(cluster.run(DIARY).operations()).isPositive();
+  }
+
+  @Test
+  void seedsOfTheBuiltInServiceCombineBothLayoutsWithAndWithoutQuiescence() {
+    assertThat(
+            LongStream.rangeClosed(1, 100)
+                .mapToObj(seed -> HostSettings.draw(new Prng(seed), null))
+                .map(hosts -> hosts.layout() + " " + hosts.quiesces())
+                .distinct())
+        .hasSize(4);
   }
 
   @Test

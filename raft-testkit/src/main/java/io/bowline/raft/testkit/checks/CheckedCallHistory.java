@@ -104,6 +104,12 @@ public final class CheckedCallHistory<C, R> {
     ended = true;
   }
 
+  /** Allows one more call after {@link #end}, unless the limit on calls has been reached. */
+  public void allowLastCall() {
+    ended = false;
+    maxCalls = Math.min(maxCalls, calls.size() + 1L);
+  }
+
   public boolean isEnded() {
     return ended || calls.size() >= maxCalls;
   }

@@ -35,8 +35,8 @@ public record HostSettings(StorageLayout layout, long quiesceAfterNanos, long sc
       return new HostSettings(
           layout, layout == StorageLayout.HOST_DIRECTORY ? idleNanos : 0, DEFAULT_SCRUB_PAUSE);
     }
-    boolean sharesLog = random.nextInt(3) == 0;
-    boolean quiesces = random.nextInt(3) == 0;
+    boolean sharesLog = random.nextInt(4) == 0;
+    boolean quiesces = random.nextInt(4) == 0;
     return new HostSettings(
         sharesLog ? StorageLayout.HOST_DIRECTORY : StorageLayout.GROUP_DIRECTORY,
         quiesces ? idleNanos : 0,
