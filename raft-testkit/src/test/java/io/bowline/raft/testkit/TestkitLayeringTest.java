@@ -20,6 +20,7 @@ class TestkitLayeringTest {
   /** The layers, lowest first. The empty name is the top-level package. */
   private static final List<String> LAYERS =
       List.of(
+          "tcp",
           "linearizability",
           "simulation",
           "disk",

@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -110,8 +111,8 @@ final class ClassLoaderBridge {
       if (called.getName().equals("equals") && arguments != null) {
         return proxy == arguments[0];
       }
-      if (called.isDefault() && called.getName().equals("log")) {
-        // A logger cannot be copied, so the calling build creates its own.
+      if (called.isDefault() && Set.of("log", "blockedCalls").contains(called.getName())) {
+        // A logger or detector cannot be copied, so the calling build uses its own.
         return InvocationHandler.invokeDefault(proxy, called, arguments);
       }
       ClassLoader targetLoader = Objects.requireNonNull(target.getClass().getClassLoader());
