@@ -219,6 +219,10 @@ class BowlineAutoConfigurationTest {
   @Test
   void bindsRelaxedNamesAndWarnsOnlyOfUnknownKeys() throws IOException {
     StandardEnvironment environment = new StandardEnvironment();
+    // The build may pass its own properties, such as bowline.testdata.
+    environment
+        .getPropertySources()
+        .remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
     environment
         .getPropertySources()
         .addFirst(
