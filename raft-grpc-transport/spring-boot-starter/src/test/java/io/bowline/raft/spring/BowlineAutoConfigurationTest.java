@@ -95,6 +95,15 @@ class BowlineAutoConfigurationTest {
     }
   }
 
+  /** The build may pass its own properties, such as bowline.testdata, which the starter reports. */
+  static StandardEnvironment withoutSystemProperties() {
+    StandardEnvironment environment = new StandardEnvironment();
+    environment
+        .getPropertySources()
+        .remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
+    return environment;
+  }
+
   private static ConfigurableApplicationContext run(Class<?> service, String... properties) {
     return new SpringApplicationBuilder(service)
         .properties("spring.main.banner-mode=off")
@@ -218,11 +227,7 @@ class BowlineAutoConfigurationTest {
 
   @Test
   void bindsRelaxedNamesAndWarnsOnlyOfUnknownKeys() throws IOException {
-    StandardEnvironment environment = new StandardEnvironment();
-    // The build may pass its own properties, such as bowline.testdata.
-    environment
-        .getPropertySources()
-        .remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
+    StandardEnvironment environment = withoutSystemProperties();
     environment
         .getPropertySources()
         .addFirst(

@@ -89,6 +89,7 @@ class StarterTlsTest {
       port = free.getLocalPort();
     }
     return new SpringApplicationBuilder(BowlineAutoConfigurationTest.Service.class)
+        .environment(BowlineAutoConfigurationTest.withoutSystemProperties())
         .properties(
             "spring.main.banner-mode=off",
             "spring.main.web-application-type=none",
