@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param heartbeatNanos the node's heartbeat interval
  * @param electionTimeoutNanos the node's election timeout
  * @param quiesces whether idle groups quiesce, so that the host probes its peers
+ * @param nonMembers number of running nodes outside the group, whose handshakes need answers
  */
 public record IdleCostLimits(
     long nanos,
@@ -25,7 +26,8 @@ public record IdleCostLimits(
     int groups,
     long heartbeatNanos,
     long electionTimeoutNanos,
-    boolean quiesces) {
+    boolean quiesces,
+    int nonMembers) {
   /**
    * Upper bound on the size of a heartbeat (57 bytes) or its reply (41 bytes) together with the
    * group name.
@@ -57,7 +59,8 @@ public record IdleCostLimits(
         groups,
         settings.heartbeatNanos(),
         settings.electionTimeoutNanos(),
-        false);
+        false,
+        0);
   }
 
   /** Returns a copy that also allows for connecting to and probing broken peers. */
@@ -70,13 +73,36 @@ public record IdleCostLimits(
         groups,
         heartbeatNanos,
         electionTimeoutNanos,
-        quiesces);
+        quiesces,
+        nonMembers);
   }
 
   /** Returns a copy that allows for the probes of quiescent groups, if they are enabled. */
   public IdleCostLimits withQuiescence(boolean enabled) {
     return new IdleCostLimits(
-        nanos, peers, broken, largest, groups, heartbeatNanos, electionTimeoutNanos, enabled);
+        nanos,
+        peers,
+        broken,
+        largest,
+        groups,
+        heartbeatNanos,
+        electionTimeoutNanos,
+        enabled,
+        nonMembers);
+  }
+
+  /** Returns a copy that allows for answering the handshakes of nodes outside the group. */
+  public IdleCostLimits withNonMembers(int running) {
+    return new IdleCostLimits(
+        nanos,
+        peers,
+        broken,
+        largest,
+        groups,
+        heartbeatNanos,
+        electionTimeoutNanos,
+        quiesces,
+        running);
   }
 
   /**
@@ -120,7 +146,7 @@ public record IdleCostLimits(
    * connect event plus four handshake messages.
    */
   private long maxHandshakeMessages() {
-    return (long) HANDSHAKE_MESSAGES_PER_PEER * (peers + broken) * groups;
+    return (long) HANDSHAKE_MESSAGES_PER_PEER * (peers + broken + nonMembers) * groups;
   }
 
   /** Describes the first exceeded limit, or returns {@code null} if none is exceeded. */
@@ -159,7 +185,7 @@ public record IdleCostLimits(
    * peer that may be re-established.
    */
   private long maxHandshakeWakeUps(Spent spent) {
-    return spent.words() == 0 ? 0 : 2L * (peers + broken) * groups;
+    return spent.words() == 0 ? 0 : 2L * (peers + broken + nonMembers) * groups;
   }
 
   /**

@@ -5,6 +5,7 @@ import io.bowline.raft.testkit.checks.HeapWalker;
 import io.bowline.raft.testkit.checks.IdleCostLimits;
 import io.bowline.raft.testkit.checks.LeakChecks;
 import io.bowline.raft.testkit.checks.StorageChecks;
+import io.bowline.raft.testkit.disk.DiskCounts;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.Spent;
@@ -78,7 +79,8 @@ public final class IdleResourceChecks {
   /**
    * Checks the work done while idle, and returns false if the measurement is inconclusive: a broken
    * node came back, or delayed messages kept arriving. An interval in which a snapshot completes is
-   * measured again, and so is a node that scrubs its files during the interval.
+   * measured again, and so is a node that scrubs its files during the interval, or is still
+   * deleting compacted segments.
    */
   private boolean checkIdleCost(List<Integer> healedSlots, long snapshotsBefore) {
     long snapshots = snapshotsBefore;
@@ -89,6 +91,7 @@ public final class IdleResourceChecks {
       List<Object> brokenNodeStates = brokenNodeStates(healedSlots);
       List<Long> scrubbed =
           healedSlots.stream().map(slot -> cluster.node(slot).scrubbedBytes()).toList();
+      List<Long> segments = healedSlots.stream().map(this::netSegmentsAdded).toList();
       long late = cluster.network().counts().late();
       long term = simulation.marks().newestTerm;
       long transferMessages = cluster.operators().transfers().transferMessageCount();
@@ -101,7 +104,9 @@ public final class IdleResourceChecks {
           excess(
               healedSlots,
               before,
-              i -> cluster.node(healedSlots.get(i)).scrubbedBytes() == scrubbed.get(i));
+              i ->
+                  cluster.node(healedSlots.get(i)).scrubbedBytes() == scrubbed.get(i)
+                      && netSegmentsAdded(healedSlots.get(i)) >= segments.get(i));
       if (cluster.operators().transfers().transferMessageCount() > transferMessages) {
         // Inconclusive: the leader was not idle, because it tried to transfer leadership to a
         // broken voter with higher priority.
@@ -135,6 +140,21 @@ public final class IdleResourceChecks {
   private int peers() {
     return Math.max(members(), groups > 1 ? cluster.protocol().bootstrap().initialMemberCount() : 0)
         - 1;
+  }
+
+  /** Counts the nodes that wait to be added, and meanwhile keep contacting the members. */
+  private int runningNonMembers() {
+    Membership now = cluster.protocol().members().committed();
+    return (int)
+        cluster.nodes().stream()
+            .filter(
+                node -> node.isUp() && now != null && now.member(cluster.id(node.slot())) == null)
+            .count();
+  }
+
+  private long netSegmentsAdded(int slot) {
+    DiskCounts counts = cluster.node(slot).disk().counts();
+    return counts.logFiles - counts.logFilesRemoved;
   }
 
   private long snapshots() {
@@ -189,6 +209,7 @@ public final class IdleResourceChecks {
     String excess =
         IdleCostLimits.of(MEASUREMENT_NANOS, peers(), groups, node.settings().bounds())
             .withQuiescence(cluster.hosts().quiesces())
+            .withNonMembers(runningNonMembers())
             .withBrokenPeers(broken, simulation.counts().largest())
             .excess(spent, node.isLeader() || leadsNeighbourAlone(node));
     return excess == null

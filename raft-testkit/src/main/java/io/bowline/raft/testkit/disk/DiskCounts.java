@@ -51,6 +51,9 @@ public final class DiskCounts {
    */
   public long logFiles;
 
+  /** Number of those segment files that were deleted, or renamed for reuse. */
+  public long logFilesRemoved;
+
   /** Counts a write that failed on a full disk during the given snapshot step. */
   void recordDiskFull(@Nullable SnapshotStep step) {
     fullDuringSnapshotWrite += step == SnapshotStep.WRITE ? 1 : 0;

@@ -135,8 +135,8 @@ public final class ProcessDisk implements Disk {
   @Override
   public void rename(Path from, Path to) throws IOException {
     change(from, true, () -> disk.rename(from, to));
-    boolean isLog = to.startsWith(Names.DIRECTORY) && DiskLayout.isSegment(to);
-    disk.counts().logFiles += isLog ? 1 : 0;
+    disk.counts().logFiles += isLogFile(to) ? 1 : 0;
+    disk.counts().logFilesRemoved += isLogFile(from) ? 1 : 0;
     disk.counts().snapshots += DiskLayout.holdsSnapshots(to.getParent()) ? 1 : 0;
     steps.renamed(from);
   }
@@ -144,6 +144,11 @@ public final class ProcessDisk implements Disk {
   @Override
   public void delete(Path file) throws IOException {
     change(file, true, () -> disk.delete(file));
+    disk.counts().logFilesRemoved += isLogFile(file) ? 1 : 0;
+  }
+
+  private static boolean isLogFile(Path file) {
+    return file.startsWith(Names.DIRECTORY) && DiskLayout.isSegment(file);
   }
 
   @Override
