@@ -104,13 +104,23 @@ final class AdminRequestRunner {
       if (!retryable || remote.only || remainingTime().toMillis() < 2 * RETRY_DELAY_MILLIS) {
         return unknownOutcome == null ? outcome : unknownOutcome;
       }
-      if (elapsedSeconds() >= 1 && !outcome.getMessage().equals(retryReason)) {
-        retryReason = outcome.getMessage();
+      if (elapsedSeconds() >= 1 && !describeRetry(outcome).equals(retryReason)) {
+        retryReason = describeRetry(outcome);
         remote.printProgress(
             "retrying for up to " + remainingTime().toSeconds() + " s: " + retryReason);
       }
       Thread.sleep(RETRY_DELAY_MILLIS);
     }
+  }
+
+  /**
+   * Says why the request is sent again. The message of an unknown outcome is not used, because it
+   * tells the operator to retry.
+   */
+  static String describeRetry(AdminOutcome outcome) {
+    return outcome.getKind() == AdminOutcome.Kind.UNKNOWN
+        ? "the outcome is not known yet; the change is applied at most once"
+        : outcome.getMessage();
   }
 
   private long elapsedSeconds() {
