@@ -70,6 +70,9 @@ class SlowApplyTest {
       int leader = cluster.startAll();
       // Slow every node down, because a slow leader would give way to a faster follower.
       sendToAll(cluster, "apply=20000000");
+      // The node cannot time a batch before it ends. One slow command first keeps the next batch
+      // small; otherwise its size would depend on how many commands happen to commit together.
+      assertThat(isCommitted(cluster.send(leader, "propose=1"))).isTrue();
       cluster.send(leader, "rate=10000 bytes=1024");
       StressCluster.runFor(Duration.ofSeconds(6));
       List<Long> heapSamples = sampleHeap(cluster, leader, 3);
@@ -123,8 +126,10 @@ class SlowApplyTest {
       Report stuck = cluster.report(leader);
       for (int node = 0; node < StressCluster.SIZE; node++) {
         heapSamples.get(node).addAll(sampleHeap(cluster, node, 1));
-        cluster.send(node, "apply=go");
       }
+      // Unblock only after the last sample: once the leader accepts writes again, a blocked
+      // follower falls behind its log cache and frees it.
+      sendToAll(cluster, "apply=go");
       await()
           .atMost(Duration.ofSeconds(5))
           .until(() -> isCommitted(cluster.send(leader, "propose=1")));

@@ -18,7 +18,12 @@ final class StressCluster implements AutoCloseable {
 
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(35);
   private static final List<String> FLAGS =
-      List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dbowline.log=WARN");
+      List.of(
+          "-XX:TieredStopAtLevel=1",
+          "-XX:+UseSerialGC",
+          // By default, three of four full GCs leave dead objects that count as used heap.
+          "-XX:MarkSweepAlwaysCompactCount=1",
+          "-Dbowline.log=WARN");
 
   final LocalCluster nodes;
   private final List<String> flags = new ArrayList<>(FLAGS);
