@@ -1,10 +1,13 @@
 package io.bowline.raft.compatibility;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -39,14 +42,7 @@ final class ReleasedBuild {
    * Skips the calling test if the release's commit is not in the local git history.
    */
   String classPath() throws IOException, InterruptedException {
-    Path completed = Files.createDirectories(directory).resolve("completed");
-    if (!Files.exists(completed)) {
-      assumeTrue(
-          commands.hasCommit(commit), "needs git and a clone that contains commit " + commit);
-      extract();
-      compile();
-      Files.createFile(completed);
-    }
+    buildOnce();
     Stream<Path> own =
         Stream.of(
             directory.resolve("raft-core/target/classes"),
@@ -57,6 +53,22 @@ final class ReleasedBuild {
             .map(Path::of)
             .filter(entry -> entry.getFileName().toString().matches("(?!raft-|bowline-).*\\.jar"));
     return Stream.concat(own, thirdParty).map(Path::toString).collect(joining(File.pathSeparator));
+  }
+
+  private void buildOnce() throws IOException, InterruptedException {
+    // Tests in two JVMs may need the same release at once. Closing the channel releases the lock.
+    Path lock = Files.createDirectories(directory).resolve("build.lock");
+    try (FileChannel channel = FileChannel.open(lock, CREATE, WRITE)) {
+      channel.lock();
+      Path completed = directory.resolve("completed");
+      if (!Files.exists(completed)) {
+        assumeTrue(
+            commands.hasCommit(commit), "needs git and a clone that contains commit " + commit);
+        extract();
+        compile();
+        Files.createFile(completed);
+      }
+    }
   }
 
   private void extract() throws IOException, InterruptedException {
