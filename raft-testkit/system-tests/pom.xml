@@ -10,8 +10,9 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <jar.skipIfEmpty>true</jar.skipIfEmpty>
-    <!-- G1, because these tests measure latency in the test JVM. -->
-    <test.gc.args/>
+    <!-- G1 with a small young generation, because these tests measure latency in the test JVM. Without the
+         limit, one test can grow it to gigabytes, and a later test measures the resulting GC pause. -->
+    <test.gc.args>-XX:+UseG1GC -XX:MaxNewSize=128m</test.gc.args>
   </properties>
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-counter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
