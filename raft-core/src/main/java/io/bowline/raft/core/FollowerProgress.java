@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * to a window. Each election or reconnection starts a replication stream with a new ID.
  * Acknowledgements from an older stream are ignored, because the follower may have lost data since
  * (protocol.md rule 6).
+ *
+ * <p>Times are in nanoseconds on the leader's monotonic clock. Owned by the Raft stage, and
+ * discarded when the leadership ends.
  */
 final class FollowerProgress {
   /** How the leader replicates to the follower. */
@@ -47,11 +50,29 @@ final class FollowerProgress {
   /** How long the status shows that a follower has lost entries: one day. */
   private static final long LOSS_REPORT_NANOS = 86_400_000_000_000L;
 
+  /** The follower that this progress describes. */
   private final Peer peer;
 
+  /** The ID of the current replication stream, which replies echo. Invariant: it only grows. */
   private int streamId;
+
+  /**
+   * Whether the follower has accepted or rejected an append on the current stream. Until then,
+   * {@link #matchIndex} comes from an earlier stream and may fall. Afterwards it only grows.
+   */
   private boolean hasReplied;
+
+  /**
+   * How the leader replicates to the follower. An accepted append leads to {@code REPLICATE}; a
+   * rejection, a lost batch or a new stream leads back to probing.
+   */
   private State state = State.PROBE;
+
+  /**
+   * Index of the next entry to send. In {@code REPLICATE} it advances with each send, so the
+   * entries between {@link #matchIndex} and it are in flight. While probing, it is a guess that
+   * each rejection lowers.
+   */
   private long nextIndex;
 
   /**
@@ -68,17 +89,25 @@ final class FollowerProgress {
   /** The acknowledged index at the follower's latest loss of entries, or 0. */
   private long lostUpTo;
 
+  /** When the leader detected that loss. Meaningless while {@link #lostUpTo} is 0. */
   private long lostAt;
 
   /** Batches sent but not yet acknowledged. */
   private final UnackedBatches inflight = new UnackedBatches();
 
+  /** The congestion limit on the bytes in {@link #inflight}. Each stream starts with a new one. */
   private SendWindow window = new SendWindow();
+
+  /**
+   * When the retransmission timer last restarted: at a send with nothing in flight, at the
+   * acknowledgement of a batch, or at a probe for stalled batches.
+   */
   private long windowMovedAt;
 
   /** When the oldest in-flight batch became the oldest. Probes do not restart this time. */
   private long oldestInflightSince;
 
+  /** Whether {@link #takeSlowEntryBytes} has reported an entry in this term. */
   private boolean reportedSlowEntry;
 
   /** How often a large batch was sent first in an empty window since the match index last rose. */
@@ -96,8 +125,13 @@ final class FollowerProgress {
    */
   private long requestedIndex;
 
+  /**
+   * The earliest time for the next append after a failed send, or {@code Long.MIN_VALUE} if no send
+   * has failed on the current stream.
+   */
   private long retryAt = Long.MIN_VALUE;
 
+  /** The progress of a snapshot transfer. A follower can request one in any {@link #state}. */
   private final SnapshotSendState snapshot = new SnapshotSendState();
 
   /** The leader's last index when the current replication stream started. */
@@ -115,6 +149,10 @@ final class FollowerProgress {
    */
   private long lastContact;
 
+  /**
+   * When the latest heartbeat reply arrived or the current stream started, whichever is later. The
+   * leader resets a connection that stays silent for too long.
+   */
   private long silentSince;
 
   /**
@@ -123,11 +161,25 @@ final class FollowerProgress {
    */
   private long lastSeenAt = Long.MIN_VALUE;
 
+  /**
+   * The applied index in the follower's latest heartbeat reply, or 0 before the first. It can fall,
+   * because a restarted follower applies its log again.
+   */
   private long applied;
+
+  /** Whether the follower's latest heartbeat reply reported a full disk. */
   private boolean isDiskFull;
+
+  /**
+   * Whether the follower's latest heartbeat reply asked not to be chosen as a successor. See {@link
+   * LeadershipWillingness}.
+   */
   private boolean declinesLeadership;
+
+  /** The entry bytes sent to the follower in this term, including retransmissions. */
   private long sentBytes;
 
+  /** How long the follower has been able to serve, which decides whether it may take over. */
   private final ServingHistory serving;
 
   FollowerProgress(Peer peer, int streamId, long nextIndex, long now) {
