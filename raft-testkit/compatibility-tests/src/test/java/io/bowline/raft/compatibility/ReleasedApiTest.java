@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>Do not edit those listings to make this test pass: restore the old API and deprecate it. When
  * making a release, replace them with the files that this test writes to {@code target/api}.
  *
- * <p>The next release freezes every exported type, so each new one must be named in {@link
- * #NEW_TYPES}.
+ * <p>The next release freezes every exported type and command, so each new one must be named in
+ * {@link #NEW_TYPES}.
  */
 class ReleasedApiTest {
   private static final String NEW_TYPES =
@@ -53,9 +53,13 @@ class ReleasedApiTest {
   }
 
   @Test
-  void everyNewlyExportedTypeIsListed() throws IOException {
+  void everyNewTypeAndCommandIsListed() throws IOException {
     List<String> exported =
-        Stream.concat(added("java.txt"), added("protobuf.txt"))
+        Stream.of(
+                added("java.txt"),
+                added("protobuf.txt"),
+                added("commands.txt").map(command -> "command " + command))
+            .flatMap(subjects -> subjects)
             .filter(subject -> !subject.startsWith(INTERNAL))
             .toList();
     List<String> listed =
@@ -66,12 +70,12 @@ class ReleasedApiTest {
 
     assertThat(without(exported, listed))
         .withFailMessage(
-            "These types are newly exported. Make them internal, or add these lines to %s:%n%s",
+            "These types or commands are new. Make them internal, or add these lines to %s:%n%s",
             NEW_TYPES, String.join("\n", without(exported, listed)))
         .isEmpty();
     assertThat(without(listed, exported))
         .withFailMessage(
-            "These types are not newly exported. Remove these lines from %s:%n%s",
+            "These types or commands are not new. Remove these lines from %s:%n%s",
             NEW_TYPES, String.join("\n", without(listed, exported)))
         .isEmpty();
   }
