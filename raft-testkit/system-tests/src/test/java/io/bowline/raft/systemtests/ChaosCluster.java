@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Node processes on a network that tests can partition: by default, three {@link ChaosNode}s. */
 final class ChaosCluster implements AutoCloseable {
@@ -31,6 +32,8 @@ final class ChaosCluster implements AutoCloseable {
       List.of(
           "-XX:TieredStopAtLevel=1",
           "-XX:+UseSerialGC",
+          // By default, three of four full GCs leave dead objects that count as used heap.
+          "-XX:MarkSweepAlwaysCompactCount=1",
           "-Xshare:auto",
           "-Xmx512m",
           "-Dbowline.log=WARN");
@@ -40,6 +43,9 @@ final class ChaosCluster implements AutoCloseable {
 
   /** Extra or overriding options by node number, evaluated each time a node starts. */
   private final IntFunction<List<String>> options;
+
+  /** Options for all nodes that start from now on. They override {@link #options}. */
+  private volatile List<String> laterOptions = List.of();
 
   /**
    * Starts a fresh cluster on loopback, in which nodes connect to each other through
@@ -65,7 +71,7 @@ final class ChaosCluster implements AutoCloseable {
 
   /**
    * Creates a cluster without starting it. Each option is a JVM flag or a {@code name=value} node
-   * argument.
+   * argument. The argument maxOpenFiles limits the process's file descriptors.
    */
   ChaosCluster(String name, String disk, Network network, IntFunction<List<String>> options)
       throws IOException {
@@ -90,6 +96,21 @@ final class ChaosCluster implements AutoCloseable {
             (cluster, number) -> network.wrapCommand(number, command(cluster, number, main, disk)));
   }
 
+  /**
+   * Creates a cluster for load tests, without starting it. Its nodes run a {@link
+   * ThrottledStateMachine}, and bootstrap if their data directory is empty.
+   */
+  static ChaosCluster throttled(String name, String... options) throws IOException {
+    List<String> all = new ArrayList<>(List.of("apply=go", "start=either"));
+    all.addAll(List.of(options));
+    return new ChaosCluster(name, "real", new ProxyNetwork(SIZE), node -> all);
+  }
+
+  /** Overrides options for the nodes that start after this call. */
+  void overrideOptions(String... overrides) {
+    laterOptions = List.of(overrides);
+  }
+
   private List<String> command(LocalCluster cluster, int number, Class<?> main, String disk) {
     List<String> all = new ArrayList<>();
     for (int peer = 0; peer < cluster.size(); peer++) {
@@ -107,10 +128,23 @@ final class ChaosCluster implements AutoCloseable {
                 "routes=" + String.join(",", routes),
                 "start=" + (cluster.wasStarted(number) ? "later" : "first"),
                 "disk=" + disk));
-    for (String option : options.apply(number)) {
+    for (String option :
+        Stream.concat(options.apply(number).stream(), laterOptions.stream()).toList()) {
       (option.startsWith("-") ? flags : arguments).add(option);
     }
-    return LocalCluster.java(flags, main.getName(), arguments);
+    List<String> command = new ArrayList<>(LocalCluster.java(flags, main.getName(), arguments));
+    long maxOpenFiles = Report.of(arguments).number("maxOpenFiles");
+    if (maxOpenFiles > 0) {
+      command.addAll(
+          0, List.of("bash", "-c", "ulimit -n " + maxOpenFiles + "; exec \"$@\"", "node"));
+    }
+    return command;
+  }
+
+  /** Starts all nodes, waits for a leader and returns its number. */
+  int startAll() throws IOException {
+    nodes.startAll();
+    return awaitLeader();
   }
 
   /**
@@ -190,7 +224,31 @@ final class ChaosCluster implements AutoCloseable {
 
   /** Sends a control command to the node and returns its status. */
   Report send(int node, String request) {
-    return Report.parse(nodes.process(node).ask(request, TIMEOUT).orElseThrow());
+    return Report.parse(
+        nodes
+            .process(node)
+            .ask(request, TIMEOUT)
+            .orElseThrow(
+                () ->
+                    new AssertionError(
+                        nodes.name(node) + " did not respond: see " + nodes.log(node))));
+  }
+
+  Report report(int node) {
+    return send(node, "status");
+  }
+
+  /** Waits until a throttled node has applied at least the given number of commands. */
+  void awaitCommands(int node, long commands) {
+    await()
+        .atMost(TIMEOUT)
+        .pollInterval(Duration.ofMillis(20))
+        .until(() -> report(node).number("commands") >= commands);
+  }
+
+  /** Returns the node's heap usage in bytes after a full GC. */
+  long liveHeapBytes(int node) {
+    return send(node, "gc").number("heap");
   }
 
   long term(int node) {

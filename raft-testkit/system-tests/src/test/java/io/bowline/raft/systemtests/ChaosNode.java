@@ -4,6 +4,7 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.Snapshottable;
@@ -23,9 +24,11 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.StorageOptions;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,17 +36,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Main class of a counter node whose disk and transport are wrapped for fault injection.
  *
  * <p>Arguments have the form {@code name=value}: node, data, nodes, disk, routes and start ({@code
- * first} or {@code later}). Optional arguments are listen, heartbeat and election (milliseconds),
- * snapshots (log bytes between snapshots), speed (snapshot bytes per second) and padding (bytes
- * added to each snapshot).
+ * first} to bootstrap, {@code later} to resume, or {@code either}). Optional arguments are listen,
+ * heartbeat, election and timeout (milliseconds), segment (bytes), snapshots (log bytes between
+ * snapshots), speed (snapshot bytes per second) and padding (bytes added to each snapshot).
+ *
+ * <p>The argument apply sets the node up for load tests. It then runs a {@link
+ * ThrottledStateMachine} in the given mode, takes no snapshots, and connects to its peers directly.
  */
-final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottable {
+final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottable, RaftListener {
   /**
    * The name of a special counter. The first time that it is incremented in a cluster, the leader
    * crashes after applying the command and before replying.
@@ -53,7 +61,17 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
   private final Counters counters = new Counters();
   private final CountersWithPaddedSnapshots snapshots;
   private final Path crashMarker;
+  private final ThrottledStateMachine throttled = new ThrottledStateMachine();
+  private final InboundTrafficMonitor monitor = new InboundTrafficMonitor();
+  private final long startedNanos = System.nanoTime();
   private volatile @Nullable RaftNode<Command, List<Count>> node;
+  private volatile boolean serves;
+  private volatile String haltReason = "";
+
+  /** The commands that {@link #throttled} had applied when the node first served, or -1. */
+  private volatile long commandsWhenServing = -1;
+
+  private volatile long servingMillis = -1;
 
   private ChaosNode(Path crashMarker, long paddingBytes) {
     this.crashMarker = crashMarker;
@@ -74,33 +92,44 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     GrpcTransport.Builder builder = GrpcTransport.builder().plaintext().advertise(address);
     GrpcTransport transport =
         builder.listen(options.values().getOrDefault("listen", address)).build();
-    InboundTrafficMonitor monitor = new InboundTrafficMonitor();
+    boolean isThrottled = !options.text("apply").isEmpty();
+    chaos.throttled.setMode(isThrottled ? options.text("apply") : "go");
+    RaftConfig config = config(options);
     ProxyRoutingTransport routed =
-        new ProxyRoutingTransport(transport, addresses(options.text("routes")), monitor);
+        new ProxyRoutingTransport(transport, addresses(options.text("routes")), chaos.monitor);
     try (RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("counter"))
             .node(self)
-            .transport(routed)
+            .transport(isThrottled ? transport : routed)
             .disk(disk(options.text("disk"), data))
             .open()) {
       GroupBuilder<Command, List<Count>> group =
-          host.group(CounterMain.GROUP, chaos)
+          host.group(CounterMain.GROUP, isThrottled ? chaos.throttled : chaos)
               .commands(Counters.COMMANDS)
               .replies(Counters.COUNTS)
-              .config(config(options))
+              .config(config)
+              .listener(chaos)
               .directory(data);
       if (options.number("snapshots") > 0) {
         group
             .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
             .snapshots(snapshots(options));
       }
+      if (options.number("segment") > 0) {
+        group.storageOptions(StorageOptions.defaults().withSegmentBytes(options.number("segment")));
+      }
       RaftNode<Command, List<Count>> node =
-          options.text("start").equals("first")
-              ? group.bootstrap(Membership.of(members))
-              : group.resume();
+          switch (options.text("start")) {
+            case "first" -> group.bootstrap(Membership.of(members));
+            case "either" -> group.bootstrapOrResume(Membership.of(members));
+            default -> group.resume();
+          };
       chaos.node = node;
-      ParentLink.serve(request -> handleRequest(request, node, chaos.counters, monitor));
+      try (StressLoadGenerator load =
+          new StressLoadGenerator(node, config.proposalTimeout().toNanos())) {
+        ParentLink.serve(request -> chaos.handleRequest(request, node, load));
+      }
     }
   }
 
@@ -117,12 +146,26 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
       config.heartbeatInterval(Duration.ofMillis(options.number("heartbeat")));
       config.electionTimeout(Duration.ofMillis(options.number("election")));
     }
+    if (options.number("timeout") > 0) {
+      config.proposalTimeout(Duration.ofMillis(options.number("timeout")));
+    }
     return config.build();
   }
 
-  private static String handleRequest(
-      String request, RaftNode<?, ?> node, Counters counters, InboundTrafficMonitor monitor) {
-    switch (request) {
+  /** Runs the command in the request's first word, and returns the node's status. */
+  private String handleRequest(
+      String request, RaftNode<Command, List<Count>> node, StressLoadGenerator load) {
+    Report values = Report.parse(request);
+    int bytes = (int) values.number("bytes");
+    String call = "";
+    switch (request.split("[ =]", -1)[0]) {
+      case "apply" -> throttled.setMode(values.text("apply"));
+      case "callers" -> load.startClosedLoop((int) values.number("callers"), bytes);
+      case "rate" -> load.startOpenLoop((int) values.number("rate"), bytes);
+      case "rest" -> load.stop();
+      case "gc" -> System.gc();
+      case "propose" -> call = awaitCall(node.propose(new Command("probe", 1)));
+      case "read" -> call = awaitCall(node.read(new Command("load", 0)));
       case "clear" -> monitor.clear();
       case "damage" -> monitor.setCorrupting(true);
       case "repair" -> monitor.setCorrupting(false);
@@ -133,7 +176,41 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
       }
       default -> {} // any other request only returns the status
     }
-    return NodeTerminal.report(node, counters) + monitor.report();
+    return NodeTerminal.report(node, counters) + monitor.report() + load.report() + report() + call;
+  }
+
+  private static String awaitCall(CompletableFuture<Outcome<List<Count>>> call) {
+    long begin = System.nanoTime();
+    Outcome<List<Count>> outcome = call.orTimeout(30, TimeUnit.SECONDS).join();
+    long value =
+        outcome instanceof Outcome.Committed<List<Count>> done ? done.reply().get(0).value() : -1;
+    return " took=%d value=%d outcome=%s"
+        .formatted(millisSince(begin), value, outcome.toString().replace(' ', '_'));
+  }
+
+  private String report() {
+    long heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    return " commands=%d serves=%b commandsWhenServing=%d servingMillis=%d heap=%d halted=%s"
+        .formatted(
+            throttled.applied(), serves, commandsWhenServing, servingMillis, heap, haltReason);
+  }
+
+  private static long millisSince(long nanos) {
+    return (System.nanoTime() - nanos) / 1_000_000;
+  }
+
+  @Override
+  public void healthChanged(boolean serving) {
+    if (serving && commandsWhenServing < 0) {
+      commandsWhenServing = throttled.applied();
+      servingMillis = millisSince(startedNanos);
+    }
+    serves = serving;
+  }
+
+  @Override
+  public void halted(String reason) {
+    haltReason = reason.replaceAll("\\s", "_");
   }
 
   @Override

@@ -86,10 +86,10 @@ class LargeSnapshotTest {
         new ChaosCluster("large-snapshot", "real", network, node -> OPTIONS)) {
       cluster.nodes.startAll();
       cluster.awaitConverged();
-      try (FixedRateWriter writes = new FixedRateWriter(network.addresses(), 2_000)) {
-        StressCluster.runFor(WARM_UP);
+      try (OpenLoopWorkload writes = OpenLoopWorkload.recording(network.addresses(), 2_000)) {
+        FaultDuration.elapse(WARM_UP);
         long quiet = System.nanoTime();
-        StressCluster.runFor(BASELINE_TIME);
+        FaultDuration.elapse(BASELINE_TIME);
         Duration before = writes.p99Since(quiet);
 
         int leader = cluster.awaitLeader();

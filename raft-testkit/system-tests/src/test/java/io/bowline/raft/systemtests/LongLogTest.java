@@ -29,17 +29,17 @@ class LongLogTest {
   @Test
   void callsEndByTheirDeadlineDuringLogReplayAndSucceedAfterwards() throws Exception {
     Duration timeout = Duration.ofSeconds(3);
-    try (StressCluster cluster =
-        new StressCluster("long-log", "-Xmx96m").withOptions("timeout=" + timeout.toMillis())) {
+    try (ChaosCluster cluster =
+        ChaosCluster.throttled("long-log", "-Xmx96m", "timeout=" + timeout.toMillis())) {
       long committed = fill(cluster, cluster.startAll());
-      for (int node = 0; node < StressCluster.SIZE; node++) {
-        cluster.awaitApplied(node, committed);
+      for (int node = 0; node < ChaosCluster.SIZE; node++) {
+        cluster.awaitCommands(node, committed);
       }
       cluster.nodes.close();
 
-      cluster.withOptions(
+      cluster.overrideOptions(
           // Applying takes 200,000 ns per command, so replaying the log takes 20 s.
-          "timeout=" + timeout.toMillis(), "apply=200000");
+          "apply=200000");
       long started = System.nanoTime();
       int leader = cluster.startAll();
       long elected = millisSince(started);
@@ -49,8 +49,8 @@ class LongLogTest {
       long firstRead = 0;
       long firstWrite = 0;
       while (firstRead == 0 || firstWrite == 0) {
-        Report write = cluster.send(leader, "propose=1");
-        Report read = cluster.send(leader, "read=1");
+        Report write = cluster.send(leader, "propose");
+        Report read = cluster.send(leader, "read");
         assertThat(write.text("role")).isEqualTo("LEADER");
         unknown += write.text("outcome").startsWith("Unknown") ? 1 : 0;
         longest = Math.max(longest, Math.max(write.number("took"), read.number("took")));
@@ -65,7 +65,7 @@ class LongLogTest {
         }
         refused += write.text("outcome").startsWith("NotCommitted") ? 1 : 0;
       }
-      await().atMost(StressCluster.TIMEOUT).until(() -> allNodesServe(cluster));
+      await().atMost(ChaosCluster.TIMEOUT).until(() -> allNodesServe(cluster));
       System.out.printf(
           "restart with %d commands: elected after %d ms, serving after %d, first "
               + "read %d, first write"
@@ -81,9 +81,9 @@ class LongLogTest {
 
       assertThat(unknown).as("writes admitted during replay that timed out").isLessThanOrEqualTo(8);
       assertThat(longest).isLessThan(timeout.plusSeconds(1).toMillis());
-      for (int node = 0; node < StressCluster.SIZE; node++) {
+      for (int node = 0; node < ChaosCluster.SIZE; node++) {
         Report report = cluster.report(node);
-        assertThat(report.number("appliedWhenServing"))
+        assertThat(report.number("commandsWhenServing"))
             .as("commands applied when the node first reported healthy")
             .isGreaterThanOrEqualTo(committed);
         assertThat(cluster.liveHeapBytes(node)).as("live heap bytes").isLessThan(60 << 20);
@@ -95,24 +95,23 @@ class LongLogTest {
   @Test
   void openFileCountStaysBoundedWithManySegments() throws Exception {
     assumeThat(Files.isDirectory(Path.of("/proc/self/fd"))).isTrue();
-    try (StressCluster cluster =
-        new StressCluster("few-descriptors", "-Xmx128m")
-            .withOptions("segment=65536")
-            .withMaxOpenFiles(MAX_OPEN_FILES)) {
+    try (ChaosCluster cluster =
+        ChaosCluster.throttled(
+            "few-descriptors", "-Xmx128m", "segment=65536", "maxOpenFiles=" + MAX_OPEN_FILES)) {
       int leader = cluster.startAll();
-      int lagging = (leader + 1) % StressCluster.SIZE;
+      int lagging = (leader + 1) % ChaosCluster.SIZE;
       long atFirst = openFiles(cluster, leader);
       cluster.nodes.process(lagging).kill();
       long committed = fill(cluster, leader);
       long segments = segments(cluster, leader);
       long atLast = openFiles(cluster, leader);
       cluster.nodes.start(lagging);
-      cluster.awaitApplied(lagging, committed);
+      cluster.awaitCommands(lagging, committed);
       long caughtUp = openFiles(cluster, lagging);
       cluster.nodes.close();
       int again = cluster.startAll();
-      for (int node = 0; node < StressCluster.SIZE; node++) {
-        cluster.awaitApplied(node, committed);
+      for (int node = 0; node < ChaosCluster.SIZE; node++) {
+        cluster.awaitCommands(node, committed);
       }
       System.out.printf(
           "%d segments; open files: %d initially, %d after the load, %d on the "
@@ -123,38 +122,38 @@ class LongLogTest {
       assertThat(segments).isGreaterThan(3 * MAX_OPEN_FILES);
       assertThat(atLast).isLessThan(atFirst + 60);
       assertThat(openFiles(cluster, again)).isLessThan(atFirst + 60);
-      await().atMost(StressCluster.TIMEOUT).until(() -> acceptsWrite(cluster));
+      await().atMost(ChaosCluster.TIMEOUT).until(() -> acceptsWrite(cluster));
     }
   }
 
   /** Generates load on the leader until {@link #COMMANDS} are applied. Returns the actual count. */
-  private static long fill(StressCluster cluster, int first) {
+  private static long fill(ChaosCluster cluster, int first) {
     int loaded = first;
     cluster.send(loaded, FULL_LOAD);
-    while (cluster.report(loaded).number("applied") < COMMANDS) {
-      StressCluster.runFor(Duration.ofMillis(200));
+    while (cluster.report(loaded).number("commands") < COMMANDS) {
+      FaultDuration.elapse(Duration.ofMillis(200));
       if (!cluster.report(loaded).isLeader()) {
-        cluster.send(loaded, "rest=1");
-        loaded = cluster.nodes.awaitLeader(StressCluster.TIMEOUT);
+        cluster.send(loaded, "rest");
+        loaded = cluster.awaitLeader();
         cluster.send(loaded, FULL_LOAD);
       }
     }
     int last = loaded;
-    cluster.send(last, "rest=1");
-    await().atMost(StressCluster.TIMEOUT).until(() -> cluster.report(last).number("pending") == 0);
-    return cluster.report(last).number("applied");
+    cluster.send(last, "rest");
+    await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.report(last).number("pending") == 0);
+    return cluster.report(last).number("commands");
   }
 
-  private static boolean acceptsWrite(StressCluster cluster) {
-    return isCommitted(cluster.send(cluster.nodes.awaitLeader(StressCluster.TIMEOUT), "propose=1"));
+  private static boolean acceptsWrite(ChaosCluster cluster) {
+    return isCommitted(cluster.send(cluster.awaitLeader(), "propose"));
   }
 
   private static boolean isCommitted(Report call) {
     return call.text("outcome").startsWith("Committed");
   }
 
-  private static boolean allNodesServe(StressCluster cluster) {
-    for (int node = 0; node < StressCluster.SIZE; node++) {
+  private static boolean allNodesServe(ChaosCluster cluster) {
+    for (int node = 0; node < ChaosCluster.SIZE; node++) {
       if (!cluster.report(node).text("serves").equals("true")) {
         return false;
       }
@@ -166,14 +165,14 @@ class LongLogTest {
     return (System.nanoTime() - started) / 1_000_000;
   }
 
-  private static long openFiles(StressCluster cluster, int node) throws IOException {
+  private static long openFiles(ChaosCluster cluster, int node) throws IOException {
     Path open = Path.of("/proc", Long.toString(cluster.nodes.process(node).pid()), "fd");
     try (Stream<Path> all = Files.list(open)) {
       return all.count();
     }
   }
 
-  private static long segments(StressCluster cluster, int node) throws IOException {
+  private static long segments(ChaosCluster cluster, int node) throws IOException {
     LocalCluster nodes = cluster.nodes;
     try (Stream<Path> all = Files.walk(nodes.data(node))) {
       return all.filter(file -> file.toString().endsWith(".log")).count();

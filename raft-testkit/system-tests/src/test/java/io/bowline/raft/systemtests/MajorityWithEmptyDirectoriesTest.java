@@ -30,31 +30,30 @@ class MajorityWithEmptyDirectoriesTest {
 
   @Test
   void majorityRestartedWithEmptyDirectoriesDoesNotBootstrapOrOverwriteData() throws Exception {
-    try (StressCluster cluster =
-        new StressCluster("emptied-majority").withOptions("timeout=1000")) {
+    try (ChaosCluster cluster = ChaosCluster.throttled("emptied-majority", "timeout=1000")) {
       long written = writeAndStop(cluster);
       for (int node : EMPTIED) {
         hideDataDirectory(cluster.nodes.data(node));
         cluster.nodes.start(node);
       }
-      StressCluster.runFor(OBSERVATION_TIME);
+      FaultDuration.elapse(OBSERVATION_TIME);
       for (int node : EMPTIED) {
-        assertServesNothing(cluster.send(node, "propose=1"));
+        assertServesNothing(cluster.send(node, "propose"));
       }
       cluster.nodes.start(0);
       for (int node : EMPTIED) {
         await()
             .alias("the emptied node logs that n1 does not recognize its incarnation")
-            .atMost(StressCluster.TIMEOUT)
+            .atMost(ChaosCluster.TIMEOUT)
             .until(() -> Files.readString(cluster.nodes.log(node)).contains("stays out"));
       }
-      StressCluster.runFor(OBSERVATION_TIME);
+      FaultDuration.elapse(OBSERVATION_TIME);
       System.out.println(Files.readString(cluster.nodes.log(0)));
 
-      for (int node = 0; node < StressCluster.SIZE; node++) {
-        Report report = cluster.send(node, "propose=1");
+      for (int node = 0; node < ChaosCluster.SIZE; node++) {
+        Report report = cluster.send(node, "propose");
         assertServesNothing(report);
-        assertServesNothing(cluster.send(node, "read=1"));
+        assertServesNothing(cluster.send(node, "read"));
       }
       assertThat(cluster.report(0).text("halted")).isEmpty();
       // Put the original directories back, as if the volumes were mounted again.
@@ -63,21 +62,21 @@ class MajorityWithEmptyDirectoriesTest {
         restoreDataDirectory(cluster.nodes.data(node));
         cluster.nodes.start(node);
       }
-      for (int node = 0; node < StressCluster.SIZE; node++) {
-        cluster.awaitApplied(node, written);
+      for (int node = 0; node < ChaosCluster.SIZE; node++) {
+        cluster.awaitCommands(node, written);
       }
-      int leader = cluster.nodes.awaitLeader(StressCluster.TIMEOUT);
+      int leader = cluster.awaitLeader();
       await()
-          .atMost(StressCluster.TIMEOUT)
-          .until(() -> cluster.send(leader, "read=1").number("value") == written);
+          .atMost(ChaosCluster.TIMEOUT)
+          .until(() -> cluster.send(leader, "read").number("value") == written);
     }
   }
 
   @Test
   void resumeFailsWhenDataDirectoryIsMissing() throws Exception {
-    try (StressCluster cluster = new StressCluster("resumed-majority")) {
+    try (ChaosCluster cluster = ChaosCluster.throttled("resumed-majority")) {
       long written = writeAndStop(cluster);
-      cluster.withOptions("resume=true");
+      cluster.overrideOptions("start=later");
       for (int node : EMPTIED) {
         hideDataDirectory(cluster.nodes.data(node));
         cluster.nodes.start(node);
@@ -89,24 +88,22 @@ class MajorityWithEmptyDirectoriesTest {
       }
       int leader = cluster.startAll();
       await()
-          .atMost(StressCluster.TIMEOUT)
-          .until(() -> cluster.send(leader, "read=1").number("value") == written);
+          .atMost(ChaosCluster.TIMEOUT)
+          .until(() -> cluster.send(leader, "read").number("value") == written);
     }
   }
 
-  private static long writeAndStop(StressCluster cluster) throws IOException {
+  private static long writeAndStop(ChaosCluster cluster) throws IOException {
     int leader = cluster.startAll();
     cluster.send(leader, "callers=16 bytes=64");
     await()
-        .atMost(StressCluster.TIMEOUT)
+        .atMost(ChaosCluster.TIMEOUT)
         .until(() -> cluster.report(leader).number("committed") >= COMMANDS);
-    cluster.send(leader, "rest=1");
-    await()
-        .atMost(StressCluster.TIMEOUT)
-        .until(() -> cluster.report(leader).number("pending") == 0);
-    long written = cluster.report(leader).number("applied");
-    for (int node = 0; node < StressCluster.SIZE; node++) {
-      cluster.awaitApplied(node, written);
+    cluster.send(leader, "rest");
+    await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.report(leader).number("pending") == 0);
+    long written = cluster.report(leader).number("commands");
+    for (int node = 0; node < ChaosCluster.SIZE; node++) {
+      cluster.awaitCommands(node, written);
     }
     cluster.nodes.close();
     return written;

@@ -15,12 +15,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open-loop workload in which sixteen clients each increment their own counter with 32-byte
- * commands. A reply carries the new count, so each client must receive every number exactly once.
+ * An open-loop workload in which clients each increment their own counter with 32-byte commands. A
+ * reply carries the new count, so each client must receive every number exactly once.
  */
 final class OpenLoopWorkload implements AutoCloseable {
   private static final int CLIENTS = 16;
@@ -31,6 +34,8 @@ final class OpenLoopWorkload implements AutoCloseable {
    */
   private static final int IN_FLIGHT = 4_096;
 
+  private record Call(long sentNanos, long latencyNanos, boolean committed) {}
+
   private final OpenLoopDriver driver = new OpenLoopDriver(ClientCommands.TRANSPORT);
   private final List<Caller> callers = new ArrayList<>();
 
@@ -39,11 +44,29 @@ final class OpenLoopWorkload implements AutoCloseable {
   private final AckGapTracker gaps = new AckGapTracker();
   private volatile String lastFailure = "none";
 
+  /** The completed calls. Empty unless recording, because at high rates it would fill the heap. */
+  private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
+
+  private final boolean isRecording;
+
+  /** Creates sixteen clients, which make no calls until a rate is set. */
   OpenLoopWorkload(List<String> addresses) {
-    for (int i = 0; i < CLIENTS; i++) {
+    this(addresses, CLIENTS, false);
+  }
+
+  private OpenLoopWorkload(List<String> addresses, int clients, boolean isRecording) {
+    this.isRecording = isRecording;
+    for (int i = 0; i < clients; i++) {
       callers.add(new Caller("client-%017d".formatted(i), addresses));
     }
     driver.start(callers);
+  }
+
+  /** Starts one client at the given rate, and records the latency and outcome of each call. */
+  static OpenLoopWorkload recording(List<String> addresses, int perSecond) {
+    OpenLoopWorkload workload = new OpenLoopWorkload(addresses, 1, true);
+    workload.rate(perSecond);
+    return workload;
   }
 
   /** Returns when each client has found the leader. */
@@ -71,6 +94,25 @@ final class OpenLoopWorkload implements AutoCloseable {
 
   long failed() {
     return failed.sum();
+  }
+
+  /** Returns the p99 latency of the recorded calls that were sent after the given time. */
+  Duration p99Since(long nanos) {
+    long[] latencies = callsSince(nanos).mapToLong(Call::latencyNanos).sorted().toArray();
+    return Duration.ofNanos(latencies[(int) (latencies.length * 0.99)]);
+  }
+
+  long failedSince(long nanos) {
+    return callsSince(nanos).filter(call -> !call.committed()).count();
+  }
+
+  long countSince(long nanos) {
+    return callsSince(nanos).count();
+  }
+
+  private Stream<Call> callsSince(long nanos) {
+    assertThat(isRecording).as("the workload records its calls").isTrue();
+    return calls.stream().filter(call -> call.sentNanos() - nanos > 0);
   }
 
   /** Stops the load and asserts that every call was committed and applied exactly once. */
@@ -114,10 +156,20 @@ final class OpenLoopWorkload implements AutoCloseable {
     @Override
     public void run() {
       sent++;
-      var unused = client.submit(add).whenComplete(this::onOutcome);
+      long sentNanos = System.nanoTime();
+      var unused =
+          client
+              .submit(add)
+              .whenComplete((outcome, thrown) -> onOutcome(sentNanos, outcome, thrown));
     }
 
-    private void onOutcome(@Nullable Outcome<List<Count>> outcome, @Nullable Throwable thrown) {
+    private void onOutcome(
+        long sentNanos, @Nullable Outcome<List<Count>> outcome, @Nullable Throwable thrown) {
+      if (isRecording) {
+        calls.add(
+            new Call(
+                sentNanos, System.nanoTime() - sentNanos, outcome instanceof Outcome.Committed));
+      }
       if (outcome instanceof Outcome.Committed<List<Count>> done) {
         gaps.acknowledged(System.nanoTime());
         synchronized (receivedCounts) {

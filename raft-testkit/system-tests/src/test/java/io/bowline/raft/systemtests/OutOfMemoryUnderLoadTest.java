@@ -36,8 +36,8 @@ class OutOfMemoryUnderLoadTest {
   /** A node that runs out of memory must halt, log the cause and recover on restart. */
   @Test
   void outOfMemoryIsReportedAndLosesNoCommand() throws Exception {
-    try (StressCluster cluster =
-        new StressCluster("little-memory", "-Xmx96m", "-XX:MaxDirectMemorySize=32m")) {
+    try (ChaosCluster cluster =
+        ChaosCluster.throttled("little-memory", "-Xmx96m", "-XX:MaxDirectMemorySize=32m")) {
       cluster.startAll();
       AtomicLong acknowledged = new AtomicLong();
       AtomicLong unknown = new AtomicLong();
@@ -59,13 +59,13 @@ class OutOfMemoryUnderLoadTest {
         }
         long end = System.nanoTime() + Duration.ofSeconds(30).toNanos();
         while (System.nanoTime() - end < 0) {
-          StressCluster.runFor(Duration.ofSeconds(1));
+          FaultDuration.elapse(Duration.ofSeconds(1));
           restarts.addAndGet(restartHaltedNodes(cluster));
         }
         running.set(false);
-        await().atMost(StressCluster.TIMEOUT).until(() -> callers.get() == 0);
+        await().atMost(ChaosCluster.TIMEOUT).until(() -> callers.get() == 0);
         await()
-            .atMost(StressCluster.TIMEOUT)
+            .atMost(ChaosCluster.TIMEOUT)
             .until(
                 () -> {
                   restarts.addAndGet(restartHaltedNodes(cluster));
@@ -116,11 +116,10 @@ class OutOfMemoryUnderLoadTest {
   }
 
   /** Restarts halted nodes, asserting that each ran out of memory. Returns the number restarted. */
-  private static int restartHaltedNodes(StressCluster cluster) throws Exception {
+  private static int restartHaltedNodes(ChaosCluster cluster) throws Exception {
     int started = 0;
-    for (int node = 0; node < StressCluster.SIZE; node++) {
-      String answer =
-          cluster.nodes.process(node).ask("status=1", Duration.ofSeconds(20)).orElse("");
+    for (int node = 0; node < ChaosCluster.SIZE; node++) {
+      String answer = cluster.nodes.process(node).ask("status", Duration.ofSeconds(20)).orElse("");
       String halted = Report.parse(answer).text("halted");
       if (answer.isEmpty() || !halted.isEmpty()) {
         String log = Files.readString(cluster.nodes.log(node));

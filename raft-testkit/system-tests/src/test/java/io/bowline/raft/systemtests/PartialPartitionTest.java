@@ -86,7 +86,7 @@ class PartialPartitionTest {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
         ChaosCluster cluster =
             new ChaosCluster("link-" + description.replace(' ', '-'), "real", network);
-        FixedRateWriter writes = new FixedRateWriter(network.addresses())) {
+        OpenLoopWorkload writes = OpenLoopWorkload.recording(network.addresses(), 100)) {
       int leader = cluster.awaitLeader();
       int follower = cluster.followerOtherThan(-1);
       long term = cluster.term(leader);

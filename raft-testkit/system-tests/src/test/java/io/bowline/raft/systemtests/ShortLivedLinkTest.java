@@ -46,7 +46,7 @@ class ShortLivedLinkTest {
   void reconnectsBackOffWhenConnectionsAreResetEarly() throws Exception {
     ProxyNetwork network = new ProxyNetwork(ChaosCluster.SIZE);
     try (ChaosCluster cluster = new ChaosCluster("short-lived", "real", network);
-        FixedRateWriter writes = new FixedRateWriter(network.addresses())) {
+        OpenLoopWorkload writes = OpenLoopWorkload.recording(network.addresses(), 100)) {
       int leader = cluster.awaitLeader();
       int follower = cluster.followerOtherThan(-1);
       long term = cluster.term(leader);
@@ -92,7 +92,7 @@ class ShortLivedLinkTest {
   void retriesBackOffWhenFramesAreRepeatedlyCorrupt() throws Exception {
     ProxyNetwork network = new ProxyNetwork(ChaosCluster.SIZE);
     try (ChaosCluster cluster = new ChaosCluster("damaged-frames", "real", network);
-        FixedRateWriter writes = new FixedRateWriter(network.addresses())) {
+        OpenLoopWorkload writes = OpenLoopWorkload.recording(network.addresses(), 100)) {
       int leader = cluster.awaitLeader();
       int follower = cluster.followerOtherThan(-1);
       long term = cluster.term(leader);

@@ -43,7 +43,7 @@ class SilentPeerTest {
   void blackholedPeerDoesNotAffectOthers() throws Exception {
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
         ChaosCluster cluster = new ChaosCluster("silent-peer", "real", network);
-        FixedRateWriter writes = new FixedRateWriter(network.addresses())) {
+        OpenLoopWorkload writes = OpenLoopWorkload.recording(network.addresses(), 100)) {
       int silent = cluster.followerOtherThan(-1);
       Duration before = p99(writes, BASELINE_TIME);
       network.dropPeerTraffic(silent);
@@ -95,7 +95,7 @@ class SilentPeerTest {
       cluster.nodes.startAll();
       List<String> others = network.addresses().subList(0, silent);
       await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.nodes.leader().isPresent());
-      try (FixedRateWriter writes = new FixedRateWriter(others)) {
+      try (OpenLoopWorkload writes = OpenLoopWorkload.recording(others, 100)) {
         p99(writes, BASELINE_TIME); // warm up the restarted JVMs
         assertOthersUnaffected(cluster, writes, silent, p99(writes, BASELINE_TIME));
       }
@@ -109,14 +109,14 @@ class SilentPeerTest {
         "listen=" + network.addresses().get(node));
   }
 
-  private static Duration p99(FixedRateWriter writes, Duration span) {
+  private static Duration p99(OpenLoopWorkload writes, Duration span) {
     long begin = System.nanoTime();
     FaultDuration.elapse(span);
     return writes.p99Since(begin);
   }
 
   private static void assertOthersUnaffected(
-      ChaosCluster cluster, FixedRateWriter writes, int silent, Duration before) {
+      ChaosCluster cluster, OpenLoopWorkload writes, int silent, Duration before) {
     int leader = cluster.awaitLeader();
     long term = cluster.term(leader);
     int follower = cluster.followerOtherThan(silent);

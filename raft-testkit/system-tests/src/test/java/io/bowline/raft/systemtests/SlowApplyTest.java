@@ -29,28 +29,28 @@ class SlowApplyTest {
 
   @Test
   void blockedFollowerDoesNotReduceThroughputAndCatchesUp() throws Exception {
-    try (StressCluster cluster = new StressCluster("stuck-follower", "-Xmx128m")) {
+    try (ChaosCluster cluster = ChaosCluster.throttled("stuck-follower", "-Xmx128m")) {
       int leader = cluster.startAll();
-      int stuck = (leader + 1) % StressCluster.SIZE;
+      int stuck = (leader + 1) % ChaosCluster.SIZE;
       cluster.send(leader, FULL_LOAD);
-      StressCluster.runFor(Duration.ofSeconds(8));
+      FaultDuration.elapse(Duration.ofSeconds(8));
       List<Double> ratios = new ArrayList<>();
       List<Long> heapSamples = new ArrayList<>();
       long behind = 0;
       for (int round = 0; round < 5; round++) {
-        double before = cluster.measureCommitRate(leader, Duration.ofSeconds(3));
+        double before = measureCommitRate(cluster, leader, Duration.ofSeconds(3));
         cluster.send(stuck, "apply=block");
-        double during = cluster.measureCommitRate(leader, Duration.ofSeconds(6));
+        double during = measureCommitRate(cluster, leader, Duration.ofSeconds(6));
         heapSamples.add(cluster.liveHeapBytes(stuck));
-        during = (during + cluster.measureCommitRate(leader, Duration.ofSeconds(3))) / 2;
+        during = (during + measureCommitRate(cluster, leader, Duration.ofSeconds(3))) / 2;
         heapSamples.add(cluster.liveHeapBytes(stuck));
         Report report = cluster.send(stuck, "apply=go");
-        behind = Math.max(behind, report.number("commit") - report.number("lastApplied"));
-        cluster.awaitApplied(stuck, cluster.report(leader).number("applied"));
-        double after = cluster.measureCommitRate(leader, Duration.ofSeconds(3));
+        behind = Math.max(behind, report.number("commit") - report.number("applied"));
+        cluster.awaitCommands(stuck, cluster.report(leader).number("commands"));
+        double after = measureCommitRate(cluster, leader, Duration.ofSeconds(3));
         ratios.add(2 * during / (before + after));
       }
-      cluster.send(leader, "rest=1");
+      cluster.send(leader, "rest");
       double ratio = DoubleStream.of(sorted(ratios)).skip(2).findFirst().orElseThrow();
       System.out.printf(
           "stuck follower: %.0f %% of baseline throughput (%s), %d commands behind,"
@@ -66,15 +66,15 @@ class SlowApplyTest {
 
   @Test
   void slowLeaderShedsLoadAndRecoversQuickly() throws Exception {
-    try (StressCluster cluster = new StressCluster("slow-leader", "-Xmx128m")) {
+    try (ChaosCluster cluster = ChaosCluster.throttled("slow-leader", "-Xmx128m")) {
       int leader = cluster.startAll();
       // Slow every node down, because a slow leader would give way to a faster follower.
       sendToAll(cluster, "apply=20000000");
       // The node cannot time a batch before it ends. One slow command first keeps the next batch
       // small; otherwise its size would depend on how many commands happen to commit together.
-      assertThat(isCommitted(cluster.send(leader, "propose=1"))).isTrue();
+      assertThat(isCommitted(cluster.send(leader, "propose"))).isTrue();
       cluster.send(leader, "rate=10000 bytes=1024");
-      StressCluster.runFor(Duration.ofSeconds(6));
+      FaultDuration.elapse(Duration.ofSeconds(6));
       List<Long> heapSamples = sampleHeap(cluster, leader, 3);
       Report settled = cluster.report(leader);
       heapSamples.addAll(sampleHeap(cluster, leader, 3));
@@ -84,9 +84,9 @@ class SlowApplyTest {
       await()
           .atMost(Duration.ofSeconds(5))
           .pollInterval(Duration.ofMillis(10))
-          .until(() -> isCommitted(cluster.send(leader, "propose=1")));
+          .until(() -> isCommitted(cluster.send(leader, "propose")));
       long millis = (System.nanoTime() - unblockedNanos) / 1_000_000;
-      cluster.send(leader, "rest=1");
+      cluster.send(leader, "rest");
       System.out.println(
           "slow leader: live heap "
               + mib(heapSamples)
@@ -112,19 +112,18 @@ class SlowApplyTest {
 
   @Test
   void callsCompleteAndHeapStaysBoundedWhenAllNodesBlock() throws Exception {
-    try (StressCluster cluster =
-        new StressCluster("all-stuck", "-Xmx128m").withOptions("timeout=3000")) {
+    try (ChaosCluster cluster = ChaosCluster.throttled("all-stuck", "-Xmx128m", "timeout=3000")) {
       int leader = cluster.startAll();
       cluster.send(leader, "rate=10000 bytes=1024");
-      StressCluster.runFor(Duration.ofSeconds(3));
+      FaultDuration.elapse(Duration.ofSeconds(3));
       sendToAll(cluster, "apply=block");
-      StressCluster.runFor(Duration.ofSeconds(4));
+      FaultDuration.elapse(Duration.ofSeconds(4));
       List<List<Long>> heapSamples = new ArrayList<>();
-      for (int node = 0; node < StressCluster.SIZE; node++) {
+      for (int node = 0; node < ChaosCluster.SIZE; node++) {
         heapSamples.add(sampleHeap(cluster, node, 2));
       }
       Report stuck = cluster.report(leader);
-      for (int node = 0; node < StressCluster.SIZE; node++) {
+      for (int node = 0; node < ChaosCluster.SIZE; node++) {
         heapSamples.get(node).addAll(sampleHeap(cluster, node, 1));
       }
       // Unblock only after the last sample: once the leader accepts writes again, a blocked
@@ -132,8 +131,8 @@ class SlowApplyTest {
       sendToAll(cluster, "apply=go");
       await()
           .atMost(Duration.ofSeconds(5))
-          .until(() -> isCommitted(cluster.send(leader, "propose=1")));
-      cluster.send(leader, "rest=1");
+          .until(() -> isCommitted(cluster.send(leader, "propose")));
+      cluster.send(leader, "rest");
       System.out.println(
           "all nodes stuck: live heap MiB "
               + heapSamples.stream().map(SlowApplyTest::mib).toList());
@@ -147,16 +146,25 @@ class SlowApplyTest {
     }
   }
 
-  private static void sendToAll(StressCluster cluster, String request) {
-    for (int node = 0; node < StressCluster.SIZE; node++) {
+  /** Measures the commits per second of the node's load generator over the given time. */
+  private static double measureCommitRate(ChaosCluster cluster, int node, Duration time) {
+    long before = cluster.report(node).number("committed");
+    long started = System.nanoTime();
+    FaultDuration.elapse(time);
+    long after = cluster.report(node).number("committed");
+    return (after - before) * 1e9 / (System.nanoTime() - started);
+  }
+
+  private static void sendToAll(ChaosCluster cluster, String request) {
+    for (int node = 0; node < ChaosCluster.SIZE; node++) {
       cluster.send(node, request);
     }
   }
 
-  private static List<Long> sampleHeap(StressCluster cluster, int node, int samples) {
+  private static List<Long> sampleHeap(ChaosCluster cluster, int node, int samples) {
     List<Long> heapSamples = new ArrayList<>();
     for (int sample = 0; sample < samples; sample++) {
-      StressCluster.runFor(Duration.ofSeconds(4));
+      FaultDuration.elapse(Duration.ofSeconds(4));
       heapSamples.add(cluster.liveHeapBytes(node));
     }
     return heapSamples;
@@ -175,17 +183,17 @@ class SlowApplyTest {
   }
 
   /** Waits until all nodes have applied the same commands, asserting that none has halted. */
-  private static void awaitConverged(StressCluster cluster) {
+  private static void awaitConverged(ChaosCluster cluster) {
     await()
-        .atMost(StressCluster.TIMEOUT)
+        .atMost(ChaosCluster.TIMEOUT)
         .until(
             () -> {
               Report first = cluster.report(0);
-              for (int node = 0; node < StressCluster.SIZE; node++) {
+              for (int node = 0; node < ChaosCluster.SIZE; node++) {
                 Report report = cluster.report(node);
                 assertThat(report.text("halted")).isEmpty();
-                if (report.number("applied") != first.number("applied")
-                    || report.number("lastApplied") != report.number("commit")) {
+                if (report.number("commands") != first.number("commands")
+                    || report.number("applied") != report.number("commit")) {
                   return false;
                 }
               }
