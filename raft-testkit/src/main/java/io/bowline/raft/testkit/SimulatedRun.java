@@ -135,7 +135,7 @@ public final class SimulatedRun {
   private SimulatedRun(
       RunPlan plan,
       RunObserver observer,
-      Served<?, ?> inMemory,
+      Served<?, ?> served,
       @Nullable Appendable text,
       boolean mayUseDatabase) {
     this.plan = plan;
@@ -143,8 +143,7 @@ public final class SimulatedRun {
     simulation.observe(observer);
     Prng database = simulation.random("database");
     boolean usesDatabase = mayUseDatabase && database.nextInt(DATABASE_ONE_IN) == 0;
-    // The simulated database forwards no other optional interface, so it holds the plain ledger.
-    this.served = usesDatabase ? new Ledger() : inMemory;
+    this.served = served;
     int drawn = SIZES[simulation.random("voters").nextInt(SIZES.length)];
     int nodes = plan.nodes() == 0 ? drawn : plan.nodes();
     int commandBytes = served instanceof Ledger ? Ledger.MOST_BYTES : DEFAULT_MAX_COMMAND_BYTES;

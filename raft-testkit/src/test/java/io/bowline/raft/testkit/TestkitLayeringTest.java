@@ -20,6 +20,7 @@ class TestkitLayeringTest {
   private static final List<String> LAYERS =
       List.of(
           "tcp",
+          "proxy",
           "linearizability",
           "simulation",
           "disk",

@@ -102,7 +102,7 @@ public final class ServedGroup<C, R> {
             isMainGroup ? machine.checks().syncedPosition()::onDurable : index -> {});
     Served<C, R> version = service.version(machine.slot());
     GroupBuilder<C, R> group =
-        host.group(service.group(), stateMachine.withTimers())
+        host.group(service.group(), stateMachine.withAllInterfaces())
             .applicationLevel(version.applicationLevel())
             .commands(ForeignCodec.ofCommands(commandCodec(version), userCode))
             .replies(ForeignCodec.ofReplies(service.application().replies(), userCode))
@@ -194,6 +194,11 @@ public final class ServedGroup<C, R> {
     protocol
         .marks()
         .hit(own.term() == 0 ? TimeCoverage.TICK_APPLIED : TimeCoverage.TASK_COMMAND_APPLIED);
+    protocol
+        .marks()
+        .hitIf(
+            own.term() == 0 && service.hasLostTransactions(own.slot()),
+            TimeCoverage.TICK_AFTER_LOST_TRANSACTIONS);
     long term = protocol.committed().termAt(index);
     if (own.term() != 0 && own.term() != term) {
       throw protocol.fail(
@@ -256,9 +261,9 @@ public final class ServedGroup<C, R> {
     return stateMachine.lastIndex();
   }
 
-  /** The pending snapshot calls and watches, each of which has its own timer. */
+  /** The pending snapshots, state hashes and watches, each of which has its own timer. */
   int pendingCallsWithTimers() {
-    return localCaller.pendingSnapshotCalls()
+    return localCaller.pendingCallsWithTimers()
         + service.history().typedQueries().pendingCalls(machine.slot());
   }
 

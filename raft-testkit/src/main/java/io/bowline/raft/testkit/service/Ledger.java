@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.service;
 
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.ComparableState;
 import io.bowline.raft.LeaderTask;
 import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.Snapshottable;
@@ -140,7 +141,8 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   private static class Machine
       implements Replica<LedgerOp, LedgerAnswer>,
           QueryableStateMachine<LedgerOp, LedgerAnswer>,
-          Snapshottable {
+          Snapshottable,
+          ComparableState {
     private final LedgerAnswer[] accounts = new LedgerAnswer[ACCOUNTS + 1];
     private long stateHash;
 
@@ -180,6 +182,16 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
         }
         out.write(snapshotPadding(copy[0]));
       };
+    }
+
+    @Override
+    public StateSnapshot canonicalForm() {
+      return snapshot();
+    }
+
+    @Override
+    public int canonicalVersion() {
+      return 1;
     }
 
     @Override

@@ -59,8 +59,8 @@ public interface Replica<C, R> extends StateMachine<C, R> {
   }
 
   /**
-   * Wraps a state machine. The replica implements {@link io.bowline.raft.Snapshottable}, {@link
-   * io.bowline.raft.DurableState} or {@link io.bowline.raft.SyncableState} if the machine does.
+   * Wraps a state machine. The replica implements each optional interface that the machine does,
+   * such as {@link io.bowline.raft.Snapshottable} or {@link DurableState}.
    *
    * @param machine the state machine under test
    * @param hash as {@link #stateHash()}

@@ -7,6 +7,7 @@ import io.bowline.raft.SyncableState;
 import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.StateHash;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.checks.model.ReferenceLog;
 import io.bowline.raft.testkit.linearizability.Model;
@@ -16,6 +17,7 @@ import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.SerialCodec;
 import io.bowline.raft.testkit.service.Served;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.io.ByteArrayInputStream;
@@ -48,6 +50,13 @@ public final class ServiceRunContext<C, R> {
   private final CheckedCallHistory<C, R> history;
   private final LeaderCommands<C> leaderCommands = new LeaderCommands<>(this);
   private final Map<Integer, Replica<C, R>> replicas = new TreeMap<>();
+  private final Map<Integer, SimulatedDatabase<C, R>> databases = new TreeMap<>();
+
+  /** The nodes whose database has lost unsynced transactions at some time. */
+  private final Set<Integer> lostTransactions = new TreeSet<>();
+
+  /** The first hash of the whole state that a node reported for each log index. */
+  private final Map<Long, StateHash> stateHashes = new TreeMap<>();
 
   /** The nodes whose persistent state machine has applied only part of a batch. */
   private final Set<Integer> inBatch = new TreeSet<>();
@@ -140,7 +149,7 @@ public final class ServiceRunContext<C, R> {
       }
     }
     if (next == null) {
-      next = isOutdated(slot) ? version(slot).replica() : emptyReplica();
+      next = isOutdated(slot) ? version(slot).replica() : emptyReplica(slot);
     }
     replicas.put(slot, next);
     return next;
@@ -188,10 +197,13 @@ public final class ServiceRunContext<C, R> {
     replicas.put(slot, next);
   }
 
-  private Replica<C, R> emptyReplica() {
-    return usesSimulatedDatabase
-        ? new SimulatedDatabase<>(application::replica)
-        : application.replica();
+  private Replica<C, R> emptyReplica(int slot) {
+    if (!usesSimulatedDatabase) {
+      return application.replica();
+    }
+    SimulatedDatabase<C, R> database = new SimulatedDatabase<>(application::replica);
+    databases.put(slot, database);
+    return database.withAllInterfaces();
   }
 
   /** Gives every node a {@link SimulatedDatabase}. Call this before any node starts. */
@@ -212,7 +224,7 @@ public final class ServiceRunContext<C, R> {
   public boolean recoversAfterCrash() {
     Boolean known = recoversAfterCrash;
     if (known == null) {
-      known = emptyReplica().recoverAfterCrash() != null;
+      known = usesSimulatedDatabase || application.replica().recoverAfterCrash() != null;
       recoversAfterCrash = known;
     }
     return known;
@@ -220,8 +232,24 @@ public final class ServiceRunContext<C, R> {
 
   /** Loses unsynced transactions of the node's database, if it is a simulated one. */
   public void powerCut(int slot, Prng random) {
-    if (replicas.get(slot) instanceof SimulatedDatabase<C, R> database) {
-      simulation.marks().hitIf(database.powerCut(random), SnapshotCoverage.TRANSACTIONS_LOST);
+    SimulatedDatabase<C, R> database = databases.get(slot);
+    if (database != null && database.powerCut(random)) {
+      simulation.marks().hit(SnapshotCoverage.TRANSACTIONS_LOST);
+      lostTransactions.add(slot);
+    }
+  }
+
+  public boolean hasLostTransactions(int slot) {
+    return lostTransactions.contains(slot);
+  }
+
+  /** Checks that all nodes hash the state at one log index alike. */
+  public void onStateHashed(int slot, long index, StateHash hash) {
+    StateHash first = stateHashes.putIfAbsent(index, hash);
+    simulation.marks().hitIf(first != null, SnapshotCoverage.STATES_COMPARED);
+    if (first != null && !first.equals(hash)) {
+      throw simulation.failure(
+          "DIVERGENCE_IS_REAL", Names.id(slot) + " hashed another state at index " + index);
     }
   }
 
@@ -256,6 +284,7 @@ public final class ServiceRunContext<C, R> {
   /** Discards a node's durable state, as an operator must when its log is replaced or damaged. */
   public void discardState(int slot) {
     replicas.remove(slot);
+    databases.remove(slot);
   }
 
   boolean hasSnapshots() {

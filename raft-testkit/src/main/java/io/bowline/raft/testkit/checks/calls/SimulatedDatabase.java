@@ -4,7 +4,9 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.SyncableState;
+import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.testkit.proxy.StateMachineProxy;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.io.ByteArrayInputStream;
@@ -52,6 +54,11 @@ public final class SimulatedDatabase<C, R> implements Replica<C, R>, SyncableSta
     this.machine = emptyMachine.get();
   }
 
+  /** Returns this database with the timers, queries and other interfaces of its state machine. */
+  Replica<C, R> withAllInterfaces() {
+    return StateMachineProxy.<Replica<C, R>>of(this, machine);
+  }
+
   @Override
   public void apply(CommittedBatch<C, R> batch) throws Exception {
     machine.apply(batch);
@@ -70,6 +77,16 @@ public final class SimulatedDatabase<C, R> implements Replica<C, R>, SyncableSta
   @Override
   public long stateHash() {
     return machine.stateHash();
+  }
+
+  @Override
+  public void checkInvariant() {
+    machine.checkInvariant();
+  }
+
+  @Override
+  public @Nullable TimedStateMachine<C, R> asTimedStateMachine() {
+    return machine.asTimedStateMachine();
   }
 
   @Override
@@ -144,7 +161,7 @@ public final class SimulatedDatabase<C, R> implements Replica<C, R>, SyncableSta
   }
 
   @Override
-  public SimulatedDatabase<C, R> recoverAfterCrash() {
+  public Replica<C, R> recoverAfterCrash() {
     StateSnapshot committed = durableState;
     for (Transaction transaction : unsynced) {
       committed = transaction.state() == null ? committed : transaction.state();
@@ -159,6 +176,6 @@ public final class SimulatedDatabase<C, R> implements Replica<C, R>, SyncableSta
         throw new IllegalStateException("the state machine cannot restore its own snapshot", e);
       }
     }
-    return this;
+    return withAllInterfaces();
   }
 }

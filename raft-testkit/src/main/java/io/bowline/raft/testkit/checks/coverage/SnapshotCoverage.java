@@ -48,6 +48,8 @@ public enum SnapshotCoverage implements Mark {
   METADATA_SNAPSHOT(),
   /** A power failure lost transactions that a database had not synced. */
   TRANSACTIONS_LOST(FaultArea.NODE),
+  /** Two replicas hashed their states at the same index. */
+  STATES_COMPARED(),
   /** A node lost its whole database. */
   DATABASE_LOST(FaultArea.DISK),
   /** The executor that writes and restores snapshots was blocked by an injected fault. */

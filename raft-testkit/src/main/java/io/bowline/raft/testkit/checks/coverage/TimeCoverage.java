@@ -10,6 +10,8 @@ public enum TimeCoverage implements Mark {
   IDLE_TIME_KEPT(FaultArea.NETWORK, FaultArea.NODE),
   /** A tick was applied. */
   TICK_APPLIED(),
+  /** A timer fired on a node whose database had lost unsynced transactions. */
+  TICK_AFTER_LOST_TRANSACTIONS(FaultArea.NODE),
   /** A leader task's command was applied. */
   TASK_COMMAND_APPLIED(),
   /** A leader task proposed with the leadership of an earlier term, while its node led again. */

@@ -4,6 +4,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.StateHash;
 import io.bowline.raft.testkit.checks.calls.AppliedIndexWatchChecks;
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.calls.RecordedCall;
@@ -24,6 +25,8 @@ import java.util.concurrent.CompletableFuture;
  * each outcome exactly as the node reports it.
  */
 public final class LocalNodeWorkload<C, R> {
+  private static final long STATE_HASH_INTERVAL_NANOS = 4_000_000_000L;
+
   private final Simulation simulation;
   private final ServiceRunContext<C, R> service;
   private final CheckedCallHistory<C, R> history;
@@ -34,7 +37,7 @@ public final class LocalNodeWorkload<C, R> {
   private final Prng random;
   private final Prng watchRandom;
   private final ForeignCode userCode;
-  private int pendingSnapshotCalls;
+  private int pendingCallsWithTimers;
   private boolean ended;
   private boolean submitting;
 
@@ -62,10 +65,37 @@ public final class LocalNodeWorkload<C, R> {
     if (meanNanos > 0) {
       scheduleCall(meanNanos);
     }
+    if (service.usesSimulatedDatabase()) {
+      scheduleStateHash();
+    }
   }
 
-  public int pendingSnapshotCalls() {
-    return pendingSnapshotCalls;
+  /** Hashes the state at the same instants as the other nodes, as {@code doctor} does. */
+  private void scheduleStateHash() {
+    after(
+        STATE_HASH_INTERVAL_NANOS - simulation.now() % STATE_HASH_INTERVAL_NANOS,
+        () -> {
+          simulation.run(this::hashState);
+          scheduleStateHash();
+        });
+  }
+
+  private void hashState() {
+    pendingCallsWithTimers++;
+    var unused =
+        node.admin()
+            .hashState(service.referenceLog().lastIndex(), bytes -> {})
+            .thenAccept(
+                outcome -> {
+                  pendingCallsWithTimers--;
+                  if (!life.isDead() && outcome instanceof Outcome.Committed<StateHash> hashed) {
+                    service.onStateHashed(slot, hashed.index(), hashed.reply());
+                  }
+                });
+  }
+
+  public int pendingCallsWithTimers() {
+    return pendingCallsWithTimers;
   }
 
   /** Stops making calls because the node is closing. */
@@ -122,8 +152,8 @@ public final class LocalNodeWorkload<C, R> {
             simulation.run(
                 () -> {
                   submitPadded(count, paddingBytes);
-                  pendingSnapshotCalls++;
-                  var unused = node.snapshot().thenRun(() -> pendingSnapshotCalls--);
+                  pendingCallsWithTimers++;
+                  var unused = node.snapshot().thenRun(() -> pendingCallsWithTimers--);
                 }));
   }
 

@@ -11,12 +11,14 @@ import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.model.ReferenceLog;
+import io.bowline.raft.testkit.proxy.StateMachineProxy;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.ProcessDied;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -77,12 +79,13 @@ public class ObservedStateMachine<C, R> implements QueryableStateMachine<C, R> {
         : new ObservedStateMachine<>(firstApplied, service, slot, replica, userCode);
   }
 
-  /** Returns this wrapper as its node must see it: with timers, if the state machine has any. */
-  public StateMachine<C, R> withTimers() {
+  /** Returns this wrapper as its node must see it, with every interface of the state machine. */
+  public StateMachine<C, R> withAllInterfaces() {
+    StateMachine<C, R> wrapper = this;
     TimedStateMachine<C, R> timed = replica.asTimedStateMachine();
     return timed == null
-        ? this
-        : new TimedStateMachineProxy<>(this, timed, service.leaderCommands()).create();
+        ? StateMachineProxy.of(wrapper, replica)
+        : StateMachineProxy.of(wrapper, new LimitedTimers(timed), replica);
   }
 
   /** Records that the state was restored to {@code index}. */
@@ -148,6 +151,35 @@ public class ObservedStateMachine<C, R> implements QueryableStateMachine<C, R> {
       throw service
           .simulation()
           .failure("INVARIANT", "n" + (slot + 1) + " at " + lastIndex + ": " + broken.getMessage());
+    }
+  }
+
+  /** Hides the deadlines after the end of the run, so that the group can become idle. */
+  private final class LimitedTimers implements TimedStateMachine<C, R> {
+    private final TimedStateMachine<C, R> timed;
+
+    LimitedTimers(TimedStateMachine<C, R> timed) {
+      this.timed = timed;
+    }
+
+    @Override
+    public void apply(CommittedBatch<C, R> batch) throws Exception {
+      ObservedStateMachine.this.apply(batch);
+    }
+
+    @Override
+    public R query(C query) throws Exception {
+      return ObservedStateMachine.this.query(query);
+    }
+
+    @Override
+    public OptionalLong nextDeadline() throws Exception {
+      return service.leaderCommands().limit(timed.nextDeadline());
+    }
+
+    @Override
+    public C tick() {
+      return timed.tick();
     }
   }
 

@@ -1,0 +1,41 @@
+package io.bowline.raft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.ComparableState;
+import io.bowline.raft.QueryableStateMachine;
+import io.bowline.raft.SyncableState;
+import io.bowline.raft.TimedStateMachine;
+import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
+import io.bowline.raft.testkit.service.Ledger;
+import io.bowline.raft.testkit.service.Replica;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class DatabaseSimTest {
+  @Test
+  void simulatedDatabaseKeepsTheInterfacesOfItsStateMachineAfterACrash() {
+    Ledger timed =
+        LongStream.iterate(0, seed -> seed + 1)
+            .mapToObj(Ledger::ofSeed)
+            .filter(ledger -> !ledger.leaderTasks().isEmpty())
+            .findFirst()
+            .orElseThrow();
+    ServiceRunContext<?, ?> service =
+        new ServiceRunContext<>(new Simulation(1), timed, Names.GROUP);
+    service.useSimulatedDatabase();
+
+    for (int start = 0; start < 2; start++) {
+      Replica<?, ?> replica = service.replica(0);
+
+      assertThat(replica)
+          .isInstanceOf(SyncableState.class)
+          .isInstanceOf(TimedStateMachine.class)
+          .isInstanceOf(QueryableStateMachine.class)
+          .isInstanceOf(ComparableState.class);
+      assertThat(replica.asTimedStateMachine()).isNotNull();
+    }
+  }
+}
