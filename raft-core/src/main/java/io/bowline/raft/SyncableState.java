@@ -33,8 +33,8 @@ public interface SyncableState extends DurableState {
   Callable<Void> beginSync() throws Exception;
 
   /**
-   * Estimates the size of a full snapshot. The node does not start one unless its disk has room for
-   * it. Called between batches; it should return quickly.
+   * Estimates the size of a full snapshot. The node does not start an uncompressed one unless its
+   * disk has room for it. Called between batches; it should return quickly.
    *
    * @return the approximate number of bytes that {@link #snapshot()} would write; at least 0
    */

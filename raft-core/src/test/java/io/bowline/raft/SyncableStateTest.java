@@ -11,6 +11,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotOutcome.NotTaken;
 import io.bowline.raft.model.SnapshotOutcome.Reason;
@@ -42,6 +43,7 @@ class SyncableStateTest {
   private final List<RaftNode<String, Long>> nodes = new ArrayList<>();
   private volatile Callable<Callable<Void>> beginSync = () -> () -> null;
   private volatile long estimatedBytes;
+  private SnapshotConfig snapshots = SnapshotConfig.defaults().withEveryLogBytes(INTERVAL_BYTES);
 
   /** No test restarts a node, so nothing needs to be stored. */
   private final class Database implements StateMachine<String, Long>, SyncableState {
@@ -103,7 +105,7 @@ class SyncableStateTest {
               .config(RestartableClusterFixture.CONFIG)
               .directory(root.resolve(member.id().value()))
               .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
-              .snapshots(SnapshotConfig.defaults().withEveryLogBytes(INTERVAL_BYTES))
+              .snapshots(snapshots)
               .bootstrap(initial));
     }
     commit("first");
@@ -154,6 +156,14 @@ class SyncableStateTest {
 
     await().until(() -> node.status().join().snapshots().newest() != null);
     assertThat(node.status().join().snapshots().databaseBytes()).hasValue(estimatedBytes);
+  }
+
+  @Test
+  void compressedSnapshotNeedsNoRoomForTheUncompressedState() throws RaftException {
+    estimatedBytes = Long.MAX_VALUE / 2;
+    snapshots = snapshots.withCompression(SnapshotCompression.deflate(1));
+
+    assertThat(start(3).snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
   }
 
   @Test

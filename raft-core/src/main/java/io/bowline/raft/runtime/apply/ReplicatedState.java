@@ -120,11 +120,10 @@ public final class ReplicatedState {
               storage,
               levels,
               environment,
-              config,
-              throttle,
+              config.snapshotLogBytes(),
               progress,
-              compact,
-              metrics);
+              new SnapshotPublisher(
+                  files, environment, config.compression(), throttle, progress, compact, metrics));
       this.restorer =
           new SnapshotRestorer(
               files, source, environment, throttle, progress, config.compression(), levels);
@@ -451,7 +450,7 @@ public final class ReplicatedState {
     }
   }
 
-  /** The bytes of entries applied after the snapshot at this index. Thread-safe. */
+  /** The bytes of entries between the snapshot at this index and the one that compacts the log. */
   public long logBytesAfter(long index) {
     return snapshotCreator == null ? 0 : snapshotCreator.logBytesAfter(index);
   }

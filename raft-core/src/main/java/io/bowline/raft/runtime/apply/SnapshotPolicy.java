@@ -1,0 +1,221 @@
+package io.bowline.raft.runtime.apply;
+
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+
+/**
+ * Decides when a snapshot is due, which kind it is, whether it expires the full snapshots, and how
+ * far it allows the log to be compacted. It uses no thread, clock or file.
+ *
+ * <p>Progress is measured by the <em>position</em>: the bytes of entries that this process has
+ * applied. A snapshot that precedes the initial state has a negative position.
+ *
+ * <p>Owned by the apply stage. Not thread-safe.
+ */
+final class SnapshotPolicy {
+  /** The feature level that allows metadata snapshots. */
+  static final int METADATA_FEATURE_LEVEL = 3;
+
+  /** How long a group that uses metadata snapshots keeps a full one that nobody reads. */
+  static final long FULL_SNAPSHOT_LIFETIME_NANOS = 600_000_000_000L;
+
+  /** How long the log is kept for a requested full snapshot, so that its requester can open it. */
+  static final long OPEN_GRACE_NANOS = 5_000_000_000L;
+
+  /** With fewer voters, the peers cannot reliably replace a lost database. */
+  private static final int METADATA_MIN_VOTERS = 3;
+
+  /** A failed snapshot is retried after the snapshot interval divided by this number. */
+  private static final int RETRY_INTERVAL_DIVISOR = 8;
+
+  /** After a failed copy, peers wait this many times as long as the attempt took. */
+  private static final int PEER_RETRY_FACTOR = 4;
+
+  enum Kind {
+    /** The whole state, in a group that compacts its log with full snapshots. */
+    FULL,
+    /** The whole state on request, in a group that uses metadata snapshots. */
+    COPY,
+    /** Only the description of a log prefix that the database has synced. */
+    METADATA,
+    /** A metadata snapshot that also deletes the full snapshots that nobody reads. */
+    EXPIRING_METADATA;
+
+    boolean isFull() {
+      return this == FULL || this == COPY;
+    }
+  }
+
+  /**
+   * The decisions for one snapshot. Immutable.
+   *
+   * @param compactTo the highest index up to which the log may be compacted once it is published
+   * @param positions the position of this snapshot and of the retained ones, by index
+   */
+  record Plan(long index, Kind kind, long compactTo, NavigableMap<Long, Long> positions) {
+    long position() {
+      return positionAt(index);
+    }
+
+    /** The bytes of the entries between the snapshot at {@code from} and this one. */
+    long logBytesAfter(long from) {
+      return position() - positionAt(from);
+    }
+
+    private long positionAt(long at) {
+      Map.Entry<Long, Long> known = positions.floorEntry(at);
+      return known == null ? 0 : known.getValue();
+    }
+  }
+
+  private final long minIntervalBytes;
+  private final RandomGenerator random;
+
+  /** The position of each snapshot, by index. */
+  private final NavigableMap<Long, Long> positions = new TreeMap<>();
+
+  private boolean usesMetadata;
+  private long position;
+
+  /** The position at which the next snapshot is due. */
+  private long dueAt;
+
+  // The latest copy, and the time until which the log is kept for it.
+  private long copyIndex;
+  private long copyOpenByNanos;
+
+  private long peerRetryNanos;
+
+  SnapshotPolicy(long minIntervalBytes, RandomGenerator random, long newestBytes, long nowNanos) {
+    this.minIntervalBytes = minIntervalBytes;
+    this.random = random;
+    this.dueAt = interval(newestBytes);
+    this.copyOpenByNanos = nowNanos;
+    this.peerRetryNanos = nowNanos;
+  }
+
+  /** Whether the other voters can replace a lost database, also during a joint change. */
+  static boolean hasEnoughVoters(Membership membership) {
+    return count(membership, Member.Role::votesIncoming) >= METADATA_MIN_VOTERS
+        && count(membership, Member.Role::votesOutgoing) >= METADATA_MIN_VOTERS;
+  }
+
+  private static long count(Membership membership, Predicate<Member.Role> votes) {
+    return membership.members().stream().filter(member -> votes.test(member.role())).count();
+  }
+
+  boolean usesMetadata() {
+    return usesMetadata;
+  }
+
+  /** Switches between metadata snapshots and full snapshots. */
+  void setUsesMetadata(boolean uses) {
+    usesMetadata = uses;
+    if (uses) {
+      dueAt = Math.min(dueAt, position + interval(0));
+    }
+  }
+
+  /**
+   * Returns how many bytes of entries to apply before the next snapshot. This is at least the size
+   * of the last full snapshot, so those at most double the bytes written to disk. Up to 25% jitter
+   * keeps members from taking snapshots at the same index.
+   */
+  private long interval(long snapshotBytes) {
+    long minimum = Math.max(minIntervalBytes, usesMetadata ? 0 : snapshotBytes);
+    return minimum + random.nextLong(minimum / 4 + 1);
+  }
+
+  void onApplied(long bytes) {
+    position += bytes;
+  }
+
+  /** Records a snapshot that lies {@code logBytes} of entries before a restored state. */
+  void onSnapshotFound(long index, long logBytes) {
+    positions.put(index, position - logBytes);
+  }
+
+  /**
+   * Continues from a restored state. The {@code logBytes} of entries since its newest snapshot were
+   * not applied by this process, but count all the same. Otherwise a node that restarts often would
+   * never compact its log.
+   *
+   * @param logBytes negative if unknown, in which case the log may already be too long
+   */
+  void onRestored(long snapshotBytes, long logBytes) {
+    long next = interval(snapshotBytes);
+    dueAt = position + (logBytes < 0 ? 0 : next - logBytes);
+  }
+
+  boolean isDue() {
+    return position >= dueAt;
+  }
+
+  /** Whether to serve a request. A peer repeats its request, so it must wait after a failure. */
+  boolean accepts(SnapshotPurpose purpose, long nowNanos) {
+    return purpose != SnapshotPurpose.PEER || nowNanos - peerRetryNanos >= 0;
+  }
+
+  /**
+   * Plans a snapshot of the current state.
+   *
+   * @param purposes those of the requests that it serves; empty if it is merely due
+   * @param retained the snapshots on disk
+   */
+  Plan plan(long index, Set<SnapshotPurpose> purposes, List<EntryId> retained, long nowNanos) {
+    boolean awaitsReader = nowNanos - copyOpenByNanos < 0;
+    Kind kind;
+    if (!usesMetadata) {
+      kind = Kind.FULL;
+    } else if (purposes.stream().anyMatch(SnapshotPurpose::needsFullSnapshot)) {
+      kind = Kind.COPY;
+    } else {
+      boolean expires = purposes.contains(SnapshotPurpose.EXPIRY) && !awaitsReader;
+      kind = expires ? Kind.EXPIRING_METADATA : Kind.METADATA;
+    }
+    // The limit is this snapshot, not the newest file. After the database was lost or replaced by
+    // an older one, the newer metadata snapshots describe entries that it no longer has.
+    long compactTo = awaitsReader && kind != Kind.COPY ? Math.min(copyIndex, index) : index;
+    NavigableMap<Long, Long> known = new TreeMap<>();
+    for (EntryId snapshot : retained) {
+      Map.Entry<Long, Long> at = positions.floorEntry(snapshot.index());
+      if (at != null) {
+        known.put(at.getKey(), at.getValue());
+      }
+    }
+    known.put(index, position);
+    return new Plan(index, kind, compactTo, known);
+  }
+
+  /** Records a snapshot of {@code bytes} that was published at {@code endNanos}. */
+  void onTaken(Plan plan, long bytes, long endNanos) {
+    dueAt = plan.position() + interval(bytes);
+    positions.clear();
+    positions.putAll(plan.positions());
+    if (plan.kind() == Kind.COPY) {
+      copyIndex = plan.index();
+      copyOpenByNanos = endNanos + OPEN_GRACE_NANOS;
+    }
+  }
+
+  /** Records a failed attempt. {@code bytes} is the best known size of the snapshot. */
+  void onFailed(Plan plan, long bytes, long startNanos, long endNanos) {
+    if (plan.kind() == Kind.COPY) {
+      // A copy must not postpone the metadata snapshots. A peer repeats its request, so a leader
+      // without room for the copy would never compact its log.
+      peerRetryNanos = endNanos + PEER_RETRY_FACTOR * (endNanos - startNanos);
+    } else {
+      // The delay grows with the state, like the interval, because an attempt may write all of it.
+      long size = usesMetadata ? 0 : bytes;
+      dueAt = position + Math.max(minIntervalBytes, size) / RETRY_INTERVAL_DIVISOR;
+    }
+  }
+}
