@@ -29,6 +29,14 @@ groups:
         annotations:
           summary: 'A host has a corrupt file that it has not repaired; do not restart it yet'
           runbook: docs/operations/damaged-log.md
+      - alert: BowlineWorkFailing
+        expr: bowline_failing_work > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Background work of node {{ $labels.node }} in group {{ $labels.group }} keeps failing; run bowline doctor'
+          runbook: docs/operations/health.md#failing-work
       - alert: BowlineReplicasDiverged
         expr: max by (job, group) (bowline_diverged_peers) > 0
         labels:

@@ -152,3 +152,17 @@ tests:
             exp_annotations:
               summary: Replicas of group g have diverged; run bowline doctor before you restart a node
               runbook: docs/operations/diverged.md
+
+  - name: work fails briefly on one node and persistently on another
+    interval: 1m
+    input_series:
+      - {series: 'bowline_failing_work{group="g",node="n1"}', values: 1x3 0 1x4}
+      - {series: 'bowline_failing_work{group="g",node="n2"}', values: 1x3 2x5}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: BowlineWorkFailing
+        exp_alerts:
+          - exp_labels: {group: g, node: n2, severity: warning}
+            exp_annotations:
+              summary: Background work of node n2 in group g keeps failing; run bowline doctor
+              runbook: docs/operations/health.md#failing-work

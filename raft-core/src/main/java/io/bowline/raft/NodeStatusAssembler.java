@@ -8,6 +8,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.NodeRuntime;
+import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
 import java.time.Duration;
@@ -63,7 +64,14 @@ record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, 
         Duration.ofNanos(times.nanos()),
         observer.applicationLevel(),
         config,
-        runtime.comparator().differences());
+        runtime.comparator().differences(),
+        runtime.guard().failures().current().stream().map(this::failure).toList());
+  }
+
+  private ServiceStatus.Failure failure(FailureTracker.Failure failure) {
+    Duration duration = Duration.ofNanos(Math.max(0, nowNanos - failure.sinceNanos()));
+    return new ServiceStatus.Failure(
+        failure.name(), duration, failure.attempts(), failure.lastError());
   }
 
   private MemberStatus member(Member member) {

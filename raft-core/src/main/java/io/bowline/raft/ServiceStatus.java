@@ -21,6 +21,8 @@ import java.util.Optional;
  * @param config this node's configuration
  * @param divergedFrom the members that are known to differ from this replica, each with a
  *     description of the difference (docs/operations/diverged.md)
+ * @param failures the background work whose latest attempt failed, oldest first; the node may serve
+ *     nevertheless (docs/operations/health.md)
  */
 public record ServiceStatus(
     Optional<String> trouble,
@@ -30,7 +32,41 @@ public record ServiceStatus(
     Duration commitTime,
     int applicationLevel,
     RaftConfig config,
-    Map<NodeId, String> divergedFrom) {
+    Map<NodeId, String> divergedFrom,
+    List<Failure> failures) {
+  /**
+   * Creates the status of a replica without failing work.
+   *
+   * @param trouble why the node is not serving; empty while it is healthy
+   * @param sessions the number of open sessions
+   * @param refused the requests refused since the node started, by reason
+   * @param timedCommits the number of append-to-commit latency samples
+   * @param commitTime the sum of those samples
+   * @param applicationLevel the highest application level that this process supports
+   * @param config this node's configuration
+   * @param divergedFrom the members that are known to differ from this replica
+   */
+  public ServiceStatus(
+      Optional<String> trouble,
+      int sessions,
+      List<Refused> refused,
+      long timedCommits,
+      Duration commitTime,
+      int applicationLevel,
+      RaftConfig config,
+      Map<NodeId, String> divergedFrom) {
+    this(
+        trouble,
+        sessions,
+        refused,
+        timedCommits,
+        commitTime,
+        applicationLevel,
+        config,
+        divergedFrom,
+        List.of());
+  }
+
   /**
    * Creates the status of a replica that has not diverged.
    *
@@ -62,4 +98,16 @@ public record ServiceStatus(
    * @param last the most recent refusal
    */
   public record Refused(String reason, long count, Refusal last) {}
+
+  /**
+   * Background work that has failed and has not succeeded since.
+   *
+   * @param work the kind of work, such as {@code snapshot}, followed by a space and its subject if
+   *     it has one; later releases may add kinds
+   * @param duration the time since the first failed attempt
+   * @param attempts the number of failed attempts; at least 1
+   * @param lastError the latest error, cut after 1,000 characters; it may contain any text from
+   *     your exceptions, so escape it for display
+   */
+  public record Failure(String work, Duration duration, long attempts, String lastError) {}
 }

@@ -9,6 +9,7 @@ final class MetricDescriptions {
           Map.entry(
               "bowline.founding.complete", "1 if this node has completed bootstrap, otherwise 0"),
           Map.entry("bowline.serving", "1 if the node is healthy, otherwise 0"),
+          Map.entry("bowline.failing.work", "Kinds of background work whose latest attempt failed"),
           Map.entry("bowline.leader.known", "1 if the node knows a leader, otherwise 0"),
           Map.entry("bowline.leading", "1 if the node is the leader, otherwise 0"),
           Map.entry("bowline.term", "Current term"),

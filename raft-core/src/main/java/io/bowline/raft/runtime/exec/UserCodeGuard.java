@@ -29,6 +29,7 @@ public final class UserCodeGuard {
 
   private final NodeEnvironment environment;
   private final NodeLogContext logContext;
+  private final FailureTracker failures;
   private final Map<String, LogThrottle> throttles = new LinkedHashMap<>();
   private volatile Consumer<Throwable> fatalHandler = cause -> {};
 
@@ -36,6 +37,12 @@ public final class UserCodeGuard {
   public UserCodeGuard(NodeEnvironment environment, GroupId group, NodeId node) {
     this.environment = environment;
     this.logContext = new NodeLogContext(node, group);
+    this.failures = new FailureTracker(environment::nanoTime);
+  }
+
+  /** The work of this node that is failing and will be retried. */
+  public FailureTracker failures() {
+    return failures;
   }
 
   /** The context that identifies this node in log lines. */

@@ -69,6 +69,7 @@ public final class NodeMetrics {
     countFollowerLosses(0);
     setCorruptFiles(0);
     setDivergedPeers(0);
+    guard.failures().onCountChanged(count -> set("bowline.failing.work", count));
     add(REPAIRS, 0);
     add(READ_ERRORS, 0);
     for (String verdict : List.of("duplicate", "expired", "over_bounds")) {

@@ -74,6 +74,7 @@ class NodeObserverTest {
                     "replication.losses.total",
                     "scrub.corrupt.files",
                     "diverged.peers",
+                    "failing.work",
                     "scrub.repairs.total",
                     "scrub.read.errors.total",
                     "sessions.verdicts.total")

@@ -3,6 +3,7 @@ package io.bowline.raft.cli;
 import com.google.errorprone.annotations.FormatMethod;
 import io.bowline.raft.core.ServingProblem;
 import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.FailureView;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
@@ -353,6 +354,14 @@ final class ClusterDiagnosis {
           label
               + " is running but is not a member: "
               + lostData.orElse("add it with bowline admin add, or stop it"));
+    }
+    for (FailureView failure : own.getFailuresList()) {
+      reportIf(
+          Rank.CAUSE,
+          isRunning,
+          "%s: %s. See docs/operations/health.md#failing-work",
+          label,
+          StatusTables.formatFailure(failure));
     }
     reportIf(
         Rank.SYMPTOM,

@@ -3,6 +3,7 @@ package io.bowline.raft.cli;
 import io.bowline.raft.examples.view.LiveView;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.AdminEvent;
+import io.bowline.raft.grpc.proto.FailureView;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
@@ -59,7 +60,8 @@ final class StatusTables {
     GroupView view = seen.group();
     // A halted node of an older release keeps reporting its last role and leader.
     boolean isHalted = GroupCondition.isHalted(view);
-    String health = view.getTrouble().isEmpty() ? "serves" : view.getTrouble();
+    String serving = view.getFailuresCount() == 0 ? "serves" : "serves, with failing work";
+    String health = view.getTrouble().isEmpty() ? serving : view.getTrouble();
     nodes.add(
         view.getGroup(),
         seen.host().getNode(),
@@ -81,6 +83,7 @@ final class StatusTables {
   private static void addNotes(List<String> notes, Survey.Seen seen) {
     GroupView view = seen.group();
     String label = view.getGroup() + " " + seen.host().getNode();
+    view.getFailuresList().forEach(failure -> notes.add(label + ": " + formatFailure(failure)));
     view.getSnapshotWorkList()
         .forEach(work -> notes.add(label + ": " + formatSnapshotProgress(work)));
     view.getRefusedList()
@@ -147,6 +150,16 @@ final class StatusTables {
     return host.getNode()
         + " is drained"
         + (led == 0 ? "" : " but still leads " + led + " of its groups");
+  }
+
+  static String formatFailure(FailureView failure) {
+    return failure.getWork()
+        + " has been failing for "
+        + failure.getDurationMillis() / 1_000
+        + " s (attempts: "
+        + failure.getAttempts()
+        + "), last error: "
+        + failure.getLastError();
   }
 
   static String formatSnapshotProgress(SnapshotWorkView work) {

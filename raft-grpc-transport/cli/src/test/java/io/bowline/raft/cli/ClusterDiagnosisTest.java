@@ -67,6 +67,19 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void reportsFailingWorkOfANodeThatServes() {
+    assertGroupFinding(
+        "n1 of group g: snapshot has been failing for 90 s (attempts: 4), last error: 100% full",
+        group ->
+            group
+                .addFailuresBuilder()
+                .setWork("snapshot")
+                .setDurationMillis(90_500)
+                .setAttempts(4)
+                .setLastError("100% full"));
+  }
+
+  @Test
   void healthyClusterHasNoFindings() {
     assertThat(findings(100, host -> {})).isEmpty();
   }

@@ -87,6 +87,13 @@ final class StatusCodec {
         .setCommitNanos(service.commitTime().toNanos())
         .setApplicationLevel(service.applicationLevel());
     service.divergedFrom().forEach((peer, what) -> view.putDivergedFrom(peer.value(), what));
+    for (ServiceStatus.Failure failure : service.failures()) {
+      view.addFailuresBuilder()
+          .setWork(failure.work())
+          .setDurationMillis(failure.duration().toMillis())
+          .setAttempts(failure.attempts())
+          .setLastError(failure.lastError());
+    }
     for (ServiceStatus.Refused sum : service.refused()) {
       view.addRefused(
           RefusedView.newBuilder()
