@@ -62,6 +62,7 @@ public final class JacksonCodec<T> implements Codec<T> {
   private final ObjectMapper mapper;
   private final ObjectReader reader;
   private final ObjectWriter writer;
+  private final SnapshotChecker checker;
 
   /**
    * Whether Jackson converts the input to characters, as it does for stable decoding. It then
@@ -73,13 +74,15 @@ public final class JacksonCodec<T> implements Codec<T> {
   private volatile @Nullable ObjectMapper snapshotMapper;
 
   private JacksonCodec(ObjectMapper mapper, JavaType type) {
-    this(mapper, readerFor(mapper, type), writerFor(mapper, type));
+    this(mapper, readerFor(mapper, type), writerFor(mapper, type), new SnapshotChecker(false));
   }
 
-  private JacksonCodec(ObjectMapper mapper, ObjectReader reader, ObjectWriter writer) {
+  private JacksonCodec(
+      ObjectMapper mapper, ObjectReader reader, ObjectWriter writer, SnapshotChecker checker) {
     this.mapper = mapper;
     this.reader = reader;
     this.writer = writer;
+    this.checker = checker;
     this.decodesCharacters =
         !reader.getFactory().isEnabled(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
   }
@@ -119,7 +122,7 @@ public final class JacksonCodec<T> implements Codec<T> {
    */
   public JacksonCodec<T> withStableDecoding() {
     ObjectMapper stable = JsonMappers.forStableDecoding(mapper);
-    return new JacksonCodec<>(mapper, readerFor(stable, reader.getValueType()), writer);
+    return new JacksonCodec<>(mapper, readerFor(stable, reader.getValueType()), writer, checker);
   }
 
   /**
@@ -135,7 +138,21 @@ public final class JacksonCodec<T> implements Codec<T> {
    */
   public JacksonCodec<T> omittingNulls() {
     return new JacksonCodec<>(
-        mapper, reader, writerFor(JsonMappers.omittingNulls(mapper), reader.getValueType()));
+        mapper,
+        reader,
+        writerFor(JsonMappers.omittingNulls(mapper), reader.getValueType()),
+        checker);
+  }
+
+  /**
+   * Returns a codec that reads back snapshots of any size, and fails those that differ from the
+   * state. Use it for all new services. The check needs memory for the JSON and for another copy of
+   * the state. If the heap is too small for that, the snapshot is accepted with a warning.
+   *
+   * @return a new codec
+   */
+  public JacksonCodec<T> withStrictSnapshots() {
+    return new JacksonCodec<>(mapper, reader, writer, new SnapshotChecker(true));
   }
 
   @Override
@@ -165,26 +182,25 @@ public final class JacksonCodec<T> implements Codec<T> {
    * Returns a snapshot that writes a value as JSON, for {@code Snapshottable.snapshot}. Maps and
    * sets keep their iteration order.
    *
-   * <p>The snapshot reads its own output back, which needs memory for the JSON and for another copy
-   * of the value. If that copy differs in contents or order, {@code writeTo} throws an {@link
-   * IOException} that names the place, and the node keeps its log. Fields that are {@code
-   * transient} or ignored by a Jackson annotation are not compared. If the heap is too small for
-   * this check, the snapshot is accepted with a warning.
+   * <p>A snapshot of up to 16 MiB is read back. If it is unreadable, {@code writeTo} throws an
+   * {@link IOException}, and the node keeps its log. If the copy differs in contents or order, a
+   * warning and the node's status name the place; with {@link #withStrictSnapshots}, the snapshot
+   * fails. Fields that are {@code transient} or ignored by a Jackson annotation are not compared.
    *
    * @param copy a copy of the state, because it is written on another thread while commands apply
    * @return the snapshot
    */
   public StateSnapshot snapshotOf(T copy) {
-    return out -> {
-      ReplayableOutputStream json = new ReplayableOutputStream(out);
-      writerFor(snapshotMapper(), reader.getValueType())
-          .without(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
-          .writeValue(json, copy);
-      json.verifyWith((written, reserve) -> verify(copy, written, reserve));
-    };
+    return checker.checking(
+        out ->
+            writerFor(snapshotMapper(), reader.getValueType())
+                .without(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+                .writeValue(out, copy),
+        (json, reserve) -> difference(copy, json, reserve));
   }
 
-  private void verify(T written, InputStream json, HeapReserve reserve) throws IOException {
+  private @Nullable String difference(T written, InputStream json, HeapReserve reserve)
+      throws IOException {
     T restored;
     try {
       restored = read(json);
@@ -194,11 +210,16 @@ public final class JacksonCodec<T> implements Codec<T> {
               + e.getMessage(),
           e);
     }
-    String difference =
-        new StateComparison(snapshotMapper(), reserve).difference(written, restored);
-    if (difference != null) {
-      throw new IOException("the JSON snapshot would not restore the state: state" + difference);
+    String difference;
+    try {
+      difference = new StateComparison(snapshotMapper(), reserve).difference(written, restored);
+    } catch (RuntimeException | StackOverflowError e) {
+      // The comparison calls equals and hashCode, which may need fields that only restore sets.
+      difference = " cannot be compared with its copy: " + e;
     }
+    return difference == null
+        ? null
+        : "the JSON snapshot would not restore the state: state" + difference;
   }
 
   /**

@@ -27,14 +27,27 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
   private static final int MAX_SNAPSHOT_DEPTH = 1000;
 
   private final Parser<T> parser;
+  private final SnapshotChecker checker;
 
-  private ProtobufCodec(Parser<T> parser) {
+  private ProtobufCodec(Parser<T> parser, boolean strict) {
     this.parser = parser;
+    this.checker = new SnapshotChecker(strict);
   }
 
   /** Returns a codec for one message class, as in {@code ProtobufCodec.of(Order.parser())}. */
   public static <T extends MessageLite> ProtobufCodec<T> of(Parser<T> parser) {
-    return new ProtobufCodec<>(Objects.requireNonNull(parser, "parser"));
+    return new ProtobufCodec<>(Objects.requireNonNull(parser, "parser"), false);
+  }
+
+  /**
+   * Returns a codec that reads back snapshots of any size, and fails those that differ from the
+   * state. The check needs memory for the bytes and for another copy of the message. If the heap is
+   * too small for that, the snapshot is accepted with a warning.
+   *
+   * @return a new codec
+   */
+  public ProtobufCodec<T> withStrictSnapshots() {
+    return new ProtobufCodec<>(parser, true);
   }
 
   @Override
@@ -63,27 +76,21 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
    * Returns a snapshot of a message, for {@code Snapshottable.snapshot}. Map fields keep their
    * iteration order.
    *
-   * <p>The snapshot reads its own output back, which needs memory for the bytes and for another
-   * copy of the message. If that fails or the copy differs, {@code writeTo} throws an {@link
-   * IOException}, and the node keeps its log. If the heap is too small for this check, the snapshot
-   * is accepted with a warning.
+   * <p>A snapshot of up to 16 MiB is read back. If it is unreadable, {@code writeTo} throws an
+   * {@link IOException}, and the node keeps its log. If the copy differs, a warning and the node's
+   * status say so; with {@link #withStrictSnapshots}, the snapshot fails.
    *
    * @param state the state, with at most 1,000 levels of nesting
    * @return the snapshot
    */
   public StateSnapshot snapshotOf(T state) {
-    return out -> {
-      ReplayableOutputStream bytes = new ReplayableOutputStream(out);
-      state.writeTo(bytes);
-      bytes.verifyWith(
-          (written, reserve) -> {
-            if (!state.equals(read(written))) {
-              throw new IOException(
-                  "the protobuf snapshot would not restore the state. Remove extensions from the message,"
-                      + " and strings with an unpaired surrogate");
-            }
-          });
-    };
+    return checker.checking(
+        state::writeTo,
+        (written, reserve) ->
+            state.equals(read(written))
+                ? null
+                : "the protobuf snapshot would not restore the state. Remove extensions from the"
+                    + " message, and strings with an unpaired surrogate");
   }
 
   /**

@@ -41,7 +41,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests which states {@link JacksonCodec} restores, and which it refuses to snapshot. */
+/** Tests which states {@link JacksonCodec} restores, and which strict checking refuses. */
 class JsonSnapshotTest {
   record Stock(long unitCount, boolean isListed, @JsonProperty("n") String name) {
     public boolean isSoldOut() {
@@ -310,15 +310,16 @@ class JsonSnapshotTest {
     Tags descending = new Tags(new LinkedHashSet<>(List.of("b", "a")));
 
     assertThat(codec.read(json("{\"tags\":[\"a\"]}"))).isEqualTo(new Tags(Set.of("a")));
-    assertThatThrownBy(() -> write(codec.snapshotOf(descending))).hasMessageContaining("tags[0]");
+    assertThatThrownBy(() -> write(codec.withStrictSnapshots().snapshotOf(descending)))
+        .hasMessageContaining("tags[0]");
   }
 
   private static <T> T roundTrip(JacksonCodec<T> codec, T state) throws Exception {
-    return codec.read(write(codec.snapshotOf(state)));
+    return codec.read(write(codec.withStrictSnapshots().snapshotOf(state)));
   }
 
   private static <T> void assertRefused(TypeReference<T> type, T state, String message) {
-    assertThatThrownBy(() -> write(JacksonCodec.of(type).snapshotOf(state)))
+    assertThatThrownBy(() -> write(JacksonCodec.of(type).withStrictSnapshots().snapshotOf(state)))
         .isInstanceOf(IOException.class)
         .hasMessageContaining(message);
   }

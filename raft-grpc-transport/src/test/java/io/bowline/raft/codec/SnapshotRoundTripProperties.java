@@ -73,7 +73,8 @@ class SnapshotRoundTripProperties {
     }
 
     // Unlike equals, the text shows the order.
-    assertThat(ORDERED.read(write(ORDERED.snapshotOf(state)))).hasToString(state.toString());
+    assertThat(ORDERED.read(write(ORDERED.withStrictSnapshots().snapshotOf(state))))
+        .hasToString(state.toString());
   }
 
   @Property(tries = 100)
@@ -83,7 +84,7 @@ class SnapshotRoundTripProperties {
     texts.forEach(text -> state.map().put(text, text));
     state.set().addAll(texts);
 
-    assertThat(HASHED.read(write(HASHED.snapshotOf(state)))).isEqualTo(state);
+    assertThat(HASHED.read(write(HASHED.withStrictSnapshots().snapshotOf(state)))).isEqualTo(state);
   }
 
   @Property(tries = 200)
@@ -91,7 +92,8 @@ class SnapshotRoundTripProperties {
     Map<String, Object> state = Map.of("value", value);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
 
-    Throwable failure = catchThrowable(() -> UNTYPED.snapshotOf(state).writeTo(out));
+    Throwable failure =
+        catchThrowable(() -> UNTYPED.withStrictSnapshots().snapshotOf(state).writeTo(out));
 
     boolean restores = UNTYPED.read(new ByteArrayInputStream(out.toByteArray())).equals(state);
     assertThat(failure == null).as("accepted (%s)", failure).isEqualTo(restores);
@@ -109,7 +111,7 @@ class SnapshotRoundTripProperties {
       builder.putFields(key, value);
     }
     Struct state = builder.build();
-    ProtobufCodec<Struct> codec = ProtobufCodec.of(Struct.parser());
+    ProtobufCodec<Struct> codec = ProtobufCodec.of(Struct.parser()).withStrictSnapshots();
 
     if (keys.stream().allMatch(StandardCharsets.UTF_8.newEncoder()::canEncode)) {
       assertThat(codec.read(write(codec.snapshotOf(state))).getFieldsMap())

@@ -26,7 +26,7 @@ class Accounts implements QueryableStateMachine<Accounts.Deposit, Long>, Snapsho
   static final QueryType<String, Long> BALANCE =
       QueryType.of("balance", Codec.utf8(), Codec.int64());
   static final JacksonCodec<TreeMap<String, Long>> STATE =
-      JacksonCodec.of(new TypeReference<>() {});
+      JacksonCodec.of(new TypeReference<TreeMap<String, Long>>() {}).withStrictSnapshots();
 
   private TreeMap<String, Long> balances = new TreeMap<>();
 

@@ -4,7 +4,6 @@ import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.LeaderTask;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
-import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftMetrics;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.RaftSettings;
@@ -21,6 +20,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -74,8 +74,8 @@ public final class BowlineAutoConfiguration {
   }
 
   @Bean
-  ListenerBeans bowlineListeners(ObjectProvider<RaftListener> listeners) {
-    return new ListenerBeans(listeners);
+  ListenerBeans bowlineListeners(ConfigurableListableBeanFactory beans) {
+    return new ListenerBeans(beans);
   }
 
   @Bean
@@ -147,6 +147,7 @@ public final class BowlineAutoConfiguration {
             .directory(properties.path());
     leaderTasks.forEach(task -> group.whileLeader((LeaderTask<C, R>) task));
     customizers.orderedStream().forEach(customizer -> customizer.customize(group));
+    listeners.createEarlyListeners();
     group.listener(health.listenerForwardingTo(listeners));
     return switch (properties.start()) {
       case BOOTSTRAP -> group.bootstrap(properties.membership());

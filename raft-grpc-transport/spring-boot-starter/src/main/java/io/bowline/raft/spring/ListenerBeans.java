@@ -3,36 +3,78 @@ package io.bowline.raft.spring;
 import io.bowline.raft.RaftListener;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.beans.factory.BeanCurrentlyInCreationException;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.annotation.AnnotationAwareOrderComparator;
 
 /**
- * Delivers a node's events to the application's {@link RaftListener} beans, one at a time and in
- * order.
+ * Delivers a node's events to the application's {@link RaftListener} beans. Each bean receives them
+ * one at a time and in order.
  *
- * <p>The beans are looked up after all singletons exist, so that they may depend on the node or the
- * client. Earlier events wait until then. Thread-safe.
+ * <p>Early listeners are created before the node and receive events at once, because another bean
+ * may wait for an event while it initializes. Late listeners depend on the node or the client. They
+ * are looked up after all singletons exist, and their events wait until then. Thread-safe.
  */
 final class ListenerBeans implements SmartInitializingSingleton {
   /** The newest events describe the node best, so the oldest are dropped beyond this number. */
   private static final int MAX_WAITING_EVENTS = 4096;
 
-  private final ObjectProvider<RaftListener> provider;
+  private final ConfigurableListableBeanFactory factory;
   private final ArrayDeque<Consumer<RaftListener>> waiting = new ArrayDeque<>();
 
-  /** Null until the beans exist and have received the events that waited for them. */
+  private volatile List<RaftListener> early = List.of();
+
+  /** All listeners. Null until the late ones have received the events that waited for them. */
   private @Nullable List<RaftListener> listeners;
 
-  ListenerBeans(ObjectProvider<RaftListener> provider) {
-    this.provider = provider;
+  ListenerBeans(ConfigurableListableBeanFactory factory) {
+    this.factory = factory;
+  }
+
+  /** Creates the listeners that do not depend on the node. Called while the node is created. */
+  void createEarlyListeners() {
+    try {
+      early = allListeners();
+      synchronized (waiting) {
+        listeners = early;
+      }
+    } catch (BeanCreationException e) {
+      if (!e.contains(BeanCurrentlyInCreationException.class)) {
+        throw e;
+      }
+      // Unlike a provider, this lookup skips the beans that need a bean which is being created.
+      early =
+          factory.getBeansOfType(RaftListener.class, false, true).entrySet().stream()
+              .filter(bean -> isAutowireCandidate(bean.getKey()))
+              .map(Map.Entry::getValue)
+              .sorted(AnnotationAwareOrderComparator.INSTANCE)
+              .toList();
+    }
+  }
+
+  private boolean isAutowireCandidate(String name) {
+    return !factory.containsBeanDefinition(name)
+        || factory.getBeanDefinition(name).isAutowireCandidate();
+  }
+
+  private List<RaftListener> allListeners() {
+    return factory.getBeanProvider(RaftListener.class).orderedStream().toList();
   }
 
   @Override
   public void afterSingletonsInstantiated() {
-    List<RaftListener> beans = provider.orderedStream().toList();
+    synchronized (waiting) {
+      if (listeners != null) {
+        return;
+      }
+    }
+    List<RaftListener> beans = allListeners();
     // A listener may wait for the group, which must not hold up the application's start.
     Thread catchUp = new Thread(() -> deliverWaitingEvents(beans), "bowline-early-events");
     catchUp.setDaemon(true);
@@ -40,6 +82,8 @@ final class ListenerBeans implements SmartInitializingSingleton {
   }
 
   private void deliverWaitingEvents(List<RaftListener> beans) {
+    List<RaftListener> late =
+        beans.stream().filter(bean -> early.stream().noneMatch(other -> other == bean)).toList();
     while (true) {
       Consumer<RaftListener> event;
       synchronized (waiting) {
@@ -49,7 +93,7 @@ final class ListenerBeans implements SmartInitializingSingleton {
           return;
         }
       }
-      deliver(event, beans);
+      deliver(event, late);
     }
   }
 
@@ -63,7 +107,7 @@ final class ListenerBeans implements SmartInitializingSingleton {
           waiting.remove();
         }
         waiting.add(event);
-        return;
+        beans = early;
       }
     }
     deliver(event, beans);

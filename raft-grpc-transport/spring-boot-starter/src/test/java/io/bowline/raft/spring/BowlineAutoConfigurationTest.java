@@ -403,6 +403,47 @@ class BowlineAutoConfigurationTest {
     }
   }
 
+  /** Counts the elections that {@link ElectionListener} sees. */
+  static final class Elections {
+    final AtomicLong won = new AtomicLong();
+  }
+
+  record ElectionListener(Elections elections) implements RaftListener {
+    @Override
+    public void leadershipGained(long term) {
+      elections.won.incrementAndGet();
+    }
+  }
+
+  /** Blocks the start until the listener, which it does not inject, has received an event. */
+  static final class WarmUp {
+    WarmUp(RaftNode<Long, Long> node, Elections elections) {
+      await().atMost(TIMEOUT).until(() -> node.isLeader() && elections.won.get() > 0);
+    }
+  }
+
+  @Test
+  void beanCanWaitForAListenerEventWhileItInitializes() throws IOException {
+    try (ConfigurableApplicationContext context =
+        application("bowline.start=bootstrap")
+            .sources(WarmUp.class, Elections.class, ElectionListener.class)
+            .run()) {
+      assertThat(context.getBean(Elections.class).won).hasValue(1);
+    }
+  }
+
+  @Test
+  void listenerThatInjectsTheClientDoesNotDelayOtherListeners() throws IOException {
+    try (ConfigurableApplicationContext context =
+        application("bowline.start=bootstrap")
+            .sources(WarmUp.class, LeaderWork.class, Elections.class, ElectionListener.class)
+            .run()) {
+      LeaderWork work = context.getBean(LeaderWork.class);
+      await().atMost(TIMEOUT).until(() -> work.reply.get() == 30);
+      assertThat(context.getBean(Elections.class).won).hasValue(1);
+    }
+  }
+
   @Test
   void memberWithoutWebServerKeepsTheJvmAliveUntilItCloses() throws IOException {
     await().atMost(TIMEOUT).until(() -> !isKeptAlive());

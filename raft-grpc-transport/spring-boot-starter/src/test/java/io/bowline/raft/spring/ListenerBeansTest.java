@@ -4,10 +4,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.RaftListener;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 
 class ListenerBeansTest {
   @Test
@@ -25,10 +24,9 @@ class ListenerBeansTest {
             lostTerm.set(term);
           }
         };
-    ListenerBeans listeners =
-        new ListenerBeans(
-            new StaticListableBeanFactory(Map.of("bean", bean))
-                .getBeanProvider(RaftListener.class));
+    DefaultListableBeanFactory factory = new DefaultListableBeanFactory();
+    factory.registerSingleton("bean", bean);
+    ListenerBeans listeners = new ListenerBeans(factory);
 
     listeners.publish(listener -> listener.leadershipGained(1));
     listeners.afterSingletonsInstantiated();

@@ -24,7 +24,8 @@ class Presence
       QueryType.of("live", Codec.utf8(), Codec.int64())
           .waitingOn(prefix -> prefix, (prefix, count) -> count == 0);
 
-  static final JacksonCodec<TimerMap<String>> STATE = JacksonCodec.of(new TypeReference<>() {});
+  static final JacksonCodec<TimerMap<String>> STATE =
+      JacksonCodec.of(new TypeReference<TimerMap<String>>() {}).withStrictSnapshots();
 
   TimerMap<String> workers = new TimerMap<>();
 
