@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.compatibility.JsonCounters.Increment;
 import io.bowline.raft.compatibility.JsonCounters.Reply;
@@ -18,6 +20,8 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.StateHash;
+import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.storage.StorageOptions;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -49,19 +53,28 @@ final class CounterProcess {
     /** Plaintext, group directories and Gson, because 988f9c4d has no {@code JacksonCodec}. */
     BASIC,
     /** TLS, host directories on the nodes with odd numbers, and {@code JacksonCodec}. */
-    FULL
+    FULL,
+    /** Like {@code FULL}, but plaintext, and with {@link RocksCounters} at feature level 3. */
+    DATABASE
   }
 
   private final Setup setup;
   private final List<String> addresses;
   private final Path directory;
   private final JsonCounters counters;
+  private final AtomicLong databaseRestores = new AtomicLong();
+
+  /** Set only on a node with {@link Setup#DATABASE}. */
+  private RocksStateMachine<Increment, Reply> database;
+
+  private CompletableFuture<Outcome<StateHash>> hash;
 
   private CounterProcess(Setup setup, List<String> addresses, Path directory) {
     this.setup = setup;
     this.addresses = addresses;
     this.directory = directory;
-    this.counters = setup == Setup.FULL ? WatchedCounters.create() : new JsonCounters(false);
+    this.counters =
+        setup == Setup.FULL ? WatchedCounters.create() : new JsonCounters(setup != Setup.BASIC);
   }
 
   /**
@@ -79,6 +92,9 @@ final class CounterProcess {
   }
 
   private void runNode(int number) throws Exception {
+    if (setup == Setup.DATABASE) {
+      database = RocksCounters.open(directory.resolve(id(number) + "-db"));
+    }
     GrpcTransport.Builder transport = GrpcTransport.builder().listen(addresses.get(number));
     try (RaftHost host =
         RaftHost.builder()
@@ -91,9 +107,14 @@ final class CounterProcess {
       serve(
           request ->
               switch (request[0]) {
-                case "count" -> counters.count(request[1]);
+                case "count" -> count(request[1]);
                 case "state" -> counters.describe();
-                case "restores" -> counters.restores();
+                case "restores" -> database == null ? counters.restores() : databaseRestores.get();
+                case "lastIndex" -> node.status().join().lastIndex();
+                case "level" -> node.status().join().membership().settings().featureLevel();
+                case "diverged" -> node.status().join().service().divergedFrom();
+                case "startHash" -> startHash(node, Long.parseLong(request[1]));
+                case "hash" -> hash.join();
                 case "isLeader" -> node.isLeader();
                 case "transfer" -> node.admin().transfer(id(number(request))).join();
                 case "snapshot" -> node.snapshot().join();
@@ -103,27 +124,59 @@ final class CounterProcess {
                 case "members" -> node.status().join().membership().describe();
                 default -> throw new IllegalArgumentException("unknown request " + request[0]);
               });
+    } finally {
+      if (database != null) {
+        database.close();
+      }
     }
+  }
+
+  private long count(String key) {
+    return database == null
+        ? counters.count(key)
+        : database.inspect(view -> RocksCounters.count(view, key));
+  }
+
+  private String startHash(RaftNode<?, ?> node, long afterIndex) {
+    hash = node.admin().within(Duration.ofSeconds(15)).hashState(afterIndex, bytes -> {});
+    // The status is taken on the node's thread, so the request is registered when it returns.
+    node.status().join();
+    return "started";
   }
 
   private RaftNode<Increment, Reply> open(RaftHost host, int number) throws RaftException {
     Path data = directory.resolve(id(number).value());
     GroupBuilder<Increment, Reply> group = describe(host);
-    if (setup == Setup.FULL && number % 2 == 1) {
+    if (setup != Setup.BASIC && number % 2 == 1) {
       group.storage(host.directory(data, STORAGE, (unused, id) -> describe(host)).place(GROUP));
     } else {
       group.directory(data);
     }
     Member[] members = new Member[INITIAL_NODES];
     Arrays.setAll(members, i -> Member.voter(id(i), addresses.get(i)));
-    return number < INITIAL_NODES ? group.bootstrapOrResume(Membership.of(members)) : group.join();
+    Membership initial =
+        database == null ? Membership.of(members) : Membership.of(members).withFeatureLevel(3);
+    return number < INITIAL_NODES ? group.bootstrapOrResume(initial) : group.join();
   }
 
   private GroupBuilder<Increment, Reply> describe(RaftHost host) {
-    return host.group(GROUP, counters)
+    return (database == null ? host.group(GROUP, counters) : describeDatabase(host))
         .commands(counters.codec(Increment.class))
         .replies(counters.codec(Reply.class))
         .storageOptions(STORAGE);
+  }
+
+  private GroupBuilder<Increment, Reply> describeDatabase(RaftHost host) {
+    // Old releases lack the class, and a direct assignment would make the verifier load it.
+    return host.group(GROUP, RocksCounters.asStateMachine(database))
+        .snapshots(SnapshotConfig.defaults().withEveryLogBytes(16 << 10))
+        .listener(
+            new RaftListener() {
+              @Override
+              public void stateRestored(long index) {
+                databaseRestores.incrementAndGet();
+              }
+            });
   }
 
   private Tls tls(int number) {
@@ -176,9 +229,15 @@ final class CounterProcess {
               // Rethrow any failure of the workload, so that the process exits with it.
               load.join();
             }
-            return request[0].equals("await")
-                ? WatchedCounters.awaitCount(client, acknowledged.get() + 5)
-                : acknowledged.get();
+            return switch (request[0]) {
+              case "await" -> WatchedCounters.awaitCount(client, acknowledged.get() + 5);
+              case "watch" ->
+                  client
+                      .await(RocksCounters.REACHES, key + " " + request[1], Duration.ofMinutes(5))
+                      .join();
+              case "fill" -> client.submit(Increment.numbered(RocksCounters.BULK, 1)).join();
+              default -> acknowledged.get();
+            };
           });
     }
   }

@@ -82,6 +82,24 @@ class MixedClusterTest {
     assertEveryWriteAppliedOnce();
   }
 
+  @Test
+  void upgradeOfADatabaseWithTimersAndRollbackKeepReplicasEqual() throws Exception {
+    startCluster("33adec5a", Setup.DATABASE);
+    assertThat(ask(clients.get(Version.RELEASED), "fill")).startsWith("Committed");
+    assertThat(number(nodes.get(0), "level")).isEqualTo(3);
+
+    restart(0, Version.CURRENT);
+    addAndRemove(3, Version.RELEASED, 0, 1);
+    addAndRemove(4, Version.CURRENT, 1, 0);
+    restart(1, Version.CURRENT);
+    // Node 0 rolls back after a clean stop, and node 1 after a crash.
+    restart(0, Version.RELEASED);
+    restart(1, Version.RELEASED);
+
+    assertEveryWriteAppliedOnce();
+    assertThat(number(nodes.get(0), "count " + RocksCounters.FIRED)).isPositive();
+  }
+
   private void startCluster(String commit, Setup features) throws Exception {
     release = new ReleasedBuild(commit);
     releasedClassPath = release.classPath();
@@ -110,7 +128,34 @@ class MixedClusterTest {
                     () -> assertThat(number(node, "count " + version)).isEqualTo(acknowledged));
           }
         });
-    assertThat(nodes.values().stream().map(node -> ask(node, "state")).distinct()).hasSize(1);
+    if (setup != Setup.DATABASE) {
+      assertThat(nodes.values().stream().map(node -> ask(node, "state")).distinct()).hasSize(1);
+    }
+  }
+
+  /** Compares the hashes of all databases at one index, and the verdicts on their replies. */
+  private void assertDatabasesEqual(int leader) {
+    List<String> hashes =
+        await("hashes at one index; logs are in " + directory)
+            .atMost(TIMEOUT)
+            .until(() -> hashStates(leader), MixedClusterTest::areAtOneIndex);
+    assertThat(hashes).as("state hashes of nodes %s", nodes.keySet()).containsOnly(hashes.get(0));
+    nodes.values().forEach(node -> assertThat(ask(node, "diverged")).isEqualTo("{}"));
+  }
+
+  private List<String> hashStates(int leader) {
+    makeLeader(leader);
+    String request = "startHash " + number(nodes.get(leader), "lastIndex");
+    // The leader comes last, because it appends the entry at which all nodes hash.
+    nodes.keySet().stream().filter(id -> id != leader).forEach(id -> ask(nodes.get(id), request));
+    ask(nodes.get(leader), request);
+    return nodes.values().stream().map(node -> ask(node, "hash")).toList();
+  }
+
+  /** An election during the comparison may make nodes refuse, or hash at different entries. */
+  private static boolean areAtOneIndex(List<String> hashes) {
+    return hashes.stream().allMatch(hash -> hash.startsWith("Committed"))
+        && hashes.stream().map(hash -> hash.replaceFirst("reply=.*", "")).distinct().count() == 1;
   }
 
   private void rollTo(Version version) throws IOException {
@@ -122,7 +167,10 @@ class MixedClusterTest {
   private void restart(int id, Version version) throws IOException {
     // Take a snapshot, so that after the restart the other Bowline version must read both a
     // snapshot and the log entries after it.
-    assertThat(ask(nodes.get(id), "snapshot")).startsWith("Taken");
+    // A database restarts from its own files and the metadata snapshots that it takes by itself.
+    if (setup != Setup.DATABASE) {
+      takeSnapshot(nodes.get(id));
+    }
     awaitProgress();
     if (id == 1) {
       // Kill one node instead of closing it, so that the other version must recover from a
@@ -133,7 +181,9 @@ class MixedClusterTest {
     }
     startNode(id, version);
     awaitProgress();
-    assertThat(number(nodes.get(id), "restores")).isPositive();
+    if (setup != Setup.DATABASE) {
+      assertThat(number(nodes.get(id), "restores")).isPositive();
+    }
 
     // Make the restarted node leader, then the next node. Except after the last restart, they
     // run different Bowline versions, so each version gets to lead the mixed cluster.
@@ -141,19 +191,35 @@ class MixedClusterTest {
       makeLeader(leader);
       awaitProgress();
     }
+    if (setup == Setup.DATABASE) {
+      assertDatabasesEqual((id + 1) % INITIAL_NODES);
+    }
+  }
+
+  /** Repeats the request while the node is writing a snapshot of its own accord. */
+  private void takeSnapshot(NodeProcess node) {
+    String outcome =
+        await()
+            .atMost(TIMEOUT)
+            .pollDelay(Duration.ZERO)
+            .until(() -> ask(node, "snapshot"), answer -> !answer.contains("IN_PROGRESS"));
+    assertThat(outcome).startsWith("Taken");
   }
 
   /** Lets one leader add a new voter, which needs a snapshot, and another leader remove it. */
   private void addAndRemove(int id, Version version, int adder, int remover) throws IOException {
     // A node keeps its log from the older of two snapshots.
     for (int round = 0; round < 2; round++) {
-      nodes.values().forEach(node -> assertThat(ask(node, "snapshot")).startsWith("Taken"));
+      nodes.values().forEach(this::takeSnapshot);
       awaitProgress();
     }
     startNode(id, version);
     changeMembership(adder, "add " + id, members -> members.contains("n" + id + " VOTER"));
     awaitProgress();
     assertThat(number(nodes.get(id), "restores")).as("snapshots received").isPositive();
+    if (setup == Setup.DATABASE) {
+      assertDatabasesEqual(adder);
+    }
 
     changeMembership(remover, "remove " + id, members -> !members.contains("n" + id));
     nodes.remove(id).close();
@@ -193,6 +259,9 @@ class MixedClusterTest {
     clients.forEach(
         (version, client) -> {
           long target = number(client, "acknowledged") + 20;
+          if (setup == Setup.DATABASE) {
+            assertThat(ask(client, "watch " + target)).startsWith("Committed");
+          }
           await("writes of the " + version + " client; logs are in " + directory)
               .atMost(TIMEOUT)
               .until(

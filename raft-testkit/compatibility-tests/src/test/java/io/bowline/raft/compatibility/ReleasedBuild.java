@@ -18,10 +18,18 @@ import java.util.stream.Stream;
 
 /**
  * Compiles a release from git history into {@code target}. The result is never installed, because
- * it has the same Maven version as the current build.
+ * it has the same Maven version as the current build. All tests share it until {@code mvn clean}.
  */
 final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
+
+  /** The libraries that users depend on. A release need not have all of them. */
+  private static final List<String> MODULES =
+      List.of(
+          "raft-core",
+          "raft-core/rocksdb",
+          "raft-grpc-transport",
+          "raft-grpc-transport/spring-boot-starter");
 
   private final String commit;
   private final Path directory;
@@ -44,10 +52,9 @@ final class ReleasedBuild {
   String classPath() throws IOException, InterruptedException {
     buildOnce();
     Stream<Path> own =
-        Stream.of(
-            directory.resolve("raft-core/target/classes"),
-            directory.resolve("raft-grpc-transport/target/classes"),
-            Path.of("target/test-classes").toAbsolutePath());
+        Stream.concat(
+            modules().stream().map(module -> directory.resolve(module).resolve("target/classes")),
+            Stream.of(Path.of("target/test-classes").toAbsolutePath()));
     Stream<Path> thirdParty =
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
             .map(Path::of)
@@ -55,12 +62,18 @@ final class ReleasedBuild {
     return Stream.concat(own, thirdParty).map(Path::toString).collect(joining(File.pathSeparator));
   }
 
+  private List<String> modules() {
+    return MODULES.stream()
+        .filter(module -> Files.exists(directory.resolve(module).resolve("pom.xml")))
+        .toList();
+  }
+
   private void buildOnce() throws IOException, InterruptedException {
     // Tests in two JVMs may need the same release at once. Closing the channel releases the lock.
     Path lock = Files.createDirectories(directory).resolve("build.lock");
     try (FileChannel channel = FileChannel.open(lock, CREATE, WRITE)) {
       channel.lock();
-      Path completed = directory.resolve("completed");
+      Path completed = directory.resolve("compiled");
       if (!Files.exists(completed)) {
         assumeTrue(
             commands.hasCommit(commit), "needs git and a clone that contains commit " + commit);
@@ -74,12 +87,19 @@ final class ReleasedBuild {
   private void extract() throws IOException, InterruptedException {
     Path archive = directory.resolve("sources.zip");
     commands.runOrFail(PROJECT_ROOT, List.of("git", "archive", "-o", archive.toString(), commit));
+    unzip(archive, directory);
+  }
+
+  static void unzip(Path archive, Path directory) throws IOException {
     try (FileSystem zip = FileSystems.newFileSystem(archive);
         Stream<Path> entries = Files.walk(zip.getPath("/"))) {
-      for (Path entry : entries.filter(Files::isRegularFile).toList()) {
+      for (Path entry : entries.toList()) {
         Path copy = directory.resolve(entry.toString().substring(1));
-        Files.createDirectories(copy.getParent());
-        Files.write(copy, Files.readAllBytes(entry));
+        if (Files.isDirectory(entry)) {
+          Files.createDirectories(copy);
+        } else {
+          Files.write(copy, Files.readAllBytes(entry));
+        }
       }
     }
   }
@@ -90,15 +110,17 @@ final class ReleasedBuild {
     Files.writeString(
         pom, Files.readString(pom).replaceAll("<arg>-Xplugin:ErrorProne.*</arg>", ""));
     // Without this test dependency, Maven does not compile the release's testkit.
-    Path transportPom = directory.resolve("raft-grpc-transport/pom.xml");
-    Files.writeString(
-        transportPom,
-        Files.readString(transportPom)
-            .replaceAll("<dependency>.*>raft-testkit<.*</dependency>", ""));
+    for (String module : modules()) {
+      Path modulePom = directory.resolve(module).resolve("pom.xml");
+      Files.writeString(
+          modulePom,
+          Files.readString(modulePom)
+              .replaceAll("<dependency>.*>raft-testkit<.*</dependency>", ""));
+    }
 
     List<String> command = new ArrayList<>();
     command.add(BuildCommands.maven());
-    command.addAll(List.of("-B", "-q", "-pl", "raft-core,raft-grpc-transport", "-am", "compile"));
+    command.addAll(List.of("-B", "-q", "-pl", String.join(",", modules()), "-am", "compile"));
     command.addAll(List.of("-Dspotless.check.skip", "-Denforcer.skip"));
     String repository = System.getProperty("maven.repo.local");
     if (repository != null) {

@@ -1,0 +1,66 @@
+package io.bowline.raft.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.examples.lab.Ports;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Compiles a whole program against a release, runs it there, and then runs the same class files on
+ * this build with the same data directory. It finds changes of behavior, which {@link
+ * ReleasedApiTest} cannot see.
+ *
+ * <p>A program takes its address as the only argument, checks its own results, prints how often it
+ * has run, and must then exit by itself. Do not edit a program to make this test pass.
+ */
+@Tag("slow")
+class ReleasedProgramsTest {
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
+
+  @ParameterizedTest
+  @CsvSource({
+    "459a0d35, Glossary",
+    "459a0d35, StartupJob",
+    "33adec5a, Reminders",
+    "33adec5a, ElectionLog"
+  })
+  void programKeepsWorkingWithoutRecompilation(String commit, String program) throws Exception {
+    String released = new ReleasedBuild(commit).classPath();
+    Path source = directory.resolve(program + ".java");
+    Files.copy(Path.of("src/test/resources", commit, program + ".java.txt"), source);
+    run("javac", "-proc:none", "-cp", released, "-d", "classes", source.toString());
+    String address = "127.0.0.1:" + Ports.free(1).get(0);
+
+    assertThat(runProgram(program, released, address)).contains("completed run 1");
+    assertThat(runProgram(program, System.getProperty("java.class.path"), address))
+        .contains("completed run 2");
+  }
+
+  private List<String> runProgram(String program, String libraries, String address)
+      throws Exception {
+    String classPath = "classes" + File.pathSeparator + libraries;
+    return run("java", "-cp", classPath, "programs." + program, address);
+  }
+
+  private List<String> run(String tool, String... arguments) throws Exception {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", tool).toString());
+    for (String option : List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")) {
+      command.add(tool.equals("java") ? option : "-J" + option);
+    }
+    command.addAll(List.of(arguments));
+    Path log = directory.resolve("output.log");
+    new BuildCommands(log).runOrFail(directory, command);
+    return Files.readAllLines(log);
+  }
+}
