@@ -58,7 +58,8 @@ final class DatabaseOwnership {
       return RocksDB.listColumnFamilies(options, directory.toString()).stream()
           .anyMatch(name -> new String(name, US_ASCII).startsWith(FAMILY_PREFIX));
     } catch (RocksDBException e) {
-      throw new IOException("cannot read the database in " + directory + ": " + e.getMessage(), e);
+      throw RocksErrors.translate(
+          "cannot read the database in " + directory + ": " + e.getMessage(), e);
     }
   }
 }

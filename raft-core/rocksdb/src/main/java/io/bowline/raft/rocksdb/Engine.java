@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Stores the tables, as one sorted map of bytes, and Bowline's records. A crash may undo the newest
  * calls of {@link #write}, each as a whole.
  *
- * <p>Thread-safe. Storage errors are thrown as {@link UncheckedIOException}. Any use of a closed
- * engine or view throws {@link IllegalStateException}.
+ * <p>Thread-safe. Storage errors are thrown as an {@link UncheckedIOException} whose cause is a
+ * {@link io.bowline.raft.disk.StorageException}. Any use of a closed engine or view throws {@link
+ * IllegalStateException}.
  */
 interface Engine extends AutoCloseable {
   /** Reads the tables. The returned arrays must not be modified. */

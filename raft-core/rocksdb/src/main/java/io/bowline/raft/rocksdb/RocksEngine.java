@@ -62,6 +62,9 @@ final class RocksEngine implements Engine {
   private static final byte[] TABLES = "bowline.tables.1".getBytes(US_ASCII);
   private static final byte[] RECORDS = "bowline.records.1".getBytes(US_ASCII);
 
+  /** RocksDB's default rises over time, and a rollback must be able to read the newest files. */
+  private static final int TABLE_FORMAT_VERSION = 7;
+
   private static final int MAX_PAGE_BYTES = 256 << 10;
 
   /** Only a long scan reads pages of this many entries. It must not evict the cached blocks. */
@@ -105,8 +108,9 @@ final class RocksEngine implements Engine {
 
   RocksEngine(Path directory, long memoryBytes) throws IOException {
     this.directory = directory;
-    RocksDB.loadLibrary();
+    NativeLibrary.load();
     DatabaseOwnership.claim(directory);
+    Path realPath = directory.toRealPath();
     databaseOptions =
         own(new DBOptions())
             .setCreateIfMissing(true)
@@ -121,6 +125,7 @@ final class RocksEngine implements Engine {
     // Indexes and filters are partitioned and cached, so that they do not grow with the state.
     BlockBasedTableConfig format =
         new BlockBasedTableConfig()
+            .setFormatVersion(TABLE_FORMAT_VERSION)
             .setBlockCache(own(new LRUCache(memoryBytes / 2, -1, false, 0.5)))
             .setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)))
             .setIndexType(IndexType.kTwoLevelIndexSearch)
@@ -140,7 +145,8 @@ final class RocksEngine implements Engine {
       database =
           RocksDB.open(
               databaseOptions,
-              directory.toString(),
+              // Within a process, RocksDB's lock compares only the spelling of the path.
+              realPath.toString(),
               List.of(
                   new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, recordOptions),
                   new ColumnFamilyDescriptor(RECORDS, recordOptions),
@@ -148,7 +154,7 @@ final class RocksEngine implements Engine {
               handles);
     } catch (RocksDBException e) {
       owned.forEach(AbstractNativeReference::close);
-      throw new IOException(
+      throw RocksErrors.translate(
           "cannot open the database in "
               + directory
               + ": "
@@ -391,7 +397,7 @@ final class RocksEngine implements Engine {
 
   private UncheckedIOException failure(RocksDBException e) {
     return new UncheckedIOException(
-        new IOException("the database in " + directory + " failed: " + e.getMessage(), e));
+        RocksErrors.translate("the database in " + directory + " failed: " + e.getMessage(), e));
   }
 
   /** Reads the tables at a snapshot, or at their latest state if there is none. */

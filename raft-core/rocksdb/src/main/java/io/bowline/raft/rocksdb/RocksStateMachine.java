@@ -82,8 +82,8 @@ public sealed class RocksStateMachine<C, R>
    * @param directory for this replica's database alone, and not inside the node's data directory
    * @param memoryBytes the most memory for the cache and write buffers, which is outside the Java
    *     heap; at least 4 MiB
-   * @throws IOException if the database is in use, corrupt, inaccessible or another program's, or
-   *     if a later release changed its format
+   * @throws IOException if the database is in use, corrupt, inaccessible or another program's, if a
+   *     later release changed its format, or if RocksDB's native library cannot be loaded
    * @throws IllegalArgumentException if {@code memoryBytes} is too small
    */
   public static <C, R> RocksStateMachine<C, R> open(

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the tables. A view and its streams are valid only during the call that received the view,
- * and only on that thread. A storage error is thrown as {@link UncheckedIOException}.
+ * and only on that thread. A storage error is thrown as an {@link UncheckedIOException} whose cause
+ * is a {@link io.bowline.raft.disk.StorageException}.
  */
 public sealed class RocksView permits RocksTransaction {
   private final Engine.Reader reader;

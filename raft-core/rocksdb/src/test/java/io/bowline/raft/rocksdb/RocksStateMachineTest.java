@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.QueryType;
 import java.io.ByteArrayInputStream;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -113,7 +115,11 @@ class RocksStateMachineTest {
 
       assertThatThrownBy(() -> Scripts.apply(state, careless))
           .isInstanceOf(UncheckedIOException.class)
-          .hasMessageContaining("checksum");
+          .hasMessageContaining("checksum")
+          .cause()
+          .isInstanceOfSatisfying(
+              StorageException.class,
+              error -> assertThat(error.isCorrupt() && !error.retryable()).isTrue());
       assertThatThrownBy(() -> Scripts.snapshot(state)).hasMessageContaining("checksum");
     }
   }
@@ -201,8 +207,24 @@ class RocksStateMachineTest {
           .isInstanceOf(IOException.class)
           .hasMessageContaining(directory.toString())
           .hasMessageContaining("lock");
+      assertThatThrownBy(() -> Scripts.open(directory.resolve("."))).hasMessageContaining("lock");
       assertThat(state.stored()).isEmpty();
     }
+  }
+
+  @Test
+  void tableFilesKeepTheFormatOfEarlierReleases() throws Exception {
+    try (var state = Scripts.open(directory)) {
+      state.restore(new ByteArrayInputStream(snapshotOf(fill(1))));
+      Scripts.apply(state, fill(2));
+    }
+
+    // A table file ends with its format version and a magic number of eight bytes.
+    assertThat(files().entrySet())
+        .filteredOn(file -> file.getKey().toString().endsWith(".sst"))
+        .map(file -> file.getValue().order(ByteOrder.LITTLE_ENDIAN))
+        .map(bytes -> bytes.getInt(bytes.limit() - 12))
+        .containsOnly(7);
   }
 
   /** Creates a database that has only the default column family. */

@@ -1,0 +1,25 @@
+package io.bowline.raft.rocksdb;
+
+import io.bowline.raft.disk.CorruptFileException;
+import io.bowline.raft.disk.StorageException;
+import java.io.IOException;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
+
+/** Translates RocksDB's errors, so that the node can tell them from errors of the application. */
+final class RocksErrors {
+  private RocksErrors() {}
+
+  /**
+   * Returns an exception that is corrupt if stored bytes are, and retryable if disk space or file
+   * descriptors were short.
+   */
+  static StorageException translate(String message, RocksDBException error) {
+    Status status = error.getStatus();
+    IOException cause =
+        status != null && status.getCode() == Status.Code.Corruption
+            ? new CorruptFileException(String.valueOf(error.getMessage()))
+            : new IOException(error.getMessage());
+    return new StorageException(message, cause.initCause(error));
+  }
+}
