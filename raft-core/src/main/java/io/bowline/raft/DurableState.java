@@ -1,6 +1,7 @@
 package io.bowline.raft;
 
 import io.bowline.raft.model.StateRecord;
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -49,4 +50,29 @@ public interface DurableState extends Snapshottable {
    * @throws Exception if the records cannot be stored; the node then halts
    */
   void store(List<StateRecord> changes) throws Exception;
+
+  /**
+   * Returns whether the database is short of disk space or file descriptors. While it is, the node
+   * accepts no new entries, as when the log's disk is full. It still applies those that it has, so
+   * report the shortage early. Called after each batch or read, and five times a second during a
+   * shortage, never concurrently with {@code apply}; it should return quickly.
+   *
+   * <p>If {@link #restore}, or {@link #store} around it, throws a {@linkplain
+   * io.bowline.raft.disk.StorageException#retryable retryable} storage error, the node repeats the
+   * restore once this method returns false.
+   */
+  default boolean isOutOfDiskSpace() {
+    return false;
+  }
+
+  /**
+   * Returns how many bytes a full snapshot must leave free for the database. Called on any thread,
+   * also while a snapshot is written; it must not throw.
+   *
+   * @param directory where the node writes its snapshots
+   * @return at least 0, and 0 if the database is on another volume
+   */
+  default long diskBytesToKeepFree(Path directory) {
+    return 0;
+  }
 }

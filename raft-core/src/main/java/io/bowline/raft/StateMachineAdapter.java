@@ -10,6 +10,7 @@ import io.bowline.raft.watch.WatchProtocol;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,16 @@ record StateMachineAdapter<C, R>(
       @Override
       public void store(List<StateRecord> changes) throws Exception {
         machine.store(changes);
+      }
+
+      @Override
+      public boolean isOutOfDiskSpace() {
+        return machine.isOutOfDiskSpace();
+      }
+
+      @Override
+      public long diskBytesToKeepFree(Path directory) {
+        return machine.diskBytesToKeepFree(directory);
       }
     };
   }

@@ -19,6 +19,9 @@ import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.storage.StorageOptions;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Refusal;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +46,8 @@ class SyncableStateTest {
   private final List<RaftNode<String, Long>> nodes = new ArrayList<>();
   private volatile Callable<Callable<Void>> beginSync = () -> () -> null;
   private volatile long estimatedBytes;
+  private volatile boolean outOfSpace;
+  private volatile long bytesToKeepFree;
   private SnapshotConfig snapshots = SnapshotConfig.defaults().withEveryLogBytes(INTERVAL_BYTES);
 
   /** No test restarts a node, so nothing needs to be stored. */
@@ -84,6 +89,16 @@ class SyncableStateTest {
     @Override
     public long estimatedSnapshotBytes() {
       return estimatedBytes;
+    }
+
+    @Override
+    public boolean isOutOfDiskSpace() {
+      return outOfSpace;
+    }
+
+    @Override
+    public long diskBytesToKeepFree(Path directory) {
+      return bytesToKeepFree;
     }
   }
 
@@ -144,6 +159,46 @@ class SyncableStateTest {
     assertThat(node.status().join().haltedBecause())
         .contains("failed to sync", failsInTask ? "fsync failed" : "beginSync returned null");
     assertThat(node.status().join().snapshots().newest()).isNull();
+  }
+
+  @Test
+  void fullDatabasesRefuseWritesButServeReadsUntilSpaceReturns() throws RaftException {
+    start(3);
+    outOfSpace = true;
+
+    await()
+        .until(
+            () ->
+                nodes.stream()
+                    .anyMatch(
+                        node ->
+                            outcome(node.propose("x")) instanceof Outcome.NotCommitted<Long> refused
+                                && refused.refusal() instanceof Refusal.DiskFull));
+    await().until(() -> nodes.stream().anyMatch(node -> outcome(node.read("x")).hasReply()));
+
+    outOfSpace = false;
+    commit("resumed");
+  }
+
+  @Test
+  void syncWithoutSpaceFailsOnlyItsSnapshot() throws RaftException {
+    RaftNode<String, Long> node = start(3);
+    beginSync =
+        () ->
+            () -> {
+              throw new UncheckedIOException(StorageException.full("no space"));
+            };
+    assertThat(((NotTaken) node.snapshot().join()).reason()).isEqualTo(Reason.DISK_FULL);
+
+    beginSync = () -> () -> null;
+    assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
+  }
+
+  @Test
+  void snapshotLeavesTheDatabaseItsRoom() throws RaftException {
+    bytesToKeepFree = Long.MAX_VALUE;
+
+    assertThat(((NotTaken) start(3).snapshot().join()).reason()).isEqualTo(Reason.DISK_FULL);
   }
 
   @Test

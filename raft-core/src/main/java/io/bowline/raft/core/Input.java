@@ -133,7 +133,7 @@ public sealed interface Input {
    */
   record Connected(Peer peer) implements Input {}
 
-  /** Reports whether the disk has space for another log segment (durability.md rule D-e). */
+  /** Reports whether the disk has space for the log or the database (durability.md rule D-e). */
   record DiskSpace(boolean available) implements Input {}
 
   /** Entries up to {@code index} were removed from the log because a snapshot covers them (§7). */

@@ -133,7 +133,7 @@ final class Leader implements Role {
       state.refuse(proposal.ticket(), new Refusal.NotLeader());
     } else if (!state.disk.hasSpace()) {
       state.refuse(
-          proposal.ticket(), new Refusal.DiskFull("no disk space for another log segment"));
+          proposal.ticket(), new Refusal.DiskFull("no disk space for the log or the database"));
     } else if (uncommitted.bytes() > 0 && uncommitted.bytes() + bytes > allowed) {
       state.refuse(
           proposal.ticket(),

@@ -255,7 +255,7 @@ final class MembershipChangeDriver {
       refused = next.redundancyRefusal();
     }
     if (refused == null && !next.isSatisfied() && !state.disk.hasSpace()) {
-      refused = new Refused(Reason.DISK_FULL, "no disk space for another log segment");
+      refused = new Refused(Reason.DISK_FULL, "no disk space for the log or the database");
     }
     if (refused != null) {
       end(pending, refusal(pending, refused));

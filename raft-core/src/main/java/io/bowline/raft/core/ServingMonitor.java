@@ -209,8 +209,24 @@ final class ServingMonitor {
   }
 
   private boolean mightStoreEntries(Peer voter) {
+    if (!state.disk.hasSpace() && mayBeFullUnreported(voter)) {
+      return false; // equal disks fill together
+    }
     ServingProblem problem = problem(voter);
     return problem != ServingProblem.DISK_FULL && problem != ServingProblem.DISK_STALLED;
+  }
+
+  /**
+   * A voter whose log is full cannot reply until it has stored the new term. A voter's database
+   * fills up only when it applies the entries that filled the leader's.
+   */
+  private boolean mayBeFullUnreported(Peer voter) {
+    FollowerProgress peer = replicator.peer(voter);
+    if (peer == null || peer.condition(state.now()) == null) {
+      return true;
+    }
+    long commit = state.commitIndex();
+    return isReachable(voter) && peer.matchIndex() >= commit && peer.applied() < commit;
   }
 
   private boolean hasPossibleSuccessor() {

@@ -33,7 +33,7 @@ public sealed interface Refusal {
   }
 
   /**
-   * The disk has no space for another log segment (durability.md rule D-e). Writes resume when
+   * The disk has no space for the log or the database (durability.md rule D-e). Writes resume when
    * space is freed.
    */
   record DiskFull(String detail) implements Refusal {

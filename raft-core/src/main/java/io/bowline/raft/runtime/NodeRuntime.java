@@ -454,6 +454,7 @@ public final class NodeRuntime {
   public void start() {
     metrics.initialize();
     writer.watchDiskSpace();
+    apply.watchDatabaseSpace(writer::onDatabaseSpaceChanged);
     Founding stored = storage.identity().founding();
     Membership bootstrapped = stored.record();
     if (stored.isComplete() && bootstrapped != null) {

@@ -318,6 +318,30 @@ class AbilityToServeTest {
   }
 
   @Test
+  void fullLeaderStaysUntilANeededVoterHasRepliedInItsTerm() {
+    world = ScenarioSetup.world("n1 leader of n1 n2 n3, term 2, log 1@2, probing, match n2=1");
+    step("DiskSpace available=false");
+    runHeartbeats(30, "applied=1", SILENT);
+    assertThat(successors()).isEmpty();
+    assertThat(world.status().role()).isEqualTo(NodeRole.LEADER);
+
+    runHeartbeats(2, "applied=1", "applied=0");
+    assertThat(world.status().role()).isEqualTo(NodeRole.FOLLOWER);
+  }
+
+  @Test
+  void fullLeaderStaysUntilTheOthersHaveAppliedItsEntries() {
+    writeTo("n2", "n3");
+    step("Applied index=2");
+    step("DiskSpace available=false");
+    runHeartbeats(30, "applied=2", "applied=1");
+    assertThat(world.status().role()).isEqualTo(NodeRole.LEADER);
+
+    runHeartbeats(2, "applied=2", "applied=2");
+    assertThat(world.status().role()).isEqualTo(NodeRole.FOLLOWER);
+  }
+
+  @Test
   void removalIsRefusedIfANeededVoterIsFull() {
     assertChangeRefused("[Remove{id=n2}]", "applied=1", FULL, "disk is full");
   }

@@ -3,6 +3,7 @@ package io.bowline.raft.rocksdb;
 import io.bowline.raft.model.StateRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,11 @@ interface Engine extends AutoCloseable {
      * @return whether more entries may follow
      */
     boolean readPage(KeySpan span, int limit, Deque<Map.Entry<byte[], byte[]>> page);
+
+    /** Returns the writes that wait for disk space. They hide what the other methods return. */
+    default DeferredWrites deferred() {
+      return DeferredWrites.NONE;
+    }
   }
 
   /** The tables at one point in time. It may be unusable after {@link Engine#replaceTables}. */
@@ -63,6 +69,16 @@ interface Engine extends AutoCloseable {
 
   /** Estimates the total length of the tables' keys and values. */
   long estimatedBytes();
+
+  /** Implements {@link io.bowline.raft.DurableState#isOutOfDiskSpace}. */
+  default boolean isOutOfSpace() {
+    return false;
+  }
+
+  /** Implements {@link io.bowline.raft.DurableState#diskBytesToKeepFree}. */
+  default long bytesToKeepFree(Path other) {
+    return 0;
+  }
 
   /** Syncs and closes the engine and its views, after the calls in progress. Idempotent. */
   @Override

@@ -2,13 +2,18 @@ package io.bowline.raft.rocksdb;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.rocksdb.DatabaseVolume.Space;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +58,10 @@ import org.rocksdb.WriteOptions;
  * column families. A crash therefore returns the database to an earlier write, and the node replays
  * the rest.
  *
+ * <p><b>Full disk.</b> A batch cannot be applied again, and waiting for space would block reads. A
+ * write that lacks space is therefore {@linkplain DeferredWrites deferred}, and the node refuses
+ * proposals until it has succeeded. A sync or a restore fails with a retryable error instead.
+ *
  * <p><b>Native memory.</b> RocksDB crashes the JVM if an object is used after it was freed. Every
  * native call therefore holds the shared lock and checks that its objects are live, and the objects
  * that threads share are freed only under the exclusive lock. An iterator never outlives one call.
@@ -70,6 +80,11 @@ final class RocksEngine implements Engine {
   /** Only a long scan reads pages of this many entries. It must not evict the cached blocks. */
   private static final int UNCACHED_PAGE_ENTRIES = 256;
 
+  /** Only a replica with a long backlog defers this much. It then stops applying. */
+  private static final long MAX_DEFERRED_BYTES = 32L << 20;
+
+  private static final long RETRY_NANOS = 100_000_000L;
+  private static final long CLOSE_PATIENCE_NANOS = 5_000_000_000L;
   private static final long RESTORED_FILE_BYTES = 64L << 20;
   private static final int TYPICAL_RECORD_BYTES = 128;
   private static final long BATCH_ENTRY_OVERHEAD_BYTES = 8;
@@ -81,6 +96,7 @@ final class RocksEngine implements Engine {
   }
 
   private final Path directory;
+  private final DatabaseVolume volume;
   private final ReadWriteLock lock = new ReentrantReadWriteLock();
 
   /** The native objects that live as long as the engine, newest first. */
@@ -100,6 +116,9 @@ final class RocksEngine implements Engine {
    */
   private final ReadCache cache = new ReadCache();
 
+  /** Newer than everything in RocksDB. Replaced under the cache's monitor. */
+  private volatile DeferredWrites deferred = DeferredWrites.NONE;
+
   /** Replaced under the exclusive lock. */
   private ColumnFamilyHandle tables;
 
@@ -107,7 +126,13 @@ final class RocksEngine implements Engine {
   private volatile boolean closed;
 
   RocksEngine(Path directory, long memoryBytes) throws IOException {
+    this(directory, memoryBytes, new FileDisk());
+  }
+
+  /** Opens the database. {@code disk} only reports the free space. */
+  RocksEngine(Path directory, long memoryBytes, Disk disk) throws IOException {
     this.directory = directory;
+    volume = new DatabaseVolume(disk, directory, memoryBytes / 2);
     NativeLibrary.load();
     DatabaseOwnership.claim(directory);
     Path realPath = directory.toRealPath();
@@ -116,6 +141,7 @@ final class RocksEngine implements Engine {
             .setCreateIfMissing(true)
             .setCreateMissingColumnFamilies(true)
             .setAtomicFlush(true)
+            .setAvoidFlushDuringShutdown(true) // That flush could wait for ever; close has its own.
             .setAllowFAllocate(false)
             // Spreads the writeback of a flush, so that it does not delay the Raft log's fsyncs.
             .setBytesPerSync(1 << 20)
@@ -195,9 +221,11 @@ final class RocksEngine implements Engine {
     return call(
         lock.readLock(),
         () -> {
-          SnapshotView view = new SnapshotView(database.getSnapshot());
-          views.add(view);
-          return view;
+          synchronized (cache) {
+            SnapshotView view = new SnapshotView(database.getSnapshot());
+            views.add(view);
+            return view;
+          }
         });
   }
 
@@ -206,14 +234,15 @@ final class RocksEngine implements Engine {
     return call(
         lock.readLock(),
         () -> {
-          List<StateRecord> all = new ArrayList<>();
+          NavigableMap<byte[], StateRecord> all = KeySpan.newMap();
+          all.putAll(deferred.records());
           try (RocksIterator iterator = database.newIterator(records)) {
             for (iterator.seekToFirst(); iterator.isValid(); iterator.next()) {
-              all.add(StateRecord.put(iterator.key(), iterator.value()));
+              all.putIfAbsent(iterator.key(), StateRecord.put(iterator.key(), iterator.value()));
             }
             iterator.status();
           }
-          return all;
+          return all.values().stream().filter(record -> record.value() != null).toList();
         });
   }
 
@@ -222,24 +251,96 @@ final class RocksEngine implements Engine {
     run(
         lock.readLock(),
         () -> {
-          try (WriteBatch batch = new WriteBatch(reservedBytes(changes, newRecords))) {
-            for (Map.Entry<byte[], Optional<byte[]>> change : changes.entrySet()) {
-              add(batch, tables, change.getKey(), change.getValue().orElse(null));
-            }
-            for (StateRecord record : newRecords) {
-              add(batch, records, record.key(), record.value());
-            }
-            synchronized (cache) {
-              database.write(unlogged, batch);
-              changes.forEach((key, value) -> cache.onWritten(key, value.orElse(null)));
+          synchronized (cache) {
+            if (!deferred.isEmpty()) {
+              deferred = deferred.plus(changes, newRecords);
+              writeDeferred();
+            } else if (!tryWrite(changes, newRecords)) {
+              deferred = deferred.plus(changes, newRecords);
             }
           }
         });
+    while (deferred.bytes() > MAX_DEFERRED_BYTES && isOutOfSpace()) {
+      LockSupport.parkNanos(RETRY_NANOS); // holds no lock, so that close can end the wait
+    }
+  }
+
+  /** Returns whether no write is deferred any longer. */
+  private boolean writeDeferred() throws RocksDBException, StorageException {
+    synchronized (cache) {
+      if (!deferred.isEmpty() && tryWrite(deferred.changes(), deferred.records().values())) {
+        deferred = DeferredWrites.NONE;
+      }
+      return deferred.isEmpty();
+    }
+  }
+
+  /** Returns false if the write must wait for space. The caller must hold the cache's monitor. */
+  private boolean tryWrite(
+      NavigableMap<byte[], Optional<byte[]>> changes, Collection<StateRecord> newRecords)
+      throws RocksDBException, StorageException {
+    int bytes = reservedBytes(changes, newRecords);
+    Space space = volume.onWrite(bytes) ? measureSpace() : volume.space();
+    if (space == Space.EXHAUSTED) {
+      return false;
+    }
+    try (WriteBatch batch = new WriteBatch(bytes)) {
+      for (Map.Entry<byte[], Optional<byte[]>> change : changes.entrySet()) {
+        add(batch, tables, change.getKey(), change.getValue().orElse(null));
+      }
+      for (StateRecord record : newRecords) {
+        add(batch, records, record.key(), record.value());
+      }
+      database.write(unlogged.setNoSlowdown(space != Space.AMPLE), batch);
+    } catch (RocksDBException e) {
+      requireTemporary(e);
+      return false;
+    }
+    changes.forEach((key, value) -> cache.onWritten(key, value.orElse(null)));
+    return true;
+  }
+
+  private void requireTemporary(RocksDBException e) throws StorageException {
+    if (!RocksErrors.isTemporary(e)) {
+      throw RocksErrors.permanent(describe(e), e);
+    }
+  }
+
+  private Space measureSpace() throws RocksDBException {
+    volume.setNeeds(
+        database.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables"),
+        database.getAggregatedLongProperty("rocksdb.estimate-pending-compaction-bytes"));
+    return volume.measure();
+  }
+
+  @Override
+  public boolean isOutOfSpace() {
+    return (volume.space().compareTo(Space.LOW) >= 0 || !deferred.isEmpty())
+        && call(lock.readLock(), this::seekSpace);
+  }
+
+  /** Returns whether space is still short. */
+  private boolean seekSpace() throws RocksDBException, StorageException {
+    Space space = measureSpace();
+    if (space == Space.LOW) {
+      // Flush while it may still fit. After compression, there may even be room for more.
+      try (FlushOptions options = new FlushOptions()) {
+        database.flush(options.setWaitForFlush(false).setAllowWriteStall(true), families());
+      } catch (RocksDBException e) {
+        // RocksDB is stalled or has failed, which the next write will find.
+      }
+    }
+    return !writeDeferred() || space.compareTo(Space.LOW) >= 0;
+  }
+
+  @Override
+  public long bytesToKeepFree(Path other) {
+    return volume.bytesNeededBeside(other);
   }
 
   /** Estimates the size of a batch, which RocksDB would otherwise copy each time that it grows. */
   private static int reservedBytes(
-      NavigableMap<byte[], Optional<byte[]>> changes, List<StateRecord> records) {
+      NavigableMap<byte[], Optional<byte[]>> changes, Collection<StateRecord> records) {
     long bytes = (long) TYPICAL_RECORD_BYTES * records.size();
     for (Map.Entry<byte[], Optional<byte[]>> change : changes.entrySet()) {
       bytes += BATCH_ENTRY_OVERHEAD_BYTES + change.getKey().length;
@@ -263,9 +364,25 @@ final class RocksEngine implements Engine {
     return () -> run(lock.readLock(), this::flush);
   }
 
-  private void flush() throws RocksDBException {
+  private void flush() throws RocksDBException, StorageException {
+    requireSpace();
     try (FlushOptions options = new FlushOptions()) {
-      database.flush(options.setWaitForFlush(true), List.of(records, tables));
+      // By default, a flush first waits for merges to end a stall, and they may have no space.
+      database.flush(options.setWaitForFlush(true).setAllowWriteStall(true), families());
+    } catch (RocksDBException e) {
+      requireTemporary(e);
+      throw StorageException.full(describe(e));
+    }
+  }
+
+  private List<ColumnFamilyHandle> families() {
+    return List.of(records, tables);
+  }
+
+  private void requireSpace() throws RocksDBException, StorageException {
+    if (measureSpace() == Space.EXHAUSTED || !writeDeferred()) {
+      throw StorageException.full(
+          "the database in " + directory + " has no space left, or too many open files");
     }
   }
 
@@ -275,6 +392,7 @@ final class RocksEngine implements Engine {
     run(
         lock.writeLock(),
         () -> {
+          requireSpace();
           views.forEach(SnapshotView::release);
           clearCache();
           ColumnFamilyHandle old = tables;
@@ -335,21 +453,41 @@ final class RocksEngine implements Engine {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     closed = true;
-    lock.writeLock().lock();
+    long start = System.nanoTime();
+    while (!lock.writeLock().tryLock()) {
+      LockSupport.parkNanos(RETRY_NANOS / 10);
+      if (System.nanoTime() - start > CLOSE_PATIENCE_NANOS && volume.measure() != Space.AMPLE) {
+        failStalledWrite();
+      }
+    }
     try {
       if (!owned.isEmpty()) {
         flushAndFree();
       }
     } catch (RocksDBException e) {
       throw failure(e);
+    } catch (StorageException e) {
+      throw new UncheckedIOException(e);
     } finally {
       lock.writeLock().unlock();
     }
   }
 
-  private void flushAndFree() throws RocksDBException {
+  /** A write that stalled before the disk filled up waits inside RocksDB, with the shared lock. */
+  private void failStalledWrite() {
+    lock.readLock().lock();
+    try {
+      if (!owned.isEmpty()) {
+        database.cancelAllBackgroundWork(false);
+      }
+    } finally {
+      lock.readLock().unlock();
+    }
+  }
+
+  private void flushAndFree() throws RocksDBException, StorageException {
     views.forEach(SnapshotView::release);
     try {
       flush();
@@ -396,8 +534,11 @@ final class RocksEngine implements Engine {
   }
 
   private UncheckedIOException failure(RocksDBException e) {
-    return new UncheckedIOException(
-        RocksErrors.translate("the database in " + directory + " failed: " + e.getMessage(), e));
+    return new UncheckedIOException(RocksErrors.translate(describe(e), e));
+  }
+
+  private String describe(RocksDBException e) {
+    return "the database in " + directory + " failed: " + e.getMessage();
   }
 
   /** Reads the tables at a snapshot, or at their latest state if there is none. */
@@ -447,6 +588,11 @@ final class RocksEngine implements Engine {
     }
 
     @Override
+    public DeferredWrites deferred() {
+      return deferred;
+    }
+
+    @Override
     byte @Nullable [] lookUp(byte[] key) throws RocksDBException {
       synchronized (cache) {
         ReadCache.Entry cached = cache.get(key);
@@ -492,8 +638,15 @@ final class RocksEngine implements Engine {
    * being released under a read, so that closing a view does not stall the rest of the engine.
    */
   private final class SnapshotView extends FamilyReader implements View {
+    private final DeferredWrites deferredAtStart = deferred;
+
     SnapshotView(Snapshot snapshot) {
       super(new ReadOptions(), snapshot);
+    }
+
+    @Override
+    public DeferredWrites deferred() {
+      return deferredAtStart;
     }
 
     @Override

@@ -22,4 +22,19 @@ final class RocksErrors {
             : new IOException(error.getMessage());
     return new StorageException(message, cause.initCause(error));
   }
+
+  /** Returns whether a write or a flush can succeed later, without reopening the database. */
+  static boolean isTemporary(RocksDBException error) {
+    Status status = error.getStatus();
+    return status != null
+        && (status.getSubCode() == Status.SubCode.NoSpace
+            || status.getCode() == Status.Code.Incomplete); // a stall
+  }
+
+  /** Like {@link #translate}, but never retryable, as for a write that exceeded a quota. */
+  static StorageException permanent(String message, RocksDBException error) {
+    StorageException permanent = new StorageException(message);
+    permanent.initCause(translate(message, error).getCause());
+    return permanent;
+  }
 }

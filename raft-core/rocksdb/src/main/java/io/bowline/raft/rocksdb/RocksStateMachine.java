@@ -59,7 +59,7 @@ public sealed class RocksStateMachine<C, R>
     this.application = application;
   }
 
-  private static <C, R> RocksStateMachine<C, R> create(
+  static <C, R> RocksStateMachine<C, R> create(
       Engine engine, RocksApplication<C, R> application) {
     return application instanceof TimedRocksApplication<C, R> timed
         ? new Timed<>(engine, timed)
@@ -208,6 +208,16 @@ public sealed class RocksStateMachine<C, R>
       sync.run();
       return null;
     };
+  }
+
+  @Override
+  public boolean isOutOfDiskSpace() {
+    return engine.isOutOfSpace();
+  }
+
+  @Override
+  public long diskBytesToKeepFree(Path directory) {
+    return engine.bytesToKeepFree(directory);
   }
 
   @Override

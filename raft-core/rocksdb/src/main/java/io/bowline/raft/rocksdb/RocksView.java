@@ -35,6 +35,7 @@ public sealed class RocksView permits RocksTransaction {
   RocksView(Engine.Reader reader, BooleanSupplier cancelled) {
     this.reader = reader;
     this.cancelled = cancelled;
+    changes.putAll(reader.deferred().changes());
   }
 
   /** Returns the key's value, or empty if the table does not contain the key. */

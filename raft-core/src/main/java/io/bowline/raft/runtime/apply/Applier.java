@@ -5,6 +5,7 @@ import java.io.Closeable;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +83,16 @@ public interface Applier {
    * state machine that persists its own state.
    */
   interface Durable {
+    /** Whether the node must accept no entries, because the database lacks space. */
+    default boolean isOutOfDiskSpace() {
+      return false;
+    }
+
+    /** The space that snapshots in this directory must leave free. Thread-safe. */
+    default long diskBytesToKeepFree(Path directory) {
+      return 0;
+    }
+
     /** Returns all stored records. */
     List<StateRecord> stored() throws Exception;
 

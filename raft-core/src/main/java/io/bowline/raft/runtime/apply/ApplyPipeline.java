@@ -64,6 +64,7 @@ public final class ApplyPipeline extends Actor {
 
   private final HaltHandler node;
   private final WaitingReads reads;
+  private final DatabaseSpaceMonitor space;
   private final UnappliedTracker unapplied;
   private final ViewReads views;
   private final WatchRegistry watches;
@@ -114,6 +115,7 @@ public final class ApplyPipeline extends Actor {
     this.onApplied = onApplied;
     this.onStateLost = onStateLost;
     this.node = node;
+    this.space = new DatabaseSpaceMonitor(state.database(), environment, this::wake);
     this.unapplied = new UnappliedTracker(storage, environment.log(ApplyPipeline.class));
   }
 
@@ -146,6 +148,11 @@ public final class ApplyPipeline extends Actor {
    */
   public void setBatchListener(Consumer<EntryId> listener) {
     batchListener = listener;
+  }
+
+  /** Sets the listener that learns whether the database has space. Call it before {@link #start}. */
+  public void watchDatabaseSpace(Consumer<Boolean> listener) {
+    space.setListener(listener);
   }
 
   private void wakeIfNeeded() {
@@ -239,6 +246,7 @@ public final class ApplyPipeline extends Actor {
   public void stop() {
     stopped = true;
     state.stop();
+    space.stop();
     watches.close();
   }
 
@@ -289,13 +297,16 @@ public final class ApplyPipeline extends Actor {
     return state.isIdle();
   }
 
-  /** Whether a restore waits until the view of a snapshot or of a read is closed. */
+  /** Whether a restore waits until the view of a snapshot or of a read is closed, or for space. */
   private boolean isRestoreBlocked() {
-    return state.isRestoreBlocked() || views.isDraining();
+    return state.isRestoreBlocked() || views.isDraining() || (space.isFull() && state.mustRestore());
   }
 
   @Override
   public boolean hasWork() {
+    if (space.isPollDue()) {
+      return !stopped;
+    }
     return !stopped
         && !awaitsReadRetry
         && !state.isLost()
@@ -308,6 +319,10 @@ public final class ApplyPipeline extends Actor {
 
   @Override
   public void runIteration() {
+    if (!stopped && space.isPollDue()) {
+      space.poll();
+      return;
+    }
     if (stopped || awaitsReadRetry || isRestoreBlocked()) {
       return;
     }
@@ -327,6 +342,9 @@ public final class ApplyPipeline extends Actor {
       } else {
         applyAndServeReads();
       }
+      if (!stopped) {
+        space.afterIteration();
+      }
     } finally {
       call.end();
       outcomes.deliver(callbacks);
@@ -340,6 +358,7 @@ public final class ApplyPipeline extends Actor {
    */
   private void restore() {
     boolean isLost = false;
+    boolean repeats = false;
     try {
       SnapshotMeta restored = state.restore(lastApplied);
       if (restored != null) {
@@ -350,12 +369,13 @@ public final class ApplyPipeline extends Actor {
           state.isRestoreIncomplete()
               || (lastApplied < needed && isMissingFromLog(lastApplied + 1));
     } catch (Exception | Error e) {
-      if (!stopped) {
+      repeats = !stopped && state.isRestoreIncomplete() && space.onRestoreFailed(e);
+      if (!stopped && !repeats) {
         stop();
         node.halt("the state cannot be restored from a snapshot: " + e, e);
       }
     } finally {
-      if (state.finishRestore(lastApplied, isLost)) {
+      if (!repeats && state.finishRestore(lastApplied, isLost)) {
         onStateLost.accept(isLost);
       }
     }

@@ -105,6 +105,9 @@ public final class ReplicatedState {
     this.sessions = stored == null ? new SessionTable(initial.settings()) : stored.sessions();
     this.initialCompactedIndex = storage.log().before().index();
     SnapshotFiles files = storage.snapshots();
+    if (files != null && durable != null) {
+      files.keepFreeForDatabase(durable::diskBytesToKeepFree);
+    }
     Applier.Snapshots machine = applier.snapshots();
     Applier.Snapshots source = machine == null ? null : new RestoreTrackingSnapshots(machine);
     this.restoreIncomplete = stored != null && stored.isRestoreIncomplete();
@@ -173,6 +176,10 @@ public final class ReplicatedState {
         UserCodeGuard.clearInterrupt("the state machine's store()");
       }
     }
+  }
+
+  Applier.@Nullable Durable database() {
+    return applier.durable();
   }
 
   // ---- applying entries

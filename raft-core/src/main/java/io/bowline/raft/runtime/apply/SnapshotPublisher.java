@@ -242,6 +242,11 @@ final class SnapshotPublisher {
         try {
           task.call();
         } catch (Exception | Error e) {
+          // Only StorageException.full has no cause. An I/O error could be a failed fsync.
+          StorageException shortage = DatabaseSpaceMonitor.shortage(e);
+          if (shortage != null && shortage.getCause() == null) {
+            throw shortage;
+          }
           throw new SyncFailure(e);
         }
       }

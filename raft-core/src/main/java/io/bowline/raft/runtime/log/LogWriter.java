@@ -81,6 +81,7 @@ public final class LogWriter extends Actor {
   private final ConcurrentLinkedQueue<Write> waiting = new ConcurrentLinkedQueue<>();
   private volatile long commitIndex;
   private volatile boolean diskFull;
+  private volatile boolean databaseFull;
   private volatile boolean idleCallRequested;
 
   /** The index up to which to compact the log, or 0 if no compaction is pending. */
@@ -153,8 +154,19 @@ public final class LogWriter extends Actor {
    */
   private void onDiskSpaceChanged(@Nullable IOException diskFullCause) {
     diskFull = diskFullCause != null;
-    listener.onDiskSpaceChanged(diskFullCause == null);
+    reportDiskSpace();
     scheduleDiskSpaceCheck();
+  }
+
+  /** Makes the log accept no entries while the state machine's disk is full. Thread-safe. */
+  public void onDatabaseSpaceChanged(boolean available) {
+    databaseFull = !available;
+    reportDiskSpace();
+  }
+
+  /** Synchronized, so that the last report reflects the last change of either disk. */
+  private synchronized void reportDiskSpace() {
+    listener.onDiskSpaceChanged(!diskFull && !databaseFull);
   }
 
   private void scheduleDiskSpaceCheck() {

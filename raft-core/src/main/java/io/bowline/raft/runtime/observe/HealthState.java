@@ -17,7 +17,7 @@ public final class HealthState {
     REMOVED("the node was removed from its group"),
     NO_LEADER("no leader is known"),
     CONTRADICTED("a leader tried to overwrite committed entries"),
-    DISK_FULL("the disk has no space for another log segment"),
+    DISK_FULL("the disk has no space for the log or the database"),
     DISK_STALLED("a log write has not completed within an election timeout"),
     APPLY_STUCK("a call of the state machine has not returned within an election timeout"),
     COMMIT_STALLED("the leader cannot replicate its entries to a quorum"),

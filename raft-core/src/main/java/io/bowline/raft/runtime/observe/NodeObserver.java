@@ -311,7 +311,7 @@ public final class NodeObserver {
 
   public void onDiskFull() {
     warn(
-        "the disk has no space for another log segment; proposals are refused until "
+        "the disk has no space for the log or the database; proposals are refused until "
             + "space is freed");
   }
 

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +62,7 @@ public final class SnapshotFiles {
   private final Disk disk;
   private final Path directory;
   private final long reserveBytes;
+  private volatile ToLongFunction<Path> databaseReserve = path -> 0;
   private final SnapshotReceiver receiver;
 
   /** The snapshot file names, oldest first. */
@@ -305,15 +307,21 @@ public final class SnapshotFiles {
     return metadataOnly.getOrDefault(name, false);
   }
 
+  /** Sets how many more bytes new snapshots must leave free, given their directory. */
+  public void keepFreeForDatabase(ToLongFunction<Path> bytes) {
+    databaseReserve = bytes;
+  }
+
   /**
    * Checks that a snapshot can write {@code bytes} more without using the disk space that is
-   * reserved for the log.
+   * reserved for the log and the database.
    *
    * @throws StorageException if it cannot
    */
   void requireFreeSpace(long bytes) throws IOException {
     long usable = disk.usableBytes(directory);
-    if (usable - reserveBytes < bytes) {
+    long forDatabase = Math.max(0, databaseReserve.applyAsLong(directory));
+    if (usable < forDatabase || usable - forDatabase - reserveBytes < bytes) {
       throw StorageException.full(
           directory
               + ": a snapshot needs "
@@ -322,7 +330,8 @@ public final class SnapshotFiles {
               + usable
               + " are free and "
               + reserveBytes
-              + " of them are kept for the log");
+              + " of them are kept for the log"
+ + (forDatabase == 0 ? "" : ", and " + forDatabase + " for the database"));
     }
   }
 

@@ -1,0 +1,132 @@
+package io.bowline.raft.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Codec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(60)
+class FullDiskTest {
+  private static final Table<Long, String> NAMES =
+      Table.of("names", KeyCodec.int64(), Codec.utf8());
+
+  /** Large enough for its write to measure the free space. */
+  private static final String LARGE = "x".repeat(300_000);
+
+  @TempDir private Path directory;
+  private volatile Callable<Long> freeBytes = () -> Long.MAX_VALUE;
+
+  private RocksStateMachine<Scripts.Script, Boolean> open() throws IOException {
+    ForwardingDisk disk =
+        new ForwardingDisk(new FileDisk()) {
+          @Override
+          public long usableBytes(Path path) throws IOException {
+            try {
+              return freeBytes.call();
+            } catch (Exception e) {
+              throw new IOException(e);
+            }
+          }
+        };
+    return RocksStateMachine.create(new RocksEngine(directory, 4 << 20, disk), Scripts.APPLICATION);
+  }
+
+  private static List<Long> keys(RocksStateMachine<?, ?> state) {
+    return state.inspect(view -> view.scan(NAMES).map(Map.Entry::getKey).toList());
+  }
+
+  private static Long noDescriptors() throws IOException {
+    throw new IOException("Too many open files");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void writesStayReadableWithoutSpaceAndAreStoredLater(boolean descriptors) throws Exception {
+    byte[] snapshot;
+    try (var state = open()) {
+      Scripts.apply(state, tx -> tx.put(NAMES, 1L, "stored"));
+      freeBytes = descriptors ? FullDiskTest::noDescriptors : () -> 0L;
+
+      Scripts.apply(state, tx -> tx.put(NAMES, 2L, LARGE));
+      Scripts.apply(
+          state,
+          tx -> tx.delete(NAMES, 1L),
+          tx -> tx.put(NAMES, 3L, tx.get(NAMES, 2L).orElseThrow()));
+
+      assertThat(state.isOutOfDiskSpace()).isTrue();
+      assertThat(keys(state)).containsExactly(2L, 3L);
+      assertThat(state.stored().get(0).value()).containsExactly(2);
+      assertThatThrownBy(() -> state.beginSync().call())
+          .cause()
+          .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.retryable()).isTrue());
+
+      try (StateSnapshot view = state.canonicalForm()) {
+        freeBytes = () -> Long.MAX_VALUE;
+        assertThat(state.isOutOfDiskSpace()).isFalse();
+        Scripts.apply(state, tx -> tx.put(NAMES, 4L, "later"));
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        view.writeTo(out);
+        snapshot = out.toByteArray();
+      }
+    }
+
+    try (var state = open()) {
+      assertThat(keys(state)).containsExactly(2L, 3L, 4L);
+      state.restore(new ByteArrayInputStream(snapshot));
+      assertThat(keys(state)).containsExactly(2L, 3L);
+    }
+  }
+
+  @Test
+  void diskIsFullWhileASyncStillFits() throws Exception {
+    try (var state = open()) {
+      freeBytes = () -> 3L << 20;
+      Scripts.apply(state, tx -> tx.put(NAMES, 1L, LARGE));
+
+      assertThat(state.isOutOfDiskSpace()).isTrue();
+      assertThat(state.diskBytesToKeepFree(directory.getParent())).isGreaterThan(3L << 20);
+      state.beginSync().call();
+    }
+  }
+
+  @Test
+  void closeEndsAWriteThatWaitsForSpace() throws Exception {
+    var state = open();
+    CountDownLatch retried = new CountDownLatch(2);
+    freeBytes =
+        () -> {
+          retried.countDown();
+          return 0L;
+        };
+    FutureTask<Boolean> write =
+        new FutureTask<>(
+            () -> {
+              Scripts.apply(state, tx -> tx.put(NAMES, 1L, "x".repeat(33 << 20)));
+              return true;
+            });
+    new Thread(write).start();
+    retried.await();
+
+    assertThatThrownBy(state::close).isInstanceOf(UncheckedIOException.class);
+    assertThatThrownBy(write::get).hasMessageContaining("closed");
+  }
+}
