@@ -3,6 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.model.StateRecord;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Implemented by a {@link StateMachine} that persists its own state, for example in an embedded
@@ -63,6 +64,18 @@ public interface DurableState extends Snapshottable {
    */
   default boolean isOutOfDiskSpace() {
     return false;
+  }
+
+  /**
+   * Returns the current values of the {@code bowline.database} metrics. The keys are {@code bytes},
+   * {@code cache.bytes}, {@code pending.merge.bytes} and {@code stalled}, which is 1 while the
+   * database delays writes and otherwise 0. Any may be missing, and other keys are ignored.
+   *
+   * <p>Called when the node starts, and then every five seconds until it returns an empty map. It
+   * runs on any thread, and a last call may overlap the closing of the node.
+   */
+  default Map<String, Long> databaseMetrics() {
+    return Map.of();
   }
 
   /**

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,11 @@ record StateMachineAdapter<C, R>(
       @Override
       public void store(List<StateRecord> changes) throws Exception {
         machine.store(changes);
+      }
+
+      @Override
+      public Map<String, Long> databaseMetrics() {
+        return machine.databaseMetrics();
       }
 
       @Override

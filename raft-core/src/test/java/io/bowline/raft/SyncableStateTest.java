@@ -25,10 +25,12 @@ import io.bowline.raft.model.Refusal;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +49,7 @@ class SyncableStateTest {
   private volatile Callable<Callable<Void>> beginSync = () -> () -> null;
   private volatile long estimatedBytes;
   private volatile boolean outOfSpace;
+  private volatile Map<String, Long> gauges = Map.of();
   private volatile long bytesToKeepFree;
   private SnapshotConfig snapshots = SnapshotConfig.defaults().withEveryLogBytes(INTERVAL_BYTES);
 
@@ -89,6 +92,11 @@ class SyncableStateTest {
     @Override
     public long estimatedSnapshotBytes() {
       return estimatedBytes;
+    }
+
+    @Override
+    public Map<String, Long> databaseMetrics() {
+      return gauges;
     }
 
     @Override
@@ -178,6 +186,19 @@ class SyncableStateTest {
 
     outOfSpace = false;
     commit("resumed");
+  }
+
+  @Test
+  @Tag("slow")
+  void writeStallIsReportedUntilItEnds() throws RaftException {
+    gauges = Map.of("stalled", 1L, "pending.merge.bytes", 7L << 20);
+    RaftNode<String, Long> node = start(3);
+    assertThat(node.status().join().service().failures())
+        .singleElement()
+        .satisfies(failure -> assertThat(failure.lastError()).contains("merges: 7 MiB"));
+
+    gauges = Map.of("stalled", 0L);
+    await().until(() -> node.status().join().service().failures().isEmpty());
   }
 
   @Test

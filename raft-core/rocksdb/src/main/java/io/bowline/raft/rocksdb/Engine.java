@@ -25,7 +25,7 @@ interface Engine extends AutoCloseable {
     byte @Nullable [] get(byte[] key);
 
     /**
-     * Appends the span's first entries to {@code page}: at most {@code limit}, and at least one if
+     * Puts the span's first entries in the empty {@code page}: at most {@code limit}, and at least one if
      * there is any. The span must not be empty.
      *
      * @return whether more entries may follow
@@ -78,6 +78,11 @@ interface Engine extends AutoCloseable {
   /** Implements {@link io.bowline.raft.DurableState#diskBytesToKeepFree}. */
   default long bytesToKeepFree(Path other) {
     return 0;
+  }
+
+  /** Implements {@link io.bowline.raft.DurableState#databaseMetrics}. */
+  default Map<String, Long> metrics() {
+    return Map.of();
   }
 
   /** Syncs and closes the engine and its views, after the calls in progress. Idempotent. */

@@ -27,18 +27,11 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractNativeReference;
-import org.rocksdb.BlockBasedTableConfig;
-import org.rocksdb.BloomFilter;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.ColumnFamilyOptions;
-import org.rocksdb.CompressionType;
-import org.rocksdb.DBOptions;
 import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
-import org.rocksdb.IndexType;
 import org.rocksdb.IngestExternalFileOptions;
-import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -72,9 +65,6 @@ final class RocksEngine implements Engine {
   private static final byte[] TABLES = "bowline.tables.1".getBytes(US_ASCII);
   private static final byte[] RECORDS = "bowline.records.1".getBytes(US_ASCII);
 
-  /** RocksDB's default rises over time, and a rollback must be able to read the newest files. */
-  private static final int TABLE_FORMAT_VERSION = 7;
-
   private static final int MAX_PAGE_BYTES = 256 << 10;
 
   /** Only a long scan reads pages of this many entries. It must not evict the cached blocks. */
@@ -85,15 +75,18 @@ final class RocksEngine implements Engine {
 
   private static final long RETRY_NANOS = 100_000_000L;
   private static final long CLOSE_PATIENCE_NANOS = 5_000_000_000L;
+  private static final int MAX_READ_ATTEMPTS = 600;
+  private static final String PENDING_MERGE_BYTES = "rocksdb.estimate-pending-compaction-bytes";
   private static final long RESTORED_FILE_BYTES = 64L << 20;
   private static final int TYPICAL_RECORD_BYTES = 128;
   private static final long BATCH_ENTRY_OVERHEAD_BYTES = 8;
-  private static final int WRITE_BUFFERS = 3;
-  private static final int BLOOM_BITS_PER_KEY = 10;
 
   private interface NativeCall<T extends @Nullable Object> {
     T run() throws RocksDBException, IOException;
   }
+
+  /** How much larger the tables were before compression, when their files had this size. */
+  private record Compression(long storedBytes, double ratio) {}
 
   private final Path directory;
   private final DatabaseVolume volume;
@@ -103,8 +96,7 @@ final class RocksEngine implements Engine {
   private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
 
   private final Set<SnapshotView> views = ConcurrentHashMap.newKeySet();
-  private final DBOptions databaseOptions;
-  private final ColumnFamilyOptions tableOptions;
+  private final EngineOptions engineOptions;
   private final WriteOptions unlogged;
   private final RocksDB database;
   private final ColumnFamilyHandle records;
@@ -116,6 +108,8 @@ final class RocksEngine implements Engine {
    */
   private final ReadCache cache = new ReadCache();
 
+  private volatile Compression compression = new Compression(0, 1);
+
   /** Newer than everything in RocksDB. Replaced under the cache's monitor. */
   private volatile DeferredWrites deferred = DeferredWrites.NONE;
 
@@ -126,60 +120,34 @@ final class RocksEngine implements Engine {
   private volatile boolean closed;
 
   RocksEngine(Path directory, long memoryBytes) throws IOException {
-    this(directory, memoryBytes, new FileDisk());
+    this(directory, RocksConfig.defaults().withMemoryBytes(memoryBytes), new FileDisk());
   }
 
   /** Opens the database. {@code disk} only reports the free space. */
-  RocksEngine(Path directory, long memoryBytes, Disk disk) throws IOException {
+  RocksEngine(Path directory, RocksConfig config, Disk disk) throws IOException {
     this.directory = directory;
-    volume = new DatabaseVolume(disk, directory, memoryBytes / 2);
     NativeLibrary.load();
     DatabaseOwnership.claim(directory);
     Path realPath = directory.toRealPath();
-    databaseOptions =
-        own(new DBOptions())
-            .setCreateIfMissing(true)
-            .setCreateMissingColumnFamilies(true)
-            .setAtomicFlush(true)
-            .setAvoidFlushDuringShutdown(true) // That flush could wait for ever; close has its own.
-            .setAllowFAllocate(false)
-            // Spreads the writeback of a flush, so that it does not delay the Raft log's fsyncs.
-            .setBytesPerSync(1 << 20)
-            .setMaxLogFileSize(4 << 20)
-            .setKeepLogFileNum(4);
-    // Half of the memory is cache, three eighths buffer the tables, and one eighth the records.
-    // Indexes and filters are partitioned and cached, so that they do not grow with the state.
-    BlockBasedTableConfig format =
-        new BlockBasedTableConfig()
-            .setFormatVersion(TABLE_FORMAT_VERSION)
-            .setBlockCache(own(new LRUCache(memoryBytes / 2, -1, false, 0.5)))
-            .setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)))
-            .setIndexType(IndexType.kTwoLevelIndexSearch)
-            .setPartitionFilters(true)
-            .setCacheIndexAndFilterBlocks(true)
-            .setCacheIndexAndFilterBlocksWithHighPriority(true)
-            .setPinL0FilterAndIndexBlocksInCache(true);
-    tableOptions =
-        familyOptions(format, memoryBytes / 8)
-            .setMemtablePrefixBloomSizeRatio(0.02)
-            .setMemtableWholeKeyFiltering(true);
-    ColumnFamilyOptions recordOptions = familyOptions(format, memoryBytes / 8 / WRITE_BUFFERS);
+    engineOptions = new EngineOptions(config);
+    volume = new DatabaseVolume(disk, directory, engineOptions.bufferBytes);
     unlogged = own(new WriteOptions()).setDisableWAL(true);
     latest = new CachingReader(own(new ReadOptions()));
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
       database =
           RocksDB.open(
-              databaseOptions,
+              engineOptions.database,
               // Within a process, RocksDB's lock compares only the spelling of the path.
               realPath.toString(),
               List.of(
-                  new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, recordOptions),
-                  new ColumnFamilyDescriptor(RECORDS, recordOptions),
-                  new ColumnFamilyDescriptor(TABLES, tableOptions)),
+                  new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, engineOptions.records),
+                  new ColumnFamilyDescriptor(RECORDS, engineOptions.records),
+                  new ColumnFamilyDescriptor(TABLES, engineOptions.tables)),
               handles);
     } catch (RocksDBException e) {
       owned.forEach(AbstractNativeReference::close);
+      engineOptions.close();
       throw RocksErrors.translate(
           "cannot open the database in "
               + directory
@@ -196,14 +164,6 @@ final class RocksEngine implements Engine {
       close();
       throw e;
     }
-  }
-
-  private ColumnFamilyOptions familyOptions(BlockBasedTableConfig format, long bufferBytes) {
-    return own(new ColumnFamilyOptions())
-        .setTableFormatConfig(format)
-        .setCompressionType(CompressionType.LZ4_COMPRESSION)
-        .setWriteBufferSize(bufferBytes)
-        .setMaxWriteBufferNumber(WRITE_BUFFERS);
   }
 
   private <T extends AbstractNativeReference> T own(T object) {
@@ -309,7 +269,7 @@ final class RocksEngine implements Engine {
   private Space measureSpace() throws RocksDBException {
     volume.setNeeds(
         database.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables"),
-        database.getAggregatedLongProperty("rocksdb.estimate-pending-compaction-bytes"));
+        database.getAggregatedLongProperty(PENDING_MERGE_BYTES));
     return volume.measure();
   }
 
@@ -397,7 +357,7 @@ final class RocksEngine implements Engine {
           clearCache();
           ColumnFamilyHandle old = tables;
           database.dropColumnFamily(old);
-          tables = database.createColumnFamily(new ColumnFamilyDescriptor(TABLES, tableOptions));
+          tables = database.createColumnFamily(new ColumnFamilyDescriptor(TABLES, engineOptions.tables));
           database.destroyColumnFamilyHandle(old);
         });
     run(lock.readLock(), () -> ingest(entries));
@@ -412,7 +372,7 @@ final class RocksEngine implements Engine {
   /** Writes sorted files and moves them into the database, which syncs them. */
   private void ingest(EntrySource entries) throws RocksDBException, IOException {
     Path file = directory.resolve("restore.tmp");
-    try (Options options = new Options(databaseOptions, tableOptions);
+    try (Options options = new Options(engineOptions.database, engineOptions.tables);
         EnvOptions environment = new EnvOptions();
         IngestExternalFileOptions move = new IngestExternalFileOptions()) {
       move.setMoveFiles(true);
@@ -443,12 +403,42 @@ final class RocksEngine implements Engine {
     return call(
         lock.readLock(),
         () -> {
-          // These are the sizes before compression. They include overwritten values.
-          Map<String, String> files =
-              database.getMapProperty(tables, "rocksdb.aggregated-table-properties");
-          return Long.parseLong(files.getOrDefault("raw_key_size", "0"))
-              + Long.parseLong(files.getOrDefault("raw_value_size", "0"))
+          long stored = database.getLongProperty(tables, "rocksdb.live-sst-files-size");
+          return (long) (stored * compressionRatio(stored))
               + database.getLongProperty(tables, "rocksdb.cur-size-all-mem-tables");
+        });
+  }
+
+  /** Measuring reads every file that is not open, so it waits for an eighth of growth or loss. */
+  private double compressionRatio(long stored) throws RocksDBException {
+    Compression last = compression;
+    if (Math.abs(stored - last.storedBytes()) <= last.storedBytes() / 8) {
+      return last.ratio();
+    }
+    // These are the sizes before compression. They include overwritten values.
+    Map<String, String> files =
+        database.getMapProperty(tables, "rocksdb.aggregated-table-properties");
+    double raw =
+        Double.parseDouble(files.getOrDefault("raw_key_size", "0"))
+            + Double.parseDouble(files.getOrDefault("raw_value_size", "0"));
+    double ratio = raw / Math.max(1, stored);
+    compression = new Compression(stored, ratio);
+    return ratio;
+  }
+
+  @Override
+  public Map<String, Long> metrics() {
+    return call(
+        lock.readLock(),
+        () -> {
+          boolean stalled =
+              database.getLongProperty("rocksdb.is-write-stopped") > 0
+                  || database.getLongProperty("rocksdb.actual-delayed-write-rate") > 0;
+          return Map.of(
+              "bytes", database.getAggregatedLongProperty("rocksdb.total-sst-files-size"),
+              "cache.bytes", database.getLongProperty(tables, "rocksdb.block-cache-usage"),
+              "pending.merge.bytes", database.getAggregatedLongProperty(PENDING_MERGE_BYTES),
+              "stalled", stalled ? 1L : 0L);
         });
   }
 
@@ -494,6 +484,7 @@ final class RocksEngine implements Engine {
     } finally {
       database.close(); // also frees the column family handles
       owned.forEach(AbstractNativeReference::close);
+      engineOptions.close();
       owned.clear();
     }
   }
@@ -569,6 +560,7 @@ final class RocksEngine implements Engine {
     public boolean readPage(KeySpan span, int limit, Deque<Map.Entry<byte[], byte[]>> page) {
       return read(
           () -> {
+            page.clear(); // an earlier attempt may have failed halfway
             try (Slice start = new Slice(span.start);
                 Slice end = new Slice(span.end);
                 ReadOptions options = new ReadOptions()) {
@@ -585,6 +577,22 @@ final class RocksEngine implements Engine {
   private final class CachingReader extends FamilyReader {
     CachingReader(ReadOptions pointReads) {
       super(pointReads, null);
+    }
+
+    /** A read may have to open a file. A batch cannot be repeated, so it waits for a descriptor. */
+    @Override
+    <T> T read(NativeCall<T> read) {
+      for (int attempt = 1; ; attempt++) {
+        try {
+          return super.read(read);
+        } catch (UncheckedIOException e) {
+          if (attempt == MAX_READ_ATTEMPTS
+              || !(e.getCause() instanceof StorageException error && error.retryable())) {
+            throw e;
+          }
+          LockSupport.parkNanos(RETRY_NANOS);
+        }
+      }
     }
 
     @Override

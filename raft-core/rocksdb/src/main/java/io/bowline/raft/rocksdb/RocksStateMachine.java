@@ -8,6 +8,7 @@ import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.SyncableState;
 import io.bowline.raft.TimedStateMachine;
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -43,9 +45,6 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed class RocksStateMachine<C, R>
     implements QueryableStateMachine<C, R>, SyncableState, ComparableState, AutoCloseable {
-  private static final long DEFAULT_MEMORY_BYTES = 256L << 20;
-  private static final long MIN_MEMORY_BYTES = 4L << 20;
-
   private record OpenTransaction(Thread owner, RocksTransaction transaction) {}
 
   private final Engine engine;
@@ -73,7 +72,7 @@ public sealed class RocksStateMachine<C, R>
    */
   public static <C, R> RocksStateMachine<C, R> open(
       Path directory, RocksApplication<C, R> application) throws IOException {
-    return open(directory, application, DEFAULT_MEMORY_BYTES);
+    return open(directory, application, RocksConfig.defaults());
   }
 
   /**
@@ -88,12 +87,21 @@ public sealed class RocksStateMachine<C, R>
    */
   public static <C, R> RocksStateMachine<C, R> open(
       Path directory, RocksApplication<C, R> application, long memoryBytes) throws IOException {
+    return open(directory, application, RocksConfig.defaults().withMemoryBytes(memoryBytes));
+  }
+
+  /**
+   * Opens or creates a database with the given memory and options.
+   *
+   * @throws IOException as {@link #open(Path, RocksApplication, long)} does, or if the
+   *     configuration's shared memory has no share left
+   * @throws IllegalArgumentException if RocksDB rejects the value of an option
+   */
+  public static <C, R> RocksStateMachine<C, R> open(
+      Path directory, RocksApplication<C, R> application, RocksConfig config) throws IOException {
     requireNonNull(application, "application");
-    if (memoryBytes < MIN_MEMORY_BYTES) {
-      throw new IllegalArgumentException(
-          "memoryBytes is " + memoryBytes + ": use at least " + MIN_MEMORY_BYTES + " (4 MiB)");
-    }
-    return create(new RocksEngine(directory, memoryBytes), application);
+    requireNonNull(config, "config");
+    return create(new RocksEngine(directory, config, new FileDisk()), application);
   }
 
   /**
@@ -218,6 +226,11 @@ public sealed class RocksStateMachine<C, R>
   @Override
   public long diskBytesToKeepFree(Path directory) {
     return engine.bytesToKeepFree(directory);
+  }
+
+  @Override
+  public Map<String, Long> databaseMetrics() {
+    return engine.metrics();
   }
 
   @Override

@@ -7,6 +7,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
@@ -91,6 +92,11 @@ public interface Applier {
     /** The space that snapshots in this directory must leave free. Thread-safe. */
     default long diskBytesToKeepFree(Path directory) {
       return 0;
+    }
+
+    /** The values of the database's gauges. Thread-safe. */
+    default Map<String, Long> databaseMetrics() {
+      return Map.of();
     }
 
     /** Returns all stored records. */

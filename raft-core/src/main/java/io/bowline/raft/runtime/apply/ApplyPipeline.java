@@ -65,6 +65,7 @@ public final class ApplyPipeline extends Actor {
   private final HaltHandler node;
   private final WaitingReads reads;
   private final DatabaseSpaceMonitor space;
+  private final @Nullable DatabaseMetricsSampler sampler;
   private final UnappliedTracker unapplied;
   private final ViewReads views;
   private final WatchRegistry watches;
@@ -115,7 +116,9 @@ public final class ApplyPipeline extends Actor {
     this.onApplied = onApplied;
     this.onStateLost = onStateLost;
     this.node = node;
-    this.space = new DatabaseSpaceMonitor(state.database(), environment, this::wake);
+    Applier.Durable database = state.database();
+    this.space = new DatabaseSpaceMonitor(database, environment, this::wake);
+    this.sampler = database == null ? null : new DatabaseMetricsSampler(database, environment, metrics);
     this.unapplied = new UnappliedTracker(storage, environment.log(ApplyPipeline.class));
   }
 
@@ -124,6 +127,9 @@ public final class ApplyPipeline extends Actor {
    */
   public void start(Membership bootstrapMembership) {
     unapplied.start();
+    if (sampler != null) {
+      sampler.sample();
+    }
     state.initialize(
         bootstrapMembership,
         this::wake,
@@ -247,6 +253,9 @@ public final class ApplyPipeline extends Actor {
     stopped = true;
     state.stop();
     space.stop();
+    if (sampler != null) {
+      sampler.stop();
+    }
     watches.close();
   }
 

@@ -32,6 +32,8 @@ public final class FailureTracker {
     SNAPSHOT_CHECK,
     /** Reading the state machine's database, which is corrupt. */
     DATABASE_READ,
+    /** Flushing or merging the database's files in time, so that it need not delay writes. */
+    DATABASE_MERGE,
     /** Writing or syncing the state machine's database. */
     DATABASE_WRITE
   }

@@ -3,6 +3,7 @@ package io.bowline.raft.runtime.observe;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,8 @@ public final class NodeMetrics {
   private static final String READS = "bowline.reads.total";
   private static final String VERDICTS = "bowline.sessions.verdicts.total";
 
+  private static final List<String> DATABASE_GAUGES = List.of("bowline.database.bytes", "bowline.database.cache.bytes", "bowline.database.pending.merge.bytes", "bowline.database.stalled");
+
   private final @Nullable Sink sink;
   private final UserCodeGuard guard;
 
@@ -85,6 +88,16 @@ public final class NodeMetrics {
   public void close() {
     if (sink != null) {
       guard.call(SOURCE, sink::close);
+    }
+  }
+
+  /** Sets the gauges of a database, whose keys omit the first two parts of each name. */
+  public void setDatabaseGauges(Map<String, Long> values) {
+    for (String name : DATABASE_GAUGES) {
+      Long value = values.get(name.split("\\.", 3)[2]);
+      if (value != null) {
+        set(name, value);
+      }
     }
   }
 

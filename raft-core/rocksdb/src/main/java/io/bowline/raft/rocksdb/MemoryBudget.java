@@ -1,0 +1,68 @@
+package io.bowline.raft.rocksdb;
+
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.Cache;
+import org.rocksdb.LRUCache;
+
+/**
+ * The native memory of one or more databases: half is a common block cache, and half is write
+ * buffers. Thread-safe.
+ *
+ * <p>The write buffers are divided evenly. Under RocksDB's {@code WriteBufferManager}, idle
+ * databases would keep their memory and force a busy one to flush after every few writes.
+ */
+final class MemoryBudget {
+  static final long MIN_DATABASE_BYTES = 4L << 20;
+
+  private final long bytes;
+  private final int maxDatabases;
+  private int databases;
+
+  /** Not null while a database is open. */
+  private @Nullable Cache cache;
+
+  MemoryBudget(long bytes, int maxDatabases) {
+    this.bytes = bytes;
+    this.maxDatabases = maxDatabases;
+  }
+
+  static void validate(long bytes, int maxDatabases) {
+    if (maxDatabases < 1) {
+      throw new IllegalArgumentException("maxDatabases is " + maxDatabases + ": use at least 1");
+    }
+    long least = MIN_DATABASE_BYTES * maxDatabases;
+    if (bytes < least) {
+      throw new IllegalArgumentException(
+          "memoryBytes is " + bytes + ": use at least " + least + " (4 MiB for each database)");
+    }
+  }
+
+  long bytesPerDatabase() {
+    return bytes / maxDatabases;
+  }
+
+  /** Takes one database's share, and returns the cache, which is valid until {@link #release}. */
+  synchronized Cache acquire() throws IOException {
+    if (databases == maxDatabases) {
+      throw new IOException(
+          "the shared memory already serves "
+              + maxDatabases
+              + " databases. Close one, or raise maxDatabases in RocksConfig.withSharedMemory");
+    }
+    if (cache == null) {
+      cache = new LRUCache(bytes / 2, -1, false, 0.5);
+    }
+    databases++;
+    return cache;
+  }
+
+  synchronized void release() {
+    if (--databases == 0) {
+      requireNonNull(cache).close();
+      cache = null;
+    }
+  }
+}
