@@ -3,7 +3,9 @@ package io.bowline.raft;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.runtime.LeaderServices;
 import io.bowline.raft.runtime.exec.Actor;
-import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +26,8 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
   private static final int INTERRUPTS_BEFORE_WARNING = 10;
 
   /** The leadership of one term. */
-  record Term<C, R>(RaftNode<C, R> node, long fencingToken) implements Leadership<C, R> {
+  record Term<C, R>(RaftNode<C, R> node, long fencingToken, GuardedEnvironment environment)
+      implements Leadership<C, R> {
     @Override
     public boolean isActive() {
       return node.runtime().leads(fencingToken);
@@ -38,7 +41,11 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
 
   private final RaftNode<C, R> node;
   private final LeaderTask<C, R> task;
-  private final NodeEnvironment environment;
+
+  /** Names the task in the node's status, by its position among the group's tasks. */
+  private final String name;
+
+  private final GuardedEnvironment environment;
   private final UserCodeGuard guard;
   private final CompletableFuture<@Nullable Void> stopped = new CompletableFuture<>();
 
@@ -54,14 +61,19 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
   /** The term in which a failed start waits for its retry, or 0. */
   private volatile long delayedTerm;
 
+  /** The term whose failed start the node's status shows, or 0. */
+  private volatile long failedTerm;
+
   private volatile boolean stopping;
   private volatile Runnable cancelTimer = () -> {};
   private @Nullable AutoCloseable run;
 
-  LeaderTaskRunner(RaftNode<C, R> node, LeaderTask<C, R> task, NodeEnvironment environment) {
+  LeaderTaskRunner(
+      RaftNode<C, R> node, LeaderTask<C, R> task, int number, GuardedEnvironment environment) {
     super(node.runtime().callbacks());
     this.node = node;
     this.task = task;
+    this.name = "#" + number;
     this.environment = environment;
     this.guard = node.runtime().guard();
   }
@@ -100,7 +112,13 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
 
   @Override
   public boolean hasWork() {
-    return !awaitsThread && (runTerm != wantedTerm() || (stopping && !stopped.isDone()));
+    return !awaitsThread
+        && (runTerm != wantedTerm() || isFailureOutdated() || (stopping && !stopped.isDone()));
+  }
+
+  private boolean isFailureOutdated() {
+    long term = failedTerm;
+    return term != 0 && (runTerm != 0 || !node.runtime().leads(term));
   }
 
   @Override
@@ -119,6 +137,10 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
       cancelTimer.run();
       stopped.complete(null);
     }
+    if (isFailureOutdated()) {
+      failedTerm = 0;
+      guard.failures().clear(Work.LEADER_TASK, name);
+    }
   }
 
   private void start(long term) {
@@ -126,11 +148,13 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
     try {
       run =
           Objects.requireNonNull(
-              task.start(new Term<>(node, term)),
+              task.start(new Term<>(node, term, environment)),
               "LeaderTask.start returned null. Return an AutoCloseable that ends the run");
       runTerm = term;
     } catch (Exception | Error e) {
       delayedTerm = term;
+      failedTerm = term;
+      guard.failures().record(Work.LEADER_TASK, name, FailureTracker.describe(e));
       cancelTimer = environment.schedule(environment.nanoTime() + SECOND, this::allowRetry);
       guard.reportFailure("a leader task failed to start; retrying every second", e);
     }
@@ -166,7 +190,7 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
             environment.nanoTime() + SECOND,
             () -> {
               if (seconds == INTERRUPTS_BEFORE_WARNING) {
-                reportBlocked(threaded.thread);
+                reportBlocked(threaded);
               }
               // Interrupting closes the thread's channel, which may block, so avoid the timer
               // thread.
@@ -175,7 +199,11 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
             });
   }
 
-  private void reportBlocked(Thread thread) {
+  private void reportBlocked(ThreadLeaderTask<?, ?>.Run threaded) {
+    Thread thread = threaded.thread;
+    guard.failures().record(Work.LEADER_TASK, name, thread.getName() + " ignores its interrupt");
+    CompletableFuture<?> unused =
+        threaded.exited.thenRun(() -> guard.failures().clear(Work.LEADER_TASK, name));
     Throwable stack = new Throwable("the stack of thread " + thread.getName());
     stack.setStackTrace(thread.getStackTrace());
     guard.reportFailure(

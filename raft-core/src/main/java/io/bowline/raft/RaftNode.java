@@ -37,7 +37,7 @@ import io.bowline.raft.model.Submitter;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.SnapshotCall;
 import io.bowline.raft.runtime.TickScheduler;
-import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.threads.StackSpaceProbe;
@@ -160,13 +160,14 @@ public final class RaftNode<C, R> implements AutoCloseable {
 
   /** Registers the state machine's timers and the leader tasks. Called before the node starts. */
   void addLeaderServices(
-      @Nullable C tick, List<LeaderTask<C, R>> tasks, NodeEnvironment environment) {
+      @Nullable C tick, List<LeaderTask<C, R>> tasks, GuardedEnvironment environment) {
     if (tick != null && adapter.stateMachine() instanceof TimedStateMachine<C, R> timed) {
       runtime.addLeaderService(
           new TickScheduler(runtime, timed::nextDeadline, term -> proposeInTerm(tick, term)));
     }
     for (LeaderTask<C, R> task : tasks) {
-      LeaderTaskRunner<C, R> runner = new LeaderTaskRunner<>(this, task, environment);
+      int number = leaderTasksStopped.size() + 1;
+      LeaderTaskRunner<C, R> runner = new LeaderTaskRunner<>(this, task, number, environment);
       runtime.addLeaderService(runner);
       leaderTasksStopped.add(runner.stopped());
     }

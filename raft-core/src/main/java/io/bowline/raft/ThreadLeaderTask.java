@@ -1,6 +1,9 @@
 package io.bowline.raft;
 
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.threads.DaemonThreadFactory;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -36,10 +39,16 @@ final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
     final Thread thread = threads.newThread(this::runUntilDone);
     final CompletableFuture<@Nullable Void> exited = new CompletableFuture<>();
     private final Leadership<C, R> leadership;
+
+    /** Null if the application passed a {@link Leadership} of its own. */
+    private final @Nullable GuardedEnvironment environment;
+
     private volatile boolean closed;
 
     private Run(Leadership<C, R> leadership) {
       this.leadership = leadership;
+      this.environment =
+          leadership instanceof LeaderTaskRunner.Term<C, R> term ? term.environment() : null;
     }
 
     @Override
@@ -58,7 +67,7 @@ final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
         while (isWanted()) {
           long began = System.nanoTime();
           try {
-            body.run(leadership);
+            runBody(delay != 0);
             return;
           } catch (Exception | Error e) {
             boolean ranLong = System.nanoTime() - began > MAX_RETRY_NANOS;
@@ -67,7 +76,27 @@ final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
           }
         }
       } finally {
+        clearFailure();
         exited.complete(null);
+      }
+    }
+
+    /** A body may never return, so a restart counts as a success once it has run for a while. */
+    private void runBody(boolean isRestart) throws Exception {
+      Runnable cancelTimer =
+          isRestart && environment != null
+              ? environment.schedule(environment.nanoTime() + MAX_RETRY_NANOS, this::clearFailure)
+              : () -> {};
+      try {
+        body.run(leadership);
+      } finally {
+        cancelTimer.run();
+      }
+    }
+
+    private void clearFailure() {
+      if (environment != null) {
+        environment.guard().failures().clear(Work.LEADER_TASK, name);
       }
     }
 
@@ -76,12 +105,16 @@ final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
       // lost, because that method sets its flag first.
       boolean unused = Thread.interrupted();
       GuardedLogger log =
-          leadership instanceof LeaderTaskRunner.Term<C, R> term
-              ? LOG.withContext(term.node().runtime().guard().logContext())
-              : LOG;
+          environment == null ? LOG : LOG.withContext(environment.guard().logContext());
       if (!isWanted()) {
         log.debug("leader task '" + name + "' ended", "cause", failure);
         return;
+      }
+      if (environment != null) {
+        environment
+            .guard()
+            .failures()
+            .record(Work.LEADER_TASK, name, FailureTracker.describe(failure));
       }
       long millis = TimeUnit.NANOSECONDS.toMillis(nanos);
       log.warn(failure, "leader task '" + name + "' failed; restarting it in " + millis + " ms");

@@ -45,6 +45,12 @@ class LeaderTaskTest {
     return group.open(group.builder(new CountingMachine()).whileLeader(task), true);
   }
 
+  private static List<String> failures(RaftNode<?, ?> node) {
+    return node.runtime().guard().failures().current().stream()
+        .map(failure -> failure.name() + ": " + failure.lastError())
+        .toList();
+  }
+
   /** Makes the sole voter step down, after which it wins the next term. */
   private static void depose(RaftNode<?, ?> node) {
     node.runtime().mailbox().post(new Input.StateLost(true));
@@ -109,12 +115,29 @@ class LeaderTaskTest {
                       };
                 });
     assertThat(starts).hasValue(1);
+    assertThat(failures(node)).containsExactly("leader_task #1: java.io.IOException: no broker");
 
     environment.advance(5 * SECOND);
+    assertThat(failures(node)).isEmpty();
     group.closeNode(node);
 
     assertThat(starts).hasValue(3);
     assertThat(String.join("\n", group.warnings)).contains("no broker", "lost broker");
+  }
+
+  @Test
+  void failedStartIsForgottenWithTheLeadership() throws Exception {
+    RaftNode<String, Long> node =
+        open(
+            lead -> {
+              throw new IOException("no broker");
+            });
+    assertThat(failures(node)).hasSize(1);
+
+    node.runtime().mailbox().post(new Input.StateLost(true));
+    environment.run();
+
+    assertThat(failures(node)).isEmpty();
   }
 
   @Test
@@ -143,6 +166,7 @@ class LeaderTaskTest {
     assertThat(starts).hasValue(1);
     assertThat(group.warnings)
         .anyMatch(line -> line.contains("'stubborn' has ignored its interrupt"));
+    assertThat(failures(node)).containsExactly("leader_task #1: stubborn ignores its interrupt");
 
     var closed = node.closeAsync();
     environment.advance(SECOND);
@@ -176,8 +200,11 @@ class LeaderTaskTest {
               .whileLeader(LeaderTask.onThread("publisher", body))
               .bootstrap(OneNodeGroups.SINGLE_MEMBER);
       await().atMost(Duration.ofSeconds(20)).until(() -> events.size() == 2);
+      assertThat(failures(node))
+          .containsExactly("leader_task publisher: java.io.IOException: no broker");
 
       assertThat(node.close(Duration.ofSeconds(20))).isTrue();
+      assertThat(failures(node)).isEmpty();
 
       assertThat(events).containsExactly("publisher", "publisher", "interrupted");
     }

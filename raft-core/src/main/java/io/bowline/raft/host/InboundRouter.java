@@ -12,6 +12,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.NodeRuntime;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
@@ -99,6 +100,13 @@ public final class InboundRouter implements TransportHandler {
   @Override
   public void onHostMessage(NodeId from, Payload message) {
     services.onMessage(from, HostMessageCodec.decode(message));
+  }
+
+  @Override
+  public void onCredentialsReloaded(@Nullable String error) {
+    for (Replica replica : groups.replicas()) {
+      replica.runtime().guard().failures().update(Work.CERTIFICATE_RELOAD, error);
+    }
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.bowline.raft.model.BackupOutcome.Reason;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotWork;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.storage.snapshot.BackupFormat;
@@ -117,6 +118,10 @@ public final class BackupJob {
 
   private void onSnapshotOutcome(SnapshotOutcome outcome) {
     if (outcome instanceof SnapshotOutcome.NotTaken failure) {
+      if (failure.reason() == SnapshotOutcome.Reason.FAILED
+          || failure.reason() == SnapshotOutcome.Reason.DISK_FULL) {
+        environment.guard().failures().record(Work.BACKUP, failure.detail());
+      }
       complete(
           new NotWritten(
               Reason.NO_SNAPSHOT,
@@ -205,6 +210,12 @@ public final class BackupJob {
       completed = true;
       cancelDeadline.run();
       open = reader;
+    }
+    // A failed sink or a timeout is the caller's concern, and says nothing about this replica.
+    if (outcome instanceof BackupOutcome.Written) {
+      environment.guard().failures().clear(Work.BACKUP);
+    } else if (outcome instanceof NotWritten failure && failure.reason() == Reason.UNREADABLE) {
+      environment.guard().failures().record(Work.BACKUP, failure.detail());
     }
     try {
       if (open != null) {

@@ -1,6 +1,9 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.Input;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.apply.ApplyPipeline;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -77,6 +80,21 @@ final class HealthMonitor {
   void onRemoved() {
     health.onRemoved();
     apply.watches().close();
+  }
+
+  /**
+   * A successor is not ready until the removal of its predecessor commits. Otherwise all nodes
+   * would be ready while the group lacks a voter, and an orchestrator would stop one more.
+   */
+  void onMembershipCommitted(Peer self, Membership membership) {
+    health.setReplacing(membership.members().stream().anyMatch(member -> precedes(member, self)));
+  }
+
+  private static boolean precedes(Member member, Peer self) {
+    return member.id().equals(self.id())
+        && member.incarnation() != null
+        && !member.is(self)
+        && member.role().votesOutgoing();
   }
 
   void setContradicted(boolean active) {

@@ -3,6 +3,7 @@ package io.bowline.raft.runtime;
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.handshake.HandshakeStage;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.runtime.peer.PeerAddresses;
@@ -95,6 +96,7 @@ final class StateChangeHandler {
    */
   void onMembershipCommitted(long index, Membership membership) {
     handshake.onMembershipCommitted(membership);
+    health.onMembershipCommitted(new Peer(peers.self(), incarnation), membership);
     clients.publish(Objects.requireNonNull(lifecycle.bootstrapId()), index, membership);
     membership.removedAt(incarnation).ifPresent(lifecycle::onRemoved);
   }

@@ -8,6 +8,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateHash;
 import io.bowline.raft.runtime.apply.StateHasher;
 import io.bowline.raft.runtime.compare.HashReport;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.request.Proposal;
 import java.util.HexFormat;
 import java.util.List;
@@ -61,9 +62,20 @@ public final class StateHashCall {
     Runnable cancelTimer =
         setup.environment().schedule(now + timeoutNanos, () -> onTimeout(afterIndex));
     var unused = outcome.whenComplete((done, failure) -> cancelTimer.run());
+    var unusedReport = outcome.thenAccept(this::trackFailure);
     return runtime.view().role() == NodeRole.LEADER
         ? runtime.propose(List.of(new NoOp(now + setup.config().callTimeoutNanos())), false)
         : null;
+  }
+
+  /** The hasher refuses an accepted request as invalid only if the state cannot be read. */
+  private void trackFailure(Outcome<StateHash> done) {
+    if (done instanceof Outcome.Committed) {
+      runtime.guard().failures().clear(Work.COMPARISON);
+    } else if (done instanceof Outcome.NotCommitted<StateHash> refused
+        && refused.refusal() instanceof Refusal.Invalid invalid) {
+      runtime.guard().failures().record(Work.COMPARISON, invalid.toString());
+    }
   }
 
   private void onProgress(long bytes) {

@@ -194,6 +194,13 @@ public interface RaftStorage extends AutoCloseable {
   default void onFailure(Consumer<IOException> listener) {}
 
   /**
+   * Sets a listener for the attempts to free the space of compacted entries, which the node's
+   * status shows. It receives the error of a failed attempt that will be retried, and null after a
+   * success. The listener is called on any thread. A wrapper should forward this method.
+   */
+  default void onCleanup(Consumer<@Nullable String> listener) {}
+
+  /**
    * Retries allocating disk space. The node calls this periodically while the disk is full, even
    * during an append, because an append that lacks space stays pending until this call finds some.
    */

@@ -68,6 +68,12 @@ public interface TransportHandler {
   @Deprecated
   default void told(NodeId from, Payload message) {}
 
+  /**
+   * Called after each failed attempt to reload the transport's credentials, and with null once they
+   * have been loaded. The status of every replica of the host shows the error.
+   */
+  default void onCredentialsReloaded(@Nullable String error) {}
+
   /** Receives a batch of client requests. Each is answered once, in any order and on any thread. */
   void requests(List<ClientRequest> batch, ReplySink replies);
 

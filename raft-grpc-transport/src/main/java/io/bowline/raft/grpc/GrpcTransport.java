@@ -128,7 +128,7 @@ public final class GrpcTransport implements Transport, ClientTransportProvider {
     address = advertisedAddress(open.port());
     dialers = new PeerDialerRegistry(started);
     context = started;
-    accessControl.open();
+    accessControl.open(handler::onCredentialsReloaded);
     own.info("listening", "address", address());
     if (accessControl.isLoopbackOnly()) {
       own.warn(null, LoopbackPolicy.WARNING);

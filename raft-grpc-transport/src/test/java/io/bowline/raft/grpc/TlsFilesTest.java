@@ -14,7 +14,9 @@ import io.bowline.raft.transport.LocalNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -94,7 +96,8 @@ class TlsFilesTest {
   void reloadRequiresValidCertificateWithSameIdentity() throws Exception {
     Tls tls = ca.issue(directory, "EC", -95, 5, N1).trusting(ca).tls();
     try (CapturedWarnings warnings = new CapturedWarnings(Tls.class)) {
-      Runnable unwatch = tls.context().watch();
+      AtomicReference<@Nullable String> reported = new AtomicReference<>();
+      Runnable unwatch = tls.context().watch(reported::set);
       try {
         await().until(() -> !warnings.containing("renew the certificate", "node 'n1'").isEmpty());
         ca.issue(directory, "EC", -1, 40, "bowline://test/node/n2");
@@ -103,9 +106,10 @@ class TlsFilesTest {
         ca.issue(directory, "EC", 1, 50, N1);
         await().until(() -> !warnings.containing("reload rejected", "not valid yet").isEmpty());
         assertThat(tls.daysLeft()).isLessThan(6);
+        assertThat(reported.get()).contains("reload rejected");
 
         ca.issue(directory, "EC", -1, 60, N1);
-        await().until(() -> tls.daysLeft() > 59);
+        await().until(() -> tls.daysLeft() > 59 && reported.get() == null);
       } finally {
         unwatch.run();
       }

@@ -9,6 +9,7 @@ import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.common.LostReplica;
 import java.util.ArrayList;
@@ -127,6 +128,12 @@ public final class ReplicaReplacer {
         pending.putIfAbsent(replica.group(), replica);
       }
     }
+    for (GroupId group : attempts.keySet()) {
+      OpenGroups.Replica successor = pending.containsKey(group) ? null : openGroups.replica(group);
+      if (successor != null) {
+        successor.runtime().guard().failures().clear(Work.REPLACEMENT);
+      }
+    }
     attempts.keySet().retainAll(pending.keySet());
     active.retainAll(pending.keySet());
     Map<GroupId, String> problems = new TreeMap<>();
@@ -229,6 +236,11 @@ public final class ReplicaReplacer {
   private void backOff(GroupId group, Attempt attempt, String problem, long now) {
     if (!problem.equals(attempt.lastFailure)) {
       LOG.withContext(self, group).warn(null, "cannot replace the lost replica yet: " + problem);
+    }
+    OpenGroups.Replica successor = openGroups.replica(group);
+    // A call with a timeout returns its problems instead.
+    if (successor != null && known != null) {
+      successor.runtime().guard().failures().record(Work.REPLACEMENT, problem);
     }
     attempt.lastFailure = problem;
     attempt.problem = problem;

@@ -30,6 +30,32 @@ public final class FailureTracker {
     PEER_SNAPSHOT,
     /** Checking that a snapshot reads back as the state that was written. */
     SNAPSHOT_CHECK,
+    /** Sending a snapshot to the peer that is the subject. */
+    SNAPSHOT_SEND,
+    /** Storing a snapshot from the leader. */
+    SNAPSHOT_RECEIVE,
+    /** Writing or restoring a snapshot, which has stopped making progress. */
+    SNAPSHOT_PROGRESS,
+    /** Writing a backup. */
+    BACKUP,
+    /** Hashing the state to compare it with other replicas. */
+    COMPARISON,
+    /** Repairing a corrupt file. */
+    REPAIR,
+    /** Replacing this replica's lost predecessor. */
+    REPLACEMENT,
+    /** Reading entries to apply them. */
+    LOG_READ,
+    /** Freeing the disk space of compacted entries. */
+    LOG_CLEANUP,
+    /** Storing what a handshake must make durable. */
+    HANDSHAKE_WRITE,
+    /** Starting or running the leader task that is the subject. */
+    LEADER_TASK,
+    /** Firing the state machine's timers. */
+    TICK,
+    /** Loading the transport's renewed certificates. */
+    CERTIFICATE_RELOAD,
     /** Reading the state machine's database, which is corrupt. */
     DATABASE_READ,
     /** Flushing or merging the database's files in time, so that it need not delay writes. */
@@ -102,6 +128,15 @@ public final class FailureTracker {
       failures = List.copyOf(next);
     }
     publishCount();
+  }
+
+  /** Records a failed attempt, or a success if {@code error} is null. */
+  public void update(Work work, @Nullable String error) {
+    if (error == null) {
+      clear(work);
+    } else {
+      record(work, error);
+    }
   }
 
   /** Forgets the failure of work that has no subject. */

@@ -15,6 +15,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.apply.CompatibilityLevels;
 import io.bowline.raft.runtime.exec.Actor;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.observe.NodeMetrics;
@@ -64,7 +66,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   private final CoreConfig config;
   private final RaftStorage storage;
-  private final NodeEnvironment environment;
+  private final GuardedEnvironment environment;
   private final BootstrapProtocol bootstrap;
   private final PeerAddresses peers;
   private final PeerDiagnostics diagnostics;
@@ -88,6 +90,10 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private @Nullable Founding unsavedState;
 
   private boolean retryScheduled;
+
+  /** Whether a write has failed since the retry timer last fired. */
+  private boolean hasFailedWrite;
+
   private int writeRetries;
 
   private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
@@ -110,7 +116,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
       GroupId group,
       CoreConfig config,
       RaftStorage storage,
-      NodeEnvironment environment,
+      GuardedEnvironment environment,
       BootstrapProtocol bootstrap,
       PeerAddresses peers,
       PeerDiagnostics diagnostics,
@@ -320,6 +326,12 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   private void retryWrites() {
     retryScheduled = false;
+    if (!hasFailedWrite) {
+      environment.guard().failures().clear(Work.HANDSHAKE_WRITE);
+      return;
+    }
+    hasFailedWrite = false;
+    scheduleRetry();
     bootIds.retryFailedWrites();
     Founding state = unsavedState;
     unsavedState = null;
@@ -328,14 +340,11 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     }
   }
 
-  private void scheduleRetry(String file, StorageException cause) {
+  private void scheduleRetry() {
     if (retryScheduled) {
       return;
     }
     retryScheduled = true;
-    if (writeRetries++ % RETRIES_PER_WARNING == 0) {
-      log.warn(cause, "handshakes are waiting for disk space or file descriptors", "file", file);
-    }
     Runnable unused =
         environment.schedule(
             environment.nanoTime() + WRITE_RETRY_NANOS, () -> post(this::retryWrites));
@@ -343,7 +352,12 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   private void onWriteFailed(String file, StorageException cause) {
     if (cause.retryable()) {
-      scheduleRetry(file, cause);
+      if (!hasFailedWrite && writeRetries++ % RETRIES_PER_WARNING == 0) {
+        log.warn(cause, "handshakes are waiting for disk space or file descriptors", "file", file);
+      }
+      hasFailedWrite = true;
+      environment.guard().failures().record(Work.HANDSHAKE_WRITE, cause);
+      scheduleRetry();
       return;
     }
     node.halt(

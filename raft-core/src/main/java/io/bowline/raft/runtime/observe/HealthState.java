@@ -21,7 +21,8 @@ public final class HealthState {
     DISK_STALLED("a log write has not completed within an election timeout"),
     APPLY_STUCK("a call of the state machine has not returned within an election timeout"),
     COMMIT_STALLED("the leader cannot replicate its entries to a quorum"),
-    BEHIND("the node has not yet applied the entries that were committed when it started");
+    BEHIND("the node has not yet applied the entries that were committed when it started"),
+    REPLACING("the replica that this node replaces is still a voter; finish the replacement");
 
     private final String description;
 
@@ -63,6 +64,7 @@ public final class HealthState {
   private boolean full;
   private boolean commitStalled;
   private boolean caughtUp;
+  private boolean replacing;
 
   /**
    * Creates the health state. A log write or the state machine counts as stalled after {@code
@@ -126,6 +128,11 @@ public final class HealthState {
     caughtUp = applied;
   }
 
+  /** Records whether an earlier replica with this node's ID still counts toward the quorum. */
+  public void setReplacing(boolean active) {
+    replacing = active;
+  }
+
   /** Whether the apply stage is stuck, even if another problem takes precedence. */
   public boolean isApplyStuck(long nowNanos) {
     return apply.isStuck(nowNanos, stallTimeoutNanos);
@@ -162,7 +169,10 @@ public final class HealthState {
     if (commitStalled) {
       return Problem.COMMIT_STALLED;
     }
-    return caughtUp ? null : Problem.BEHIND;
+    if (!caughtUp) {
+      return Problem.BEHIND;
+    }
+    return replacing ? Problem.REPLACING : null;
   }
 
   /** The next time at which a stall could be detected, or {@link DeadlineTimer#NEVER}. */

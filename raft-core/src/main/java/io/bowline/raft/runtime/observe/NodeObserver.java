@@ -10,6 +10,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.RaftEvent;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
@@ -72,6 +73,7 @@ public final class NodeObserver {
     this.log = environment.log(NodeObserver.class);
     this.feed = new EventFeed(environment);
     guard.logContext().term(storage.ballot().term());
+    storage.onCleanup(error -> guard.failures().update(Work.LOG_CLEANUP, error));
   }
 
   // ---- status

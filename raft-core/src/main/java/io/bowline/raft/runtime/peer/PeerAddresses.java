@@ -54,6 +54,10 @@ public final class PeerAddresses {
     this.hints = hints;
   }
 
+  public NodeId self() {
+    return self;
+  }
+
   /** The latest membership in the log, which may not be committed yet. Thread-safe. */
   public Membership membership() {
     return membership;

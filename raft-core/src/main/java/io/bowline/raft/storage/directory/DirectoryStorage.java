@@ -22,6 +22,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -161,6 +162,11 @@ final class DirectoryStorage implements RaftStorage {
   @Override
   public void onRoom(RoomListener listener) {
     log.setFreeSpaceListener(listener);
+  }
+
+  @Override
+  public void onCleanup(Consumer<@Nullable String> listener) {
+    log.setCleanupListener(listener);
   }
 
   @Override

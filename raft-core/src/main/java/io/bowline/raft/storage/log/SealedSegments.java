@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,7 @@ final class SealedSegments {
   private volatile long addedBytes; // updated only by the task that writes the log
   private volatile long removedBytes; // updated only while synchronized on this
   private boolean closed; // guarded by this
+  volatile Consumer<@Nullable String> cleanupListener = error -> {};
 
   SealedSegments(
       List<Segment> found,
@@ -117,6 +119,7 @@ final class SealedSegments {
     while (removeOne()) {
       // Each call removes one segment file; repeat until none is left.
     }
+    cleanupListener.accept(null);
   }
 
   /**
@@ -132,9 +135,11 @@ final class SealedSegments {
           () -> {
             try {
               if (removeOne()) {
+                cleanupListener.accept(null);
                 removeInBackground();
               }
             } catch (IOException e) {
+              cleanupListener.accept("cannot remove a compacted log file: " + e);
               LOG.warn(
                   e,
                   "cannot remove a compacted log file; will retry",

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -143,6 +144,11 @@ public final class SegmentedLog {
   /** Sets the listener for the start and end of a disk space shortage. */
   public void setFreeSpaceListener(RoomListener listener) {
     freeSpace.setListener(listener);
+  }
+
+  /** Sets the listener for each removal of a compacted file. It receives the error, or null. */
+  public void setCleanupListener(Consumer<@Nullable String> listener) {
+    sealed.cleanupListener = listener;
   }
 
   /** Writes and fsyncs the batches as one group commit. */

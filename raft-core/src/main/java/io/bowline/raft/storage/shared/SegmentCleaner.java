@@ -54,6 +54,10 @@ final class SegmentCleaner {
   private final GroupCommitWriter writer;
   private final Executor background;
   private final long segmentBytes;
+
+  /** Receives the error of each failed attempt, and null after a segment was removed. */
+  private final Consumer<@Nullable String> results;
+
   private final AtomicBoolean running = new AtomicBoolean();
   private final AtomicBoolean sealing = new AtomicBoolean();
 
@@ -84,13 +88,15 @@ final class SegmentCleaner {
       LiveRecordIndex contents,
       GroupCommitWriter writer,
       Executor background,
-      long segmentBytes) {
+      long segmentBytes,
+      Consumer<@Nullable String> results) {
     this.segments = segments;
     this.active = active;
     this.contents = contents;
     this.writer = writer;
     this.background = background;
     this.segmentBytes = segmentBytes;
+    this.results = results;
   }
 
   /**
@@ -292,6 +298,7 @@ final class SegmentCleaner {
   }
 
   private void pause() {
+    results.accept("cannot read " + segments.path(segments.manifest().firstSegment()));
     pausedAtSegment = segments.manifest().newestSegment();
     running.set(false);
   }
@@ -305,6 +312,7 @@ final class SegmentCleaner {
             && writer.spaceShortage() == null;
     segments.reserve.run(() -> segments.dropOldest(oldest, reusable));
     retries.set(0);
+    results.accept(null);
     running.set(false);
     if (writer.spaceShortage() != null) {
       writer.scheduleFlush();
@@ -324,6 +332,7 @@ final class SegmentCleaner {
 
   private void failed(IOException failure) {
     if (StorageException.isRetryable(failure)) {
+      results.accept("cannot clean the oldest segment in " + segments.directory + ": " + failure);
       LOG.warn(
           failure,
           "cannot clean an old shared log segment; will retry",

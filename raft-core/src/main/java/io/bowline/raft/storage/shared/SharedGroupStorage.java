@@ -61,6 +61,7 @@ final class SharedGroupStorage implements RaftStorage {
   private volatile Identity identity;
   private volatile RoomListener freeSpaceListener = shortage -> {};
   private volatile Consumer<IOException> failureListener = cause -> {};
+  volatile Consumer<@Nullable String> cleanupListener = error -> {};
 
   /** The last failure reported, kept for a listener that registers later. */
   private volatile @Nullable IOException failure;
@@ -430,6 +431,11 @@ final class SharedGroupStorage implements RaftStorage {
     if (earlier != null) {
       listener.accept(earlier);
     }
+  }
+
+  @Override
+  public void onCleanup(Consumer<@Nullable String> listener) {
+    cleanupListener = listener;
   }
 
   void failed(IOException cause) {

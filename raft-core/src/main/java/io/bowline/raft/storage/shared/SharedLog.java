@@ -138,7 +138,13 @@ public final class SharedLog implements AutoCloseable {
             active, dependencies.writer(), dependencies.blockingWriter(), new WriterListener());
     this.cleaner =
         new SegmentCleaner(
-            segments, active, contents, commitWriter, dependencies.background(), segmentBytes);
+            segments,
+            active,
+            contents,
+            commitWriter,
+            dependencies.background(),
+            segmentBytes,
+            error -> opened().forEach(storage -> storage.cleanupListener.accept(error)));
   }
 
   /**

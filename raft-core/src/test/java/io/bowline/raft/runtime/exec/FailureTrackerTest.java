@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.runtime.exec.FailureTracker.Failure;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 class FailureTrackerTest {
@@ -80,5 +83,14 @@ class FailureTrackerTest {
         };
 
     assertThat(FailureTracker.describe(broken)).isEqualTo(broken.getClass().getName());
+  }
+
+  @Test
+  void everyKindOfWorkIsDocumented() throws IOException {
+    String page = Files.readString(Path.of("..", "docs", "operations", "health.md"));
+
+    for (Work work : Work.values()) {
+      assertThat(page).containsPattern("[|,] `" + work.name().toLowerCase(Locale.ROOT) + "[` ]");
+    }
   }
 }

@@ -154,7 +154,10 @@ class HealthStateTest {
   @Test
   void everyProblemIsDocumented() throws IOException {
     List<String> rows =
-        Files.readAllLines(PAGE).stream().filter(l -> l.matches("\\| `[a-z_]+` .*")).toList();
+        Files.readAllLines(PAGE).stream()
+            .takeWhile(l -> !l.equals("## Failing work"))
+            .filter(l -> l.matches("\\| `[a-z_]+` .*"))
+            .toList();
 
     assertThat(rows.stream().map(row -> row.replaceFirst("\\| `([a-z_]+)` .*", "$1")))
         .containsExactlyElementsOf(

@@ -19,7 +19,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -118,6 +120,8 @@ class SegmentCleanerTest extends SharedLogTestBase {
     for (int i = 0; i < 60; i++) {
       appendEntry(1);
     }
+    List<String> results = new ArrayList<>();
+    storage.onCleanup(error -> results.add(error == null ? "done" : error));
     opensFail = true;
     long before = writes;
 
@@ -129,6 +133,7 @@ class SegmentCleanerTest extends SharedLogTestBase {
     appendEntry(1);
     runCleaner();
     assertThat(log.segments.manifest().firstSegment()).isGreaterThan(1);
+    assertThat(results).endsWith("done").first().asString().contains("Too many open files");
   }
 
   /** Returns the scrubber's check of the oldest segment, at which the cleaner has paused. */

@@ -11,6 +11,7 @@ import io.bowline.raft.grpc.proto.ReplicationView;
 import io.bowline.raft.grpc.proto.ScrubView;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -92,6 +93,35 @@ final class ClusterDiagnosis {
         scrub.getPasses());
   }
 
+  /** Reports each error once, because all groups of a host share its log and its certificate. */
+  private void checkFailingWork(HostView host) {
+    record Cause(String work, String error) {}
+    Map<Cause, List<Map.Entry<String, FailureView>>> byCause = new LinkedHashMap<>();
+    for (GroupView group : host.getGroupsList()) {
+      for (FailureView failure : group.getFailuresList()) {
+        String error = failure.getLastError();
+        if (!GroupCondition.isHalted(group)
+            && !host.getTlsProblemsList().contains(error)
+            && !host.getScrub().getProblemsList().contains(error)) {
+          byCause
+              .computeIfAbsent(new Cause(failure.getWork(), error), any -> new ArrayList<>())
+              .add(Map.entry(group.getGroup(), failure));
+        }
+      }
+    }
+    for (List<Map.Entry<String, FailureView>> same : byCause.values()) {
+      report(
+          Rank.CAUSE,
+          host.getNode()
+              + " of group "
+              + same.get(0).getKey()
+              + (same.size() == 1 ? "" : " and " + (same.size() - 1) + " more")
+              + ": "
+              + StatusTables.formatFailure(same.get(0).getValue())
+              + ". See docs/operations/health.md#failing-work");
+    }
+  }
+
   private void reportUnreachable(Survey.Answer answer, List<GroupCondition> groups) {
     String remedy;
     if (GroupCondition.isUntrusted(answer)) {
@@ -118,6 +148,7 @@ final class ClusterDiagnosis {
         host.getTlsProblemsList()
             .forEach(problem -> report(Rank.CAUSE, host.getNode() + ": " + problem));
         checkFiles(host.getNode(), host.getScrub());
+        checkFailingWork(host);
         if (host.getDrained() && drainedHosts.add(host.getNode())) {
           report(
               Rank.ADVICE,
@@ -354,14 +385,6 @@ final class ClusterDiagnosis {
           label
               + " is running but is not a member: "
               + lostData.orElse("add it with bowline admin add, or stop it"));
-    }
-    for (FailureView failure : own.getFailuresList()) {
-      reportIf(
-          Rank.CAUSE,
-          isRunning,
-          "%s: %s. See docs/operations/health.md#failing-work",
-          label,
-          StatusTables.formatFailure(failure));
     }
     reportIf(
         Rank.SYMPTOM,

@@ -3,7 +3,9 @@ package io.bowline.raft.cli;
 import com.google.gson.GsonBuilder;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.MemberView;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -36,6 +38,9 @@ final class DoctorCommand implements Callable<Integer> {
   private final List<String> stateFindings = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
 
+  /** The nodes that each group's comparison covered, with a result or with a finding. */
+  private final Map<String, List<String>> coveredNodes = new HashMap<>();
+
   @Override
   public Integer call() throws InterruptedException {
     if (comparesState) {
@@ -53,9 +58,10 @@ final class DoctorCommand implements Callable<Integer> {
         // The leader and its last index may have changed while earlier groups were compared.
         Survey survey = remote.survey(admin, id);
         for (List<Survey.Seen> reports : survey.groups().values()) {
+          GroupCondition group = new GroupCondition(survey, reports);
           StateComparison.Result result =
-              new StateComparison(admin, new GroupCondition(survey, reports), remote::printProgress)
-                  .run();
+              new StateComparison(admin, group, remote::printProgress).run();
+          coveredNodes.put(id, answeringMembers(group));
           stateFindings.addAll(result.findings());
           notes.addAll(result.notes());
         }
@@ -63,12 +69,70 @@ final class DoctorCommand implements Callable<Integer> {
     }
   }
 
+  /**
+   * Returns a finding for each check that could not be made. The comparisons used earlier surveys,
+   * which may have missed nodes or whole groups of the one that is printed.
+   */
+  List<String> missedChecks(Survey survey) {
+    List<String> missed = new ArrayList<>();
+    if (survey.groups().isEmpty() && (comparesState || !remote.group.isEmpty())) {
+      missed.add("no group was checked, because the nodes report none: check --nodes and --group");
+    }
+    survey
+        .groups()
+        .forEach(
+            (id, reports) -> {
+              GroupCondition group = new GroupCondition(survey, reports);
+              List<String> late = new ArrayList<>(answeringMembers(group));
+              late.removeAll(coveredNodes.getOrDefault(id, List.of()));
+              if (comparesState && !late.isEmpty()) {
+                String why = String.join(", ", late) + " answered too late. Run the command again";
+                missed.add(StateComparison.notCompared(id, why));
+              }
+              if (!remote.only) {
+                missed.addAll(describeUnqueriedMembers(group));
+              }
+            });
+    return missed;
+  }
+
+  private static List<String> answeringMembers(GroupCondition group) {
+    return group.reports().stream()
+        .filter(group::isMember)
+        .map(seen -> seen.host().getNode())
+        .sorted()
+        .toList();
+  }
+
+  /**
+   * Describes the members that neither answered nor failed to. A survey misses a member that the
+   * given nodes do not list yet, and one at whose address another node answers.
+   */
+  private static List<String> describeUnqueriedMembers(GroupCondition group) {
+    return group.best().getMembersList().stream()
+        .filter(member -> group.survey().answers().stream().noneMatch(one -> concerns(one, member)))
+        .map(
+            member ->
+                member.getId()
+                    + " was not checked, because this command did not reach it at "
+                    + member.getAddress()
+                    + ": add an address for it to --nodes")
+        .toList();
+  }
+
+  private static boolean concerns(Survey.Answer answer, MemberView member) {
+    return answer.host() == null
+        ? answer.address().equals(member.getAddress())
+        : answer.host().getNode().equals(member.getId());
+  }
+
   private int print(Survey survey) {
     if (survey.hosts().isEmpty()) {
       return remote.printOutcome(AdminRequestRunner.noResponse(survey));
     }
     List<String> findings =
-        Stream.concat(stateFindings.stream(), ClusterDiagnosis.of(survey).stream())
+        Stream.of(stateFindings, ClusterDiagnosis.of(survey), missedChecks(survey))
+            .flatMap(List::stream)
             .distinct()
             .toList();
     if (remote.isJson()) {

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  *
  * <p>Every follower first agrees to hash its state at the next no-op. The same request then makes
  * the leader append that no-op. A replica that fails, or hashes at another index or with another
- * version, is reported as not compared.
+ * version, is a finding, because nothing is known about its state.
  */
 final class StateComparison {
   private static final long ACCEPT_SECONDS = 5;
@@ -49,7 +49,7 @@ final class StateComparison {
 
   Result run() throws InterruptedException {
     if (!group.hasLeader()) {
-      return new Result(List.of(notCompared("it has no leader")), List.of());
+      return new Result(List.of(notCompared(id, "it has no leader")), List.of());
     }
     List<HashCall> calls =
         group.reports().stream().filter(group::isMember).map(HashCall::new).toList();
@@ -95,7 +95,7 @@ final class StateComparison {
         calls.stream().filter(call -> !compared.contains(call)).map(HashCall::explain).toList();
     if (compared.size() < 2) {
       String why = omitted.isEmpty() ? "only its leader answers" : String.join("; ", omitted);
-      return new Result(List.of(notCompared(why)), List.of());
+      return new Result(List.of(notCompared(id, why)), List.of());
     }
     String evidence = "the state at index " + compared.get(0).outcome.getIndex();
     Divergence divergence = new Divergence(id);
@@ -104,19 +104,19 @@ final class StateComparison {
           .filter(other -> !other.hash().equals(one.hash()))
           .forEach(other -> divergence.add(one.node, other.node, evidence));
     }
-    List<String> findings = divergence.finding().stream().toList();
+    List<String> findings = new ArrayList<>(divergence.finding().stream().toList());
     List<String> notes = new ArrayList<>();
     if (findings.isEmpty()) {
       String nodes =
           compared.stream().map(call -> call.node).sorted().collect(Collectors.joining(", "));
       notes.add("group " + id + ": " + evidence + " is equal on " + nodes);
     }
-    omitted.forEach(why -> notes.add("group " + id + ": not compared: " + why));
+    omitted.forEach(why -> findings.add(notCompared(id, why)));
     return new Result(findings, notes);
   }
 
-  private String notCompared(String why) {
-    return "the state of group " + id + " was not compared: " + why;
+  static String notCompared(String group, String why) {
+    return "the state of group " + group + " was not compared: " + why;
   }
 
   /** The request to one replica, on its own thread. */

@@ -9,6 +9,7 @@ import io.bowline.raft.grpc.proto.MemberView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Triggers each {@code doctor} finding by changing one value in a healthy cluster's status. */
@@ -77,6 +78,58 @@ class ClusterDiagnosisTest {
                 .setDurationMillis(90_500)
                 .setAttempts(4)
                 .setLastError("100% full"));
+  }
+
+  @Test
+  void reportsAFailureThatAllGroupsOfAHostShareOnce() {
+    assertThat(
+            findings(
+                0,
+                host -> {
+                  host.getGroupsBuilder(0).addFailuresBuilder().setWork("log_cleanup");
+                  host.addGroups(host.getGroups(0).toBuilder().setGroup("h"));
+                }))
+        .singleElement()
+        .asString()
+        .startsWith("n1 of group g and 1 more: log_cleanup has been failing");
+  }
+
+  @Test
+  void namesOnlyTheMemberThatWasNeverQueried() {
+    HostView.Builder leader = host("n1");
+    leader.getGroupsBuilder(0).getMembersBuilder(1).setAddress("b:1");
+    Survey survey =
+        new Survey(
+            List.of(
+                new Survey.Answer("a:1", leader.build(), "", 0),
+                new Survey.Answer("b:1", null, "refused", 0)));
+
+    assertThat(new DoctorCommand().missedChecks(survey))
+        .singleElement()
+        .asString()
+        .startsWith("n3 was not checked");
+  }
+
+  @Test
+  void groupThatTheComparisonMissedIsAFinding() {
+    DoctorCommand doctor = new DoctorCommand();
+    Survey survey =
+        new Survey(
+            Stream.of("n1", "n2", "n3")
+                .map(id -> new Survey.Answer(id + ":1", host(id).build(), "", 0))
+                .toList());
+    assertThat(doctor.missedChecks(survey)).isEmpty();
+
+    doctor.comparesState = true;
+
+    assertThat(doctor.missedChecks(survey))
+        .singleElement()
+        .asString()
+        .startsWith("the state of group g was not compared: n1, n2, n3");
+    assertThat(doctor.missedChecks(new Survey(List.of())))
+        .singleElement()
+        .asString()
+        .startsWith("no group was checked");
   }
 
   @Test

@@ -16,6 +16,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ class DoctorDivergenceTest {
   private static final class State implements StateMachine<String, String>, ComparableState {
     volatile int value;
     volatile int version = 1;
+    volatile boolean isUnreadable;
 
     @Override
     public void apply(CommittedBatch<String, String> batch) {
@@ -57,7 +59,12 @@ class DoctorDivergenceTest {
     @Override
     public StateSnapshot canonicalForm() {
       int captured = value;
-      return out -> out.write(captured);
+      return out -> {
+        if (isUnreadable) {
+          throw new IOException("checksum mismatch");
+        }
+        out.write(captured);
+      };
     }
 
     @Override
@@ -107,6 +114,21 @@ class DoctorDivergenceTest {
     await()
         .atMost(PATIENCE)
         .untilAsserted(() -> assertThat(run(words).out()).containsPattern(expected));
+  }
+
+  @Test
+  void failedHashIsAFindingUntilAHashSucceeds() throws Exception {
+    start();
+    awaitOutput("findings: none", "doctor", "--compare-state");
+
+    states.get(1).isUnreadable = true;
+    awaitOutput("(?m)^- .*not compared: .*n2: .*checksum mismatch", "doctor", "--compare-state");
+    assertThat(run("doctor", "--compare-state").exit()).isEqualTo(1);
+    awaitOutput("g n2: comparison has been failing .*checksum mismatch", "status");
+    assertThat(run("doctor").exit()).isEqualTo(1);
+
+    states.get(1).isUnreadable = false;
+    awaitOutput("findings: none", "doctor", "--compare-state");
   }
 
   @Test

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.NodeStatus;
+import io.bowline.raft.RaftAdmin;
 import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupId;
@@ -25,6 +27,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code RaftHost.replaceLostReplicas} on a host that has lost its disk. */
@@ -180,5 +183,25 @@ class ReplaceHostTest {
     assertThat(cluster.get(() -> admin.join(GROUP, wiped.id)).problems()).isEmpty();
     assertThat(cluster.get(() -> admin.create(GroupId.of("g1"), alone)).isDone()).isFalse();
     assertThat(wiped.host().groups()).containsOnlyKeys(GROUP);
+  }
+
+  @Test
+  void successorIsNotReadyWhileItsPredecessorIsAVoter() {
+    DamageCluster cluster = new DamageCluster(1, Layout.GROUP_DIRECTORY, 3, 1);
+    Machine wiped = wipeFirstHost(cluster);
+    wiped.attempt(() -> wiped.builder(GROUP).join());
+    cluster.simulation.run(Duration.ofSeconds(10));
+    RaftAdmin admin = cluster.leader(GROUP).node(GROUP).admin();
+    String address = wiped.host().address();
+    Supplier<NodeStatus> status = () -> cluster.get(wiped.node(GROUP)::status);
+
+    var interrupted = cluster.get(() -> admin.withinBytes(1).replace(wiped.id, wiped.id, address));
+    cluster.simulation.run(Duration.ofSeconds(10));
+    assertThat(status.get().membership().members()).as("%s", interrupted).hasSize(4);
+    assertThat(status.get().service().trouble().orElse("")).contains("is still a voter");
+
+    cluster.get(() -> admin.replace(wiped.id, wiped.id, address));
+    cluster.await("the successor serves", () -> status.get().service().trouble().isEmpty());
+    assertThat(status.get().membership().members()).hasSize(3);
   }
 }

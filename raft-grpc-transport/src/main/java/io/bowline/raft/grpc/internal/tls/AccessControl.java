@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
@@ -183,9 +184,14 @@ public final class AccessControl {
   }
 
   /** Starts reloading the TLS files periodically, until {@link #close}. */
-  public synchronized void open() {
+  public void open() {
+    open(problem -> {});
+  }
+
+  /** Like {@link #open()}, with a listener for {@link TlsContext#watch}. */
+  public synchronized void open(Consumer<@Nullable String> reloadResults) {
     if (tls != null) {
-      unwatch = tls.watch();
+      unwatch = tls.watch(reloadResults);
     }
   }
 

@@ -11,6 +11,8 @@ import java.util.Objects;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -125,10 +127,23 @@ public final class TlsContext {
         + (validityProblem == null ? "" : "; " + validityProblem);
   }
 
-  /** Starts reloading the files every second. Returns an action that stops the reloads. */
-  public Runnable watch() {
-    ScheduledFuture<?> watching =
-        READER.scheduleWithFixedDelay(this::reload, 0, 1, TimeUnit.SECONDS);
+  /**
+   * Starts reloading the files every second. Returns an action that stops the reloads.
+   *
+   * @param results receives the problem of each rejected reload, and null when that has ended
+   */
+  public Runnable watch(Consumer<@Nullable String> results) {
+    // Several transports may share this context, so each remembers what it has reported.
+    AtomicBoolean wasRejected = new AtomicBoolean();
+    Runnable task =
+        () -> {
+          reload();
+          String problem = reloadProblem;
+          if (wasRejected.getAndSet(problem != null) || problem != null) {
+            results.accept(problem);
+          }
+        };
+    ScheduledFuture<?> watching = READER.scheduleWithFixedDelay(task, 0, 1, TimeUnit.SECONDS);
     return () -> watching.cancel(false);
   }
 

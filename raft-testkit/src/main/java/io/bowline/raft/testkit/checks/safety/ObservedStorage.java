@@ -178,6 +178,11 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
+  public void onCleanup(Consumer<@Nullable String> listener) {
+    storage.onCleanup(listener);
+  }
+
+  @Override
   public void onFailure(Consumer<IOException> listener) {
     storage.onFailure(
         cause -> {

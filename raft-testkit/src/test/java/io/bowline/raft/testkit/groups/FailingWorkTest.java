@@ -1,0 +1,55 @@
+package io.bowline.raft.testkit.groups;
+
+import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.ServiceStatus;
+import io.bowline.raft.testkit.groups.DamageCluster.Layout;
+import io.bowline.raft.testkit.groups.DamageCluster.Machine;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests that retried work appears in a node's status while it fails, and only then. */
+class FailingWorkTest {
+  private final DamageCluster cluster = new DamageCluster(1, Layout.GROUP_DIRECTORY, 3, 1);
+
+  private List<String> failingWork(Machine machine) {
+    return cluster.get(machine.node(GROUP)::status).service().failures().stream()
+        .map(ServiceStatus.Failure::work)
+        .toList();
+  }
+
+  private Machine follower() {
+    return cluster.machines.get((cluster.leader(GROUP).slot + 1) % 3);
+  }
+
+  @Test
+  void backupFailsUntilOneSucceeds() {
+    Machine machine = cluster.startAndFill().leader(GROUP);
+    assertThat(failingWork(machine)).isEmpty();
+
+    machine.disk.setHandlesExhausted(true);
+    cluster.get(() -> machine.node(GROUP).admin().backup(OutputStream.nullOutputStream()));
+    assertThat(failingWork(machine)).contains("backup");
+
+    machine.disk.setHandlesExhausted(false);
+    cluster.get(() -> machine.node(GROUP).admin().backup(OutputStream.nullOutputStream()));
+    assertThat(failingWork(machine)).isEmpty();
+  }
+
+  @Test
+  void handshakeWriteFailsWhileFileDescriptorsAreExhausted() {
+    Machine leader = cluster.startAndFill().leader(GROUP);
+
+    leader.disk.setHandlesExhausted(true);
+    follower().start();
+    cluster.simulation.run(Duration.ofSeconds(3));
+    assertThat(failingWork(leader)).contains("handshake_write");
+
+    leader.disk.setHandlesExhausted(false);
+    cluster.simulation.run(Duration.ofSeconds(3));
+    assertThat(failingWork(leader)).isEmpty();
+  }
+}
