@@ -148,7 +148,7 @@ class FullVolumeTest {
     cluster.nodes().forEach(cluster::stop);
   }
 
-  private boolean write(RaftClient<byte[], Long> client) {
+  private boolean write(RaftClient<byte[], Long> client) throws InterruptedException {
     byte[] blob = new byte[BLOB_BYTES];
     random.nextBytes(blob);
     var outcome = client.submitAndWait(blob);
