@@ -27,7 +27,6 @@ import io.bowline.raft.model.ScrubStatus;
 import io.bowline.raft.model.Tracer;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
-import io.bowline.raft.runtime.exec.ShiftedClockEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.scrub.ScrubTarget;
@@ -740,13 +739,7 @@ public final class RaftHost implements AutoCloseable {
       }
       boolean opened = false;
       try {
-        RaftHost host =
-            new RaftHost(
-                clusterId,
-                self,
-                hostTransport,
-                ShiftedClockEnvironment.ifNeeded(nodeEnvironment),
-                this);
+        RaftHost host = new RaftHost(clusterId, self, hostTransport, nodeEnvironment, this);
         hostTransport.start(
             new LocalNode(clusterId, self, Membership.FEATURE_LEVEL, maxMessageBytes),
             new InboundRouter(self, host.nodes, host.services));

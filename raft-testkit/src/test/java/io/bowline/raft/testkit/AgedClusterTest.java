@@ -28,7 +28,7 @@ class AgedClusterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {15, 16, 31, 32})
-  void indexesAndTermsCrossAPowerOfTwoWhileTheClockWraps(int bits) {
+  void indexesAndTermsCrossAPowerOfTwoWhileClientClocksWrap(int bits) {
     long term = 1L << Math.min(bits, 31);
     SimulatedRun run =
         firstRun(

@@ -56,7 +56,11 @@ public interface NodeEnvironment extends AutoCloseable {
     READ
   }
 
-  /** The monotonic clock, in nanoseconds since an arbitrary origin. */
+  /**
+   * The monotonic clock, in nanoseconds. It must start between 0 and 2^61, which leaves over 200
+   * years, because a host compares times directly and uses the extremes of {@code long} for
+   * "never".
+   */
   long nanoTime();
 
   /**

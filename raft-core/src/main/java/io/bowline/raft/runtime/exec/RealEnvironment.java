@@ -47,6 +47,9 @@ public final class RealEnvironment implements NodeEnvironment {
     FailoverWarmup.run();
   }
 
+  /** Subtracted from {@link System#nanoTime}, which may be negative or about to wrap around. */
+  private final long originNanos = System.nanoTime();
+
   private final Map<Stage, StageExecutor> executors = new EnumMap<>(Stage.class);
   private final @Nullable Executor callbacks;
   private final Disk disk;
@@ -112,7 +115,7 @@ public final class RealEnvironment implements NodeEnvironment {
 
   @Override
   public long nanoTime() {
-    return System.nanoTime();
+    return System.nanoTime() - originNanos;
   }
 
   @Override
@@ -138,7 +141,7 @@ public final class RealEnvironment implements NodeEnvironment {
 
   @Override
   public Runnable schedule(long deadlineNanos, Runnable task) {
-    return timers.schedule(deadlineNanos, task);
+    return timers.schedule(deadlineNanos + originNanos, task);
   }
 
   @Override

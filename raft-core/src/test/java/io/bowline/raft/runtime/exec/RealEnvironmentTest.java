@@ -15,6 +15,20 @@ import org.junit.jupiter.api.Test;
 
 class RealEnvironmentTest {
   @Test
+  void clockStartsAtZeroAndTimersFollowIt() throws Exception {
+    long before = System.nanoTime();
+    try (RealEnvironment real = new RealEnvironment("n1", null)) {
+      long now = real.nanoTime();
+      assertThat(now).isBetween(0L, System.nanoTime() - before);
+
+      long deadline = now + TimeUnit.MILLISECONDS.toNanos(50);
+      CompletableFuture<Long> firedAt = new CompletableFuture<>();
+      Runnable unused = real.schedule(deadline, () -> firedAt.complete(real.nanoTime()));
+      assertThat(firedAt.get(30, TimeUnit.SECONDS)).isGreaterThanOrEqualTo(deadline);
+    }
+  }
+
+  @Test
   void pauseParksThreadAndEndsOnInterrupt() {
     try (RealEnvironment real = new RealEnvironment("n1", null)) {
       Thread paused = new Thread(() -> real.pause(TimeUnit.MINUTES.toNanos(1)));

@@ -80,7 +80,7 @@ public final class SimulatedNode {
     disk.writeUnit(random.split("unit").nextBoolean() ? SimulatedFile.PAGE : 1);
     this.clock =
         new SimulatedClock(
-            cluster.age().clockStart(random.split("clock").nextLong(1L << 50)),
+            cluster.age().hostClockStart(random.split("clock").nextLong(1L << 50)),
             settings.clockPartsPerMillion());
     this.options = new StorageOptions(settings.segmentBytes(), settings.blockAlignment());
     this.script = new NodeStartupPolicy(cluster, slot);

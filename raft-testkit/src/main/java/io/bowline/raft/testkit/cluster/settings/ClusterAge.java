@@ -59,4 +59,10 @@ public record ClusterAge(
   public long clockStart(long usual) {
     return isNew() ? usual : clockNanos - usual % (10 * SECOND);
   }
+
+  /** Like {@link #clockStart}, but in the range that a host requires. Only clients' clocks wrap. */
+  public long hostClockStart(long usual) {
+    long start = clockStart(usual);
+    return start >= 0 && start < 1L << 61 ? start : 0;
+  }
 }
