@@ -28,7 +28,7 @@ import picocli.CommandLine.ParameterException;
  * between them, so that all see the same machine. The counters run first, and then the stores.
  *
  * <p>A system that fails or loses a write is left out of the remaining windows, and makes the exit
- * code 1. A missed target does not.
+ * code 1. So does a regression against {@code --baseline}. A missed target does not.
  */
 @Command(name = "peers", description = "Compares Bowline with other systems on this machine.")
 final class PeersMain extends Benchmark {
@@ -41,7 +41,8 @@ final class PeersMain extends Benchmark {
 
   @Option(
       names = "--baseline",
-      description = "A compiled checkout of another Bowline version, to measure as well.")
+      description =
+          "A compiled checkout of another Bowline version, to measure as well. Exits with 1 on a regression.")
   private @Nullable Path baseline;
 
   @Option(names = "--etcd", description = "The etcd program.")
@@ -113,7 +114,9 @@ final class PeersMain extends Benchmark {
       }
     }
     results.printTargets();
-    return failed ? 1 : 0;
+    List<String> regressions = results.regressions();
+    regressions.forEach(workload -> System.err.println("slower than the baseline: " + workload));
+    return failed || !regressions.isEmpty() ? 1 : 0;
   }
 
   private void compare(List<Peer> peers) throws IOException {

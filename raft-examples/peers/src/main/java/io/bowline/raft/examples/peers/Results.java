@@ -19,6 +19,8 @@ import java.util.function.ToDoubleFunction;
 final class Results {
   private static final Set<Peer> RAFT_PEERS = EnumSet.of(Peer.JRAFT, Peer.AERON);
 
+  private static final double MIN_BASELINE_RATIO = 0.95;
+
   private final List<Window> windows = new ArrayList<>();
 
   void add(Window window) {
@@ -77,6 +79,21 @@ final class Results {
     for (Workload workload : Peer.BOWLINE.workloads()) {
       printCostTarget("Server CPU time", Peer.BOWLINE, Peer.BASELINE, workload, Window::cpuMicros);
     }
+  }
+
+  /**
+   * Returns the workloads that were too slow against the baseline in every round. With five rounds,
+   * noise alone does that to an acceptable workload at most once in 32 comparisons.
+   */
+  List<String> regressions() {
+    List<String> titles = new ArrayList<>();
+    for (Workload workload : Peer.BOWLINE.workloads()) {
+      List<Double> ratios = ratios(Peer.BOWLINE, Peer.BASELINE, workload, Window::rate);
+      if (!ratios.isEmpty() && Collections.max(ratios) < MIN_BASELINE_RATIO) {
+        titles.add(workload.title + ", ratio " + range("%.2f", ratios));
+      }
+    }
+    return titles;
   }
 
   private void printWorstCell() {
