@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.examples.lab.OpenSslCa;
-import java.io.BufferedReader;
-import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,14 +20,6 @@ class AdminCommandTest {
    * Returns whether OpenSSL 3 is installed. Issuing test certificates needs {@code x509
    * -copy_extensions}, which older versions and LibreSSL lack.
    */
-  private static boolean hasOpenSsl3() {
-    try (BufferedReader output = new ProcessBuilder("openssl", "version").start().inputReader()) {
-      return output.lines().anyMatch(line -> line.matches("OpenSSL [3-9].*"));
-    } catch (IOException notInstalled) {
-      return false;
-    }
-  }
-
   private static String run(int exit, String command) {
     CommandOutput output = CommandOutput.of(command.split(" ", -1));
     assertThat(output.exit()).as("%s: %s", command, output).isEqualTo(exit);
@@ -39,7 +29,7 @@ class AdminCommandTest {
   @Test
   @Tag("slow")
   void addsMemberTransfersLeadershipBacksUpAndRestores() throws Exception {
-    assumeTrue(hasOpenSsl3(), "needs OpenSSL 3 or newer");
+    assumeTrue(OpenSslCa.isAvailable(), "needs OpenSSL 3 or newer");
     OpenSslCa authority = new OpenSslCa(directory.resolve("shop-tls"), "shop");
     authority.issue("node/n1");
     authority.issue("node/n2");

@@ -39,6 +39,8 @@ import java.util.function.Function;
  * class file runs on both versions. It answers each line of standard input with one line.
  */
 final class CounterProcess {
+  static final String CLUSTER = "mixed";
+
   /** The nodes that bootstrap the group. Nodes with higher numbers join it. */
   static final int INITIAL_NODES = 3;
 
@@ -98,7 +100,7 @@ final class CounterProcess {
     GrpcTransport.Builder transport = GrpcTransport.builder().listen(addresses.get(number));
     try (RaftHost host =
         RaftHost.builder()
-            .cluster(ClusterId.of(NodeCertificates.CLUSTER))
+            .cluster(ClusterId.of(CLUSTER))
             .node(id(number))
             .transport(
                 (setup == Setup.FULL ? transport.tls(tls(number)) : transport.plaintext()).build())
@@ -180,7 +182,8 @@ final class CounterProcess {
   }
 
   private Tls tls(int number) {
-    return NodeCertificates.tls(directory, id(number).value());
+    Path files = directory.resolve("node").resolve(id(number).value());
+    return Tls.of(files.resolve("tls.crt"), files.resolve("tls.key"), files.resolve("ca.crt"));
   }
 
   private static NodeId id(int number) {

@@ -4,9 +4,11 @@ import static io.bowline.raft.compatibility.CounterProcess.INITIAL_NODES;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.compatibility.CounterProcess.Setup;
 import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.examples.lab.OpenSslCa;
 import io.bowline.raft.examples.lab.Ports;
 import java.io.IOException;
 import java.net.URI;
@@ -56,7 +58,11 @@ class MixedClusterTest {
 
   @Test
   void upgradeFromTheLastReleaseAndRollbackKeepReplicasEqual() throws Exception {
-    NodeCertificates.issue(directory, INITIAL_NODES + SPARE_NODES);
+    assumeTrue(OpenSslCa.isAvailable(), "needs OpenSSL 3 or newer");
+    OpenSslCa ca = new OpenSslCa(directory, CounterProcess.CLUSTER);
+    for (int number = 0; number < INITIAL_NODES + SPARE_NODES; number++) {
+      ca.issue("node/n" + number);
+    }
     startCluster("459a0d35", Setup.FULL);
     assertThat(ask(clients.get(Version.CURRENT), "await")).contains("without watches: upgrade it");
 

@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.lab;
 
 import io.bowline.raft.grpc.Tls;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -28,6 +29,15 @@ public final class OpenSslCa {
             + " -keyout ca.key -out ca.crt -subj /CN="
             + cluster
             + " -days 365");
+  }
+
+  /** Returns whether OpenSSL 3 or later is on the {@code PATH}. */
+  public static boolean isAvailable() {
+    try (BufferedReader output = new ProcessBuilder("openssl", "version").start().inputReader()) {
+      return output.lines().anyMatch(line -> line.matches("OpenSSL [3-9].*"));
+    } catch (IOException notInstalled) {
+      return false;
+    }
   }
 
   /** Returns the TLS configuration for a directory returned by {@code issue}. */
