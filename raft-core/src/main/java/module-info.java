@@ -14,10 +14,6 @@ module io.bowline.raft {
   exports io.bowline.raft.storage.directory;
   exports io.bowline.raft.storage.snapshot;
   exports io.bowline.raft.transport;
-  exports io.bowline.raft.core to
-      io.bowline.raft.testkit;
-  exports io.bowline.raft.bootstrap to
-      io.bowline.raft.testkit;
   exports io.bowline.raft.host.common to
       io.bowline.raft.testkit;
   exports io.bowline.raft.host.rebuild to
@@ -31,25 +27,9 @@ module io.bowline.raft {
       io.bowline.raft.grpc;
   exports io.bowline.raft.watch to
       io.bowline.raft.testkit;
-  exports io.bowline.raft.runtime to
-      io.bowline.raft.testkit;
-  exports io.bowline.raft.runtime.apply to
-      io.bowline.raft.testkit;
   exports io.bowline.raft.runtime.compare to
       io.bowline.raft.testkit;
   exports io.bowline.raft.runtime.exec to
-      io.bowline.raft.testkit;
-  exports io.bowline.raft.runtime.handshake to
-      io.bowline.raft.testkit;
-  exports io.bowline.raft.runtime.log to
-      io.bowline.raft.testkit;
-  exports io.bowline.raft.runtime.observe to
-      io.bowline.raft.testkit;
-  exports io.bowline.raft.runtime.peer to
-      io.bowline.raft.testkit;
-  exports io.bowline.raft.runtime.request to
-      io.bowline.raft.testkit;
-  exports io.bowline.raft.runtime.scrub to
       io.bowline.raft.testkit;
   exports io.bowline.raft.runtime.session to
       io.bowline.raft.testkit;
