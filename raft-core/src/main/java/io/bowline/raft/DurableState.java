@@ -1,9 +1,15 @@
 package io.bowline.raft;
 
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.runtime.apply.StoppedDatabase;
+import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implemented by a {@link StateMachine} that persists its own state, for example in an embedded
@@ -87,5 +93,57 @@ public interface DurableState extends Snapshottable {
    */
   default long diskBytesToKeepFree(Path directory) {
     return 0;
+  }
+
+  /**
+   * Returns the last entry in a state that no node is using, for {@code bowline recover --applied}.
+   *
+   * @param state the opened database
+   * @return the entry's index and term
+   * @throws Exception if the state is empty or unreadable, or its records mark an incomplete
+   *     restore
+   */
+  static EntryId lastApplied(DurableState state) throws Exception {
+    return new StoppedDatabase(state.stored()).lastApplied();
+  }
+
+  /**
+   * Writes a backup of a state that no node is using, for {@code bowline restore}. This is a last
+   * resort: <b>the backup lacks all writes after the returned entry, even acknowledged ones</b>.
+   * See docs/operations/recover.md. Blocks, and temporarily needs twice the backup's size on disk.
+   *
+   * @param state the opened database, which is only read
+   * @param dataDirectory the replica's data directory, which may be corrupt and is only searched
+   *     for the marker of an incomplete restore. In a host directory any replica's marker counts,
+   *     unless you give {@code snapshots/INCARNATION}. Null if the directory is lost; a partial
+   *     state can then go unnoticed if your snapshots include the library's records
+   * @param initial the settings with which the group was bootstrapped, of which the levels are
+   *     used. May be null if the members or settings have changed since, because the state then
+   *     records them
+   * @param backup a new file, which appears only when it is complete and durable
+   * @param progress receives the bytes of three passes over the state: write, verify and copy
+   * @return the last entry that the backup includes
+   * @throws Exception if the state is empty, unreadable or partly restored, {@code initial} is
+   *     needed but null, or the file exists or cannot be written
+   */
+  static EntryId backUp(
+      DurableState state,
+      @Nullable Path dataDirectory,
+      @Nullable GroupSettings initial,
+      Path backup,
+      SnapshotPace progress)
+      throws Exception {
+    FileDisk disk = new FileDisk();
+    if (dataDirectory != null) {
+      StoppedDatabase.requireNoRestore(disk, dataDirectory);
+    }
+    StoppedDatabase database = new StoppedDatabase(state.stored());
+    database.backUp(
+        () -> StateMachineAdapter.adapt(state.snapshot(), "Snapshottable.snapshot"),
+        initial,
+        disk,
+        backup.toAbsolutePath(),
+        progress);
+    return database.lastApplied();
   }
 }

@@ -114,7 +114,7 @@ record StateMachineAdapter<C, R>(
         adapt(machine.canonicalForm(), "ComparableState.canonicalForm"));
   }
 
-  private static Captured adapt(StateSnapshot taken, String source) {
+  static Captured adapt(StateSnapshot taken, String source) {
     if (taken == null) {
       throw new IllegalStateException(source + " returned null instead of a StateSnapshot");
     }

@@ -337,7 +337,7 @@ final class TargetMembership {
           Reason.SAME_DIRECTORY,
           old.peer()
               + " still answers and cannot replace itself: restart it with an empty "
-              + "directory, or give the new node another ID");
+              + "directory and without its old database, or give the new node another ID");
     } else if (pendingReplacement != null
         && (connected == null
             || connected.incarnation().equals(pendingReplacement.incarnation()))) {

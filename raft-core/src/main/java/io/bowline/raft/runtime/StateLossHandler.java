@@ -72,7 +72,8 @@ final class StateLossHandler {
               + ", and the log found at startup begins after index "
               + compactedAtStart
               + "), and the group has no other voter to restore from. If the state machine has"
-              + " a database, check that this is the right one: see docs/operations/damaged-log.md";
+              + " a database, check that this is the right one: see"
+              + " docs/operations/recover.md#a-survivor-with-a-database";
       haltHandler.halt(reason, new StorageException(reason));
     } else {
       observer.onStateLost();

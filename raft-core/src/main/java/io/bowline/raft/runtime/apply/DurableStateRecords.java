@@ -116,7 +116,8 @@ final class DurableStateRecords {
 
   private static final String REMEDY =
       "provide the state that belongs to this data directory. Do not delete this one, because it "
-          + "may be the only copy: see docs/operations/members.md#replace-a-database";
+          + "may be the only copy: see docs/operations/members.md#replace-a-database. If no other "
+          + "member has the state, see docs/operations/recover.md#back-up-a-stopped-database";
 
   private List<StateRecord> load() throws StorageException {
     try {
@@ -128,7 +129,21 @@ final class DurableStateRecords {
     }
   }
 
-  private @Nullable SnapshotMeta position(List<StateRecord> stored) throws StorageException {
+  /**
+   * The decoded position record.
+   *
+   * @param incomplete whether the state may be partly restored, which voids all but the ID
+   * @param changed the entry of the newest membership, or zero for the initial one
+   */
+  record Position(
+      boolean incomplete, EntryId last, long time, EntryId changed, FoundingId bootstrapId) {}
+
+  /**
+   * Decodes the position record, or returns null if there are no records.
+   *
+   * @throws IllegalArgumentException if the records are malformed
+   */
+  static @Nullable Position readPosition(List<StateRecord> stored) throws StorageException {
     ByteBuffer in = find(POSITION, stored);
     if (in == null) {
       if (!stored.isEmpty()) {
@@ -152,18 +167,33 @@ final class DurableStateRecords {
     EntryId last = new EntryId(in.getLong(), in.getLong());
     long time = in.getLong();
     EntryId changed = new EntryId(in.getLong(), in.getLong());
-    // A rebuilt replica learns its bootstrap ID only when it has joined, and then overwrites the
-    // state.
-    if (!incomplete || storage.identity().founding().id() != null) {
-      requireBootstrapId(new FoundingId(in.getLong(), in.getLong()), last);
-    }
-    Membership first = storage.identity().founding().record();
-    if (incomplete || first == null) {
+    return new Position(
+        incomplete, last, time, changed, new FoundingId(in.getLong(), in.getLong()));
+  }
+
+  /** Decodes the membership record, which is absent until the initial membership changes. */
+  static @Nullable Membership readMembership(List<StateRecord> stored) {
+    ByteBuffer newest = find(MEMBERSHIP, stored);
+    return newest == null ? null : Membership.decode(newest);
+  }
+
+  private @Nullable SnapshotMeta position(List<StateRecord> stored) throws StorageException {
+    Position at = readPosition(stored);
+    if (at == null) {
       return null;
     }
-    ByteBuffer newest = find(MEMBERSHIP, stored);
-    membership = new MembershipAt(changed, newest == null ? first : Membership.decode(newest));
-    return new SnapshotMeta(new SnapshotId(0, 0), last, time, first, membership);
+    // A rebuilt replica learns its bootstrap ID only when it has joined, and then overwrites the
+    // state.
+    if (!at.incomplete() || storage.identity().founding().id() != null) {
+      requireBootstrapId(at.bootstrapId(), at.last());
+    }
+    Membership first = storage.identity().founding().record();
+    if (at.incomplete() || first == null) {
+      return null;
+    }
+    Membership newest = readMembership(stored);
+    membership = new MembershipAt(at.changed(), newest == null ? first : newest);
+    return new SnapshotMeta(new SnapshotId(0, 0), at.last(), at.time(), first, membership);
   }
 
   private static @Nullable ByteBuffer find(byte[] key, List<StateRecord> stored) {

@@ -174,6 +174,9 @@ final class GroupSalvage {
     }
     if (state.needsDatabase()) {
       next += "; its database is its only copy of entries up to " + state.replayStart();
+      if (action != Action.RENEW && (losesEntries() || replica.mayHaveHeldMore())) {
+        next += "; if the database is ahead of this log, " + RecoveryPlan.BACK_UP_DATABASE;
+      }
     }
     return "keeps entries up to " + last() + " and " + loss + "; " + next;
   }

@@ -30,6 +30,11 @@ import org.jspecify.annotations.Nullable;
  * Writes nothing.
  */
 final class RecoveryPlan {
+  static final String COPY_DATABASE =
+      "copy another member's database to it (docs/operations/no-leader.md#copy-a-database)";
+  static final String BACK_UP_DATABASE =
+      "make a backup of the database (docs/operations/recover.md#back-up-a-stopped-database)";
+
   /** Names the replica in refusals. */
   private final String name;
 
@@ -87,11 +92,12 @@ final class RecoveryPlan {
               + recoverable.last()
               + ", but its state machine has applied index "
               + options.applied()
-              + (!recoverable.canRebuildDatabase()
-                  ? ". Keep that database, because the directory cannot rebuild it. Recover"
-                      + " another survivor, or restore a backup"
-                  : ". Move the state machine's database aside so that the directory rebuilds it,"
-                      + " and omit --applied"));
+              + (recoverable.canRebuildDatabase()
+                  ? ". To lose the difference, move the state machine's database aside so that the"
+                      + " directory rebuilds it, and omit --applied. To keep it, "
+                  : ". Keep that database, because the directory cannot rebuild it. Recover"
+                      + " another survivor, or ")
+              + BACK_UP_DATABASE);
     }
     if (isNeeded() && recoverable.needsDatabase()) {
       requireDatabase();
@@ -108,22 +114,37 @@ final class RecoveryPlan {
       throw refused(
           Reason.NEEDS_DATABASE,
           situation
-              + ", which an unfinished restore has invalidated. Recover another survivor, or"
-              + " restore a backup");
+              + ", which an unfinished restore or rebuild has invalidated. Recover another survivor,"
+              + " or restore a backup. If no snapshot had arrived yet, you can also "
+              + BACK_UP_DATABASE);
     }
-    if (options.applied() < recoverable.replayStart()) {
-      // With --drop-tail, a value that is too low would cut the log short of the database.
-      String value =
-          options.dropsTail()
-              ? "its last applied index as --applied"
-              : "--applied " + recoverable.base().index() + ", up to which it was synced";
-      throw refused(
-          Reason.NEEDS_DATABASE,
-          situation
-              + ". If this node still has that database, keep it and give "
-              + value
-              + ". Otherwise recover another survivor, or restore a backup");
+    // Only the database knows its index, and dropping entries could cut the log short of it.
+    boolean dropsEntries = options.dropsTail() || options.givenUp() != null;
+    boolean isVouchedFor =
+        options.applied() > 0
+            ? options.applied() >= recoverable.replayStart()
+            : options.keepsDatabases() && !dropsEntries;
+    if (isVouchedFor) {
+      return;
     }
+    String remedy;
+    if (options.applied() > 0) {
+      remedy = "A database at index " + options.applied() + " is too old for this log";
+    } else if (dropsEntries) {
+      remedy =
+          "Keep that database, and give its last applied index as --applied:"
+              + " docs/operations/recover.md#a-survivor-with-a-database shows how to read it";
+    } else {
+      remedy = "If this node still has that database, keep it and add --with-databases";
+    }
+    throw refused(
+        Reason.NEEDS_DATABASE,
+        situation
+            + ". "
+            + remedy
+            + ". If this node lacks a usable database, "
+            + COPY_DATABASE
+            + ". Otherwise recover another survivor, or restore a backup");
   }
 
   private DirectoryRefusedException refused(Reason reason, String why) {
@@ -164,7 +185,8 @@ final class RecoveryPlan {
               + damage
               + "). Entries after a gap cannot be applied, so the log is usable only up to "
               + recoverable.last()
-              + ". Recover another survivor, or discard the rest with --give-up "
+              + ". If the state machine has a database, keep it, because it may hold the lost"
+              + " entries. Recover another survivor, or discard the rest with --give-up "
               + lostRange());
     }
   }

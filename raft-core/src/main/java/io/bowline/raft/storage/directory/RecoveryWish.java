@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param stopBefore an entry that halts every replica, which is dropped with all later ones; or
  *     {@code null}. Unless {@code others} prove that no replica has applied it, {@code givenUp}
  *     must confirm the dropped range
+ * @param keepsDatabases whether every selected group still has its database. This replaces {@code
+ *     applied} unless entries that may have been applied are dropped
  */
 public record RecoveryWish(
     boolean dropsTail,
@@ -35,7 +37,8 @@ public record RecoveryWish(
     String note,
     Set<NodeId> lost,
     long minTerm,
-    @Nullable EntryId stopBefore) {
+    @Nullable EntryId stopBefore,
+    boolean keepsDatabases) {
 
   /**
    * Copies the collections.
@@ -63,6 +66,20 @@ public record RecoveryWish(
       throw new IllegalArgumentException(
           "--stop-before and --drop-tail both choose the last entry to keep: give one of them");
     }
+  }
+
+  /** Creates options without {@link #keepsDatabases}. */
+  public RecoveryWish(
+      boolean dropsTail,
+      @Nullable Range givenUp,
+      long applied,
+      @Nullable String address,
+      List<Path> others,
+      String note,
+      Set<NodeId> lost,
+      long minTerm,
+      @Nullable EntryId stopBefore) {
+    this(dropsTail, givenUp, applied, address, others, note, lost, minTerm, stopBefore, false);
   }
 
   /** Creates options without a {@link #minTerm} or {@link #stopBefore}. */
@@ -108,13 +125,19 @@ public record RecoveryWish(
   /** Returns a copy with the given {@link #minTerm}. */
   public RecoveryWish withMinTerm(long term) {
     return new RecoveryWish(
-        dropsTail, givenUp, applied, address, others, note, lost, term, stopBefore);
+        dropsTail, givenUp, applied, address, others, note, lost, term, stopBefore, keepsDatabases);
   }
 
   /** Returns a copy with the given {@link #stopBefore}. */
   public RecoveryWish withStopBefore(EntryId entry) {
     return new RecoveryWish(
-        dropsTail, givenUp, applied, address, others, note, lost, minTerm, entry);
+        dropsTail, givenUp, applied, address, others, note, lost, minTerm, entry, keepsDatabases);
+  }
+
+  /** Returns a copy with {@link #keepsDatabases} set. */
+  public RecoveryWish withDatabases() {
+    return new RecoveryWish(
+        dropsTail, givenUp, applied, address, others, note, lost, minTerm, stopBefore, true);
   }
 
   /** The indexes from {@code first} to {@code last}, both included. */

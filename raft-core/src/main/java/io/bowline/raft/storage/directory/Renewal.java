@@ -86,7 +86,9 @@ public final class Renewal {
 
   private static Founding joining(String name, Identity old, RecoverableState recoverable)
       throws DirectoryRefusedException {
-    String remedy = ": move it aside, and let the node join with an empty directory";
+    String remedy =
+        ": once the other members serve, move it and any database aside, and let the node join"
+            + " with an empty directory";
     Founding founding = old.founding();
     Membership record = founding.record();
     if (recoverable.damage() != null) {

@@ -285,7 +285,10 @@ final class SurvivorCheck {
               + ", but "
               + describe(other)
               + (order == 0 ? " too, and wins the tie" : "")
-              + ": recover that one instead, then join its group");
+              + ": recover that one instead, then join its group"
+              + (other.state().needsDatabase()
+                  ? ". If that one has lost its database, first " + RecoveryPlan.COPY_DATABASE
+                  : ""));
     }
   }
 

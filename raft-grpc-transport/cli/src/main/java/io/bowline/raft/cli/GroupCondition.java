@@ -157,6 +157,13 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
                 answer -> answer.address().equals(member.getAddress()) && !isUntrusted(answer));
   }
 
+  /** A database is synced before each snapshot, so an intact one is never older than that. */
+  private static boolean lacksItsDatabase(GroupView view) {
+    return view.hasDatabaseBytes()
+        && view.getApplied() < view.getSnapshotIndex()
+        && view.getSnapshotWorkCount() == 0;
+  }
+
   /** Explains why no leader of the group has answered, and gives the next step. */
   String describeNoLeader() {
     Survey.Seen follower = followerOfUnreachedLeader().orElse(null);
@@ -182,6 +189,21 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
           + missing
           + "). Confirm from a member's machine that they are down, and start them with their data. If they are lost permanently, use bowline recover: "
           + "see docs/operations/recover.md";
+    }
+    List<String> withoutState =
+        reports.stream()
+            .filter(
+                seen -> isMember(seen) && !isHalted(seen.group()) && lacksItsDatabase(seen.group()))
+            .map(seen -> seen.host().getNode())
+            .sorted()
+            .toList();
+    if (!withoutState.isEmpty()) {
+      return problem
+          + ", and the databases of "
+          + String.join(", ", withoutState)
+          + " are lost or older than their logs, so those nodes cannot lead. Start any stopped"
+          + " voters. If that does not help, copy an intact member's database to one of them: see"
+          + " docs/operations/no-leader.md#copy-a-database";
     }
     return problem
         + " among the reachable nodes"

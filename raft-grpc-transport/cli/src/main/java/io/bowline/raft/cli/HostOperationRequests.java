@@ -73,7 +73,7 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
           id
               + " does not answer at "
               + address
-              + ": start it there with an empty directory. If it is running, add an address that this"
+              + ": start it there with an empty directory and empty databases. If it is running, add an address that this"
               + " machine can reach to --nodes");
     }
     ReplaceHostRequest.Builder body = ReplaceHostRequest.newBuilder().putAllPeers(members);

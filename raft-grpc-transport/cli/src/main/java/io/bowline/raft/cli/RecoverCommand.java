@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
     description = {
       "Recovers a group that has permanently lost its majority, or that one command halts.",
       "This node becomes the only member. Writes that only other members stored are" + " lost.",
-      "Stop the surviving members and copy the directory first; see docs/operations/recover.md.",
+      "Stop the surviving members and copy the directory and any database first; see docs/operations/recover.md.",
       "Exit code: 0 recovered, 1 refused (nothing changed), 2 read or write error."
     })
 final class RecoverCommand implements Callable<Integer> {
@@ -42,8 +42,9 @@ final class RecoverCommand implements Callable<Integer> {
       """
         RECOVERED. Writes that only the other members had are LOST, acknowledged or not.
         Old members and old clients are refused from now on. Never start a majority of the old
-        members again: they would serve as a second group. Start this node, restart its clients,
-        and add others with empty directories.""";
+        members again: they would serve as a second group. Start this node with any database that
+        it has, and restart its clients. Once it serves, add others with empty directories and
+        empty databases.""";
   private static final String AFTER_STOP_BEFORE =
       """
         RECOVERED. The plan above lists the dropped entries and whether any may have been acknowledged.
@@ -96,6 +97,13 @@ final class RecoverCommand implements Callable<Integer> {
           "For a state machine that persists its own state: the last log index that"
               + " it has stored. Entries up to this index are never dropped.")
   long applied;
+
+  @Option(
+      names = "--with-databases",
+      description =
+          "Confirm that every selected group still has its database. With --drop-tail or"
+              + " --give-up, give --applied instead.")
+  boolean keepsDatabases;
 
   @Option(
       names = "--give-up",
@@ -176,7 +184,8 @@ final class RecoverCommand implements Callable<Integer> {
           note,
           lostIds,
           minTerm,
-          stopBefore == null ? null : parseEntry(stopBefore));
+          stopBefore == null ? null : parseEntry(stopBefore),
+          keepsDatabases);
     } catch (IllegalArgumentException e) {
       throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
     }

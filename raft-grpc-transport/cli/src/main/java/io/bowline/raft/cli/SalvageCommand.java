@@ -34,7 +34,8 @@ final class SalvageCommand implements Callable<Integer> {
       """
         SALVAGED. For renewed groups that have lost their majority, run bowline recover --lost
         on the new directory. Then start the host on it, run bowline admin replace-host for the
-        other renewed groups, and restart the clients of recovered groups.""";
+        other renewed groups, and restart the clients of recovered groups. Keep every database:
+        if a group refuses to start because of its own, see docs/operations/damaged-log.md.""";
 
   @Parameters(
       index = "0",

@@ -444,11 +444,15 @@ class MetadataSnapshotTest {
 
   /** Returns the refusal, or null if the group was recovered. */
   private @Nullable Reason recover(Machine survivor, long applied) throws IOException {
-    RecoveryWish options = new RecoveryWish(false, null, applied, null, List.of(), "test");
+    return recover(survivor, new RecoveryWish(false, null, applied, null, List.of(), "test"));
+  }
+
+  private @Nullable Reason recover(Machine survivor, RecoveryWish options) throws IOException {
     Disk disk = survivor.disk.process();
     Path directory = cluster.directory(GROUP);
     if (cluster.layout == Layout.HOST_DIRECTORY) {
-      return HostRecovery.recover(disk, directory, List.of(GROUP), options, random, result -> {})
+      List<GroupId> groups = options.keepsDatabases() ? List.of() : List.of(GROUP);
+      return HostRecovery.recover(disk, directory, groups, options, random, result -> {})
           .get(0)
           .refusal();
     }
@@ -473,6 +477,35 @@ class MetadataSnapshotTest {
     cluster.write(GROUP, "after the recovery");
 
     assertThat(files(survivor).keptFull()).as("a sole voter's own copy").isNotEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void oneOptionVouchesForTheDatabasesOfAllGroups(Layout layout) throws IOException {
+    start(layout, 3);
+    Machine survivor = follower();
+    cluster.machines.forEach(this::powerCut);
+
+    assertThat(recover(survivor, RecoveryWish.keepingAll("test").withDatabases().withMinTerm(9)))
+        .isNull();
+    survivor.start();
+
+    cluster.write(GROUP, "after the recovery");
+  }
+
+  @Test
+  void refusalsNameTheCopyOfADatabaseAndNeverGuessItsIndex() throws IOException {
+    start(Layout.GROUP_DIRECTORY, 3);
+    Machine survivor = follower();
+    cluster.machines.forEach(Machine::crash);
+    RecoveryWish dropTail = new RecoveryWish(true, null, 0, null, List.of(), "test");
+
+    assertThat(planRefusal(survivor, null, 0))
+        .contains("--with-databases", "copy another member's database")
+        .doesNotContain("--applied");
+    assertThat(planRefusal(survivor, null, 1)).contains("index 1 is too old");
+    assertThat(planRefusal(survivor, null, 1_000_000)).contains("make a backup of the database");
+    assertThat(recover(survivor, dropTail.withDatabases())).isEqualTo(Reason.NEEDS_DATABASE);
   }
 
   @ParameterizedTest

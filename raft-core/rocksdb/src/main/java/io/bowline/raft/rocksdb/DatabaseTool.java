@@ -1,0 +1,71 @@
+package io.bowline.raft.rocksdb;
+
+import io.bowline.raft.DurableState;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.storage.snapshot.SnapshotPace;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * The command that prints a stopped database's last entry, or turns the database into a backup.
+ * Runbooks name this class. It is not in the {@code bowline} CLI, because it must run with the
+ * service's own version of RocksDB.
+ */
+final class DatabaseTool {
+  private static final int PROGRESS_SHIFT = 28; // reports every 256 MiB
+
+  private DatabaseTool() {}
+
+  public static void main(String[] args) {
+    System.exit(run(System.out, args));
+  }
+
+  /** Returns the exit code: 0 done, 1 refused or failed, 2 wrong usage. */
+  static int run(PrintStream out, String... args) {
+    boolean hasLevels = args.length == 4 && (args[2] + " " + args[3]).matches("\\d{1,9} \\d{1,9}");
+    if (args.length != 1 && args.length != 2 && !hasLevels) {
+      out.println("Usage: DatabaseTool DATABASE [BACKUP [FEATURE_LEVEL APPLICATION_LEVEL]]");
+      return 2;
+    }
+    Path directory = Path.of(args[0]);
+    // Opening would create a database.
+    if (!Files.exists(directory.resolve("CURRENT"))) {
+      out.println(directory + " holds no RocksDB database: check the path");
+      return 1;
+    }
+    try (var state = RocksStateMachine.<Object, Object>open(directory, (command, tx) -> command)) {
+      EntryId last = DurableState.lastApplied(state);
+      out.println("The database has applied index " + last.index() + ", term " + last.term() + ".");
+      if (args.length > 1) {
+        GroupSettings initial =
+            hasLevels
+                ? GroupSettings.defaults()
+                    .withLevels(Integer.parseInt(args[2]), Integer.parseInt(args[3]))
+                : null;
+        // The records alone reveal an incomplete restore, because the snapshots omit them.
+        DurableState.backUp(state, null, initial, Path.of(args[1]), progress(out));
+        out.printf(
+            "Wrote %s. Restoring it LOSES all writes after index %d, acknowledged or not.%n",
+            args[1], last.index());
+      }
+      return 0;
+    } catch (Exception e) {
+      out.println(e instanceof IOException ? e.getMessage() : e);
+      return 1;
+    }
+  }
+
+  private static SnapshotPace progress(PrintStream out) {
+    long[] total = {0};
+    return bytes -> {
+      long before = total[0];
+      total[0] += bytes;
+      if (total[0] >> PROGRESS_SHIFT > before >> PROGRESS_SHIFT) {
+        out.println((total[0] >> 20) + " MiB processed, in three passes over the state");
+      }
+    };
+  }
+}

@@ -1,0 +1,40 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.HostView;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Test;
+
+class GroupConditionTest {
+  private static final List<String> NODES = List.of("n1", "n2", "n3");
+
+  /** Returns the condition of three voters without a leader, after changing each node's report. */
+  private static GroupCondition condition(BiConsumer<String, GroupView.Builder> change) {
+    Survey survey = new Survey(NODES.stream().map(id -> answer(id, change)).toList());
+    return new GroupCondition(survey, Objects.requireNonNull(survey.groups().get("g")));
+  }
+
+  private static Survey.Answer answer(String id, BiConsumer<String, GroupView.Builder> change) {
+    GroupView.Builder group =
+        GroupView.newBuilder().setGroup("g").setFounding("f").setSnapshotIndex(90).setApplied(95);
+    NODES.forEach(member -> group.addMembersBuilder().setId(member).setRole("VOTER"));
+    change.accept(id, group);
+    return new Survey.Answer(
+        id + ":1", HostView.newBuilder().setNode(id).addGroups(group).build(), "", 0);
+  }
+
+  @Test
+  void missingLeaderIsExplainedByLostDatabasesOnlyIfTheyAreLost() {
+    GroupCondition intact = condition((id, view) -> view.setDatabaseBytes(1));
+    GroupCondition lost =
+        condition((id, view) -> view.setDatabaseBytes(0).setApplied(id.equals("n3") ? 95 : 0));
+
+    assertThat(intact.describeNoLeader()).doesNotContain("database");
+    assertThat(lost.describeNoLeader()).contains("databases of n1, n2 ", "#copy-a-database");
+  }
+}
