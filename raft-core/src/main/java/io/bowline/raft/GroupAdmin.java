@@ -47,6 +47,17 @@ public final class GroupAdmin {
   }
 
   /**
+   * Returns the operations of a host, which needs no open group to call itself.
+   *
+   * @param host the host that sends the requests
+   * @param timeout the time limit of each call; values over 365 days count as 365 days
+   * @return a new instance
+   */
+  public static GroupAdmin of(RaftHost host, Duration timeout) {
+    return new GroupAdmin(host.services.groupRequests, host.environment(), timeout);
+  }
+
+  /**
    * Creates a group by bootstrapping a replica on each initial member's host. Once every host has
    * its replica, the call waits until they have completed bootstrap (docs/design/identity.md). It
    * fails, and names the host, if a replica that is left over from a destroyed group of this name

@@ -1,14 +1,22 @@
 package com.example.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateSnapshot;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Map;
 import java.util.TreeMap;
 
 /**
  * A key-value store. The command {@code key=value} returns the previous value. A query is a key.
  */
-final class Store implements StateMachine<String, String> {
+final class Store implements StateMachine<String, String>, Snapshottable {
   private final Map<String, String> values = new TreeMap<>();
 
   @Override
@@ -23,5 +31,44 @@ final class Store implements StateMachine<String, String> {
   @Override
   public String query(String key) {
     return values.getOrDefault(key, "");
+  }
+
+  @Override
+  public StateSnapshot snapshot() {
+    // Copy now, because the lambda runs on another thread while apply() continues.
+    Map<String, String> copy = new TreeMap<>(values);
+    return stream -> {
+      DataOutputStream out = new DataOutputStream(stream);
+      out.writeInt(copy.size());
+      for (Map.Entry<String, String> entry : copy.entrySet()) {
+        write(out, entry.getKey());
+        write(out, entry.getValue());
+      }
+    };
+  }
+
+  @Override
+  public void restore(InputStream stream) throws IOException {
+    DataInputStream in = new DataInputStream(stream);
+    values.clear();
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      values.put(read(in), read(in));
+    }
+  }
+
+  /** Unlike {@code writeUTF}, this has no limit of 64 KiB. */
+  private static void write(DataOutputStream out, String text) throws IOException {
+    byte[] bytes = text.getBytes(UTF_8);
+    out.writeInt(bytes.length);
+    out.write(bytes);
+  }
+
+  private static String read(DataInputStream in) throws IOException {
+    return new String(in.readNBytes(in.readInt()), UTF_8);
+  }
+
+  /** Lets the simulator compare replicas, and check snapshots. */
+  long stateHash() {
+    return values.hashCode();
   }
 }

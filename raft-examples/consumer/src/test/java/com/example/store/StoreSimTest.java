@@ -13,6 +13,7 @@ class StoreSimTest {
         ServiceUnderTest.of(Store::new, Codec.utf8(), Codec.utf8())
             .asking(random -> "key=" + random.nextInt(100))
             .querying(random -> "key")
+            .hashedBy(Store::stateHash)
             .explainedBy(
                 "",
                 (value, put) -> put.substring("key=".length()),

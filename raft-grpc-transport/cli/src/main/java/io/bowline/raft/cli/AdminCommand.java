@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -148,6 +149,21 @@ final class AdminCommand extends MembershipChangeCommands {
   @Command(description = "Lets host ID lead groups again. Safe to repeat.")
   int undrain(@Parameters(paramLabel = "ID", description = "Node ID of the host.") String id) {
     return runOnHost(requests -> requests.setDrained(id, false));
+  }
+
+  @Command(
+      description =
+          "Permanently deletes the replica of --group, and its database, in the host directory of"
+              + " host ID. Refused unless the other voters serve without it. Safe to repeat.")
+  int destroy(
+      @Parameters(paramLabel = "ID", description = "Node ID of the host.") String id,
+      @Option(
+              names = "--confirm",
+              paramLabel = "BOOTSTRAP_ID",
+              description =
+                  "Destroy the replica with this bootstrap ID even if it may be the last copy.")
+          @Nullable String confirmed) {
+    return runOnHost(requests -> requests.destroy(id, confirmed));
   }
 
   private int runOnHost(Function<HostOperationRequests, AdminOutcome> operation) {

@@ -103,6 +103,25 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
                         best().getGroup()));
   }
 
+  /** Returns whether another node leads, and a majority of the voters serves without this node. */
+  boolean servesWithout(String node) {
+    List<MemberView> voters =
+        best().getMembersList().stream().filter(one -> !one.getRole().equals("LEARNER")).toList();
+    List<Survey.Seen> healthy =
+        reports.stream()
+            .filter(seen -> !seen.host().getNode().equals(node))
+            .filter(seen -> seen.group().getTrouble().isEmpty())
+            .toList();
+    long serving =
+        voters.stream()
+            .filter(voter -> healthy.stream().anyMatch(seen -> matches(voter, seen)))
+            .count();
+    return hasLeader()
+        && !reports.get(0).host().getNode().equals(node)
+        && voters.stream().allMatch(voter -> voter.getRole().equals("VOTER")) // not joint
+        && serving > voters.size() / 2;
+  }
+
   /** Returns whether too few voters remain to elect a leader or to change the membership. */
   boolean hasLostMajority() {
     return !hasLeader()

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Sends the admin requests that concern a whole host, and prints their progress. */
 record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration timeout) {
@@ -37,11 +38,57 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
     }
     Optional<String> target = respondingAddress(survey, id);
     if (target.isEmpty()) {
-      return AdminRequestRunner.refused(
-          "NOT_REACHED",
-          "no host answers as '" + id + "': check the ID, and name its address in --nodes");
+      return notReached(id);
     }
     return send(target.get(), AdminRequest.newBuilder().setDrain(drained), "groups drained");
+  }
+
+  private static AdminOutcome notReached(String id) {
+    return AdminRequestRunner.refused(
+        "NOT_REACHED",
+        "no host answers as '" + id + "': check the ID, and name its address in --nodes");
+  }
+
+  /**
+   * Destroys a host's replica if its group serves without it, or if the operator has confirmed its
+   * bootstrap ID. The request names that ID, so the host keeps a replica of any other group.
+   */
+  AdminOutcome destroy(String id, @Nullable String confirmed) {
+    if (remote.group.isEmpty()) {
+      throw remote.usageError("--group is required: name the group whose replica to destroy");
+    } else if (confirmed != null && !confirmed.matches("[0-9a-f]{32}")) {
+      throw remote.usageError("--confirm " + confirmed + ": give a bootstrap ID of 32 hex digits");
+    }
+    Survey survey = remote.survey(admin);
+    Optional<String> target = respondingAddress(survey, id);
+    if (target.isEmpty()) {
+      return survey.hosts().isEmpty() ? AdminRequestRunner.noResponse(survey) : notReached(id);
+    }
+    List<Survey.Seen> reports = survey.groups().getOrDefault(remote.group, List.of());
+    String own =
+        reports.stream()
+            .filter(seen -> seen.host().getNode().equals(id))
+            .map(seen -> seen.group().getFounding())
+            .findFirst()
+            .orElse("");
+    String bootstrapId = confirmed;
+    if (bootstrapId == null && !reports.isEmpty()) {
+      GroupCondition group = new GroupCondition(survey, reports);
+      bootstrapId = group.servesWithout(id) ? group.best().getFounding() : null;
+    }
+    if (bootstrapId == null || (!own.isEmpty() && !own.equals(bootstrapId))) {
+      return AdminRequestRunner.refused(
+          "MAY_BE_NEEDED",
+          (confirmed == null
+                  ? "no other host leads this replica's group with a healthy majority that excludes "
+                      + id
+                      + ", so the replica may be needed. Transfer leadership, start the other"
+                      + " voters or add them to --nodes"
+                  : "the replica does not have bootstrap ID " + confirmed)
+              + ". To destroy it anyway, give --confirm "
+              + (own.isEmpty() ? "with its bootstrap ID" : own));
+    }
+    return send(target.get(), AdminRequest.newBuilder().setDestroy(bootstrapId), "");
   }
 
   /** Finds the emptied host, and gives it its peers' addresses. */

@@ -29,6 +29,27 @@ class GroupConditionTest {
   }
 
   @Test
+  void groupServesWithoutAFollowerOnlyIfTheOtherVotersAreHealthy() {
+    BiConsumer<String, GroupView.Builder> led =
+        (id, view) -> {
+          if (id.equals("n1")) {
+            view.setMayFail(1);
+          }
+        };
+    GroupCondition sick =
+        condition(led.andThen((id, view) -> view.setTrouble(id.equals("n2") ? "behind" : "")));
+    GroupCondition joint =
+        condition(led.andThen((id, view) -> view.getMembersBuilder(1).setRole("LEAVING")));
+
+    assertThat(condition(led).servesWithout("n3")).isTrue();
+    assertThat(condition(led).servesWithout("n1")).as("the leader").isFalse();
+    assertThat(condition((id, view) -> {}).servesWithout("n3")).as("no leader").isFalse();
+    assertThat(sick.servesWithout("n2")).isTrue();
+    assertThat(sick.servesWithout("n3")).isFalse();
+    assertThat(joint.servesWithout("n3")).isFalse();
+  }
+
+  @Test
   void missingLeaderIsExplainedByLostDatabasesOnlyIfTheyAreLost() {
     GroupCondition intact = condition((id, view) -> view.setDatabaseBytes(1));
     GroupCondition lost =

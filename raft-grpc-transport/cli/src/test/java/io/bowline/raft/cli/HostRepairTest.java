@@ -100,6 +100,31 @@ class HostRepairTest {
     assertThat(run("admin status", 0)).doesNotContain("n1 is drained");
   }
 
+  @Test
+  void destroyNeedsAConfirmationUnlessTheOtherVotersServe() throws RaftException {
+    assertThat(run("admin destroy n0 --group a", 1)).contains("NOT_REACHED");
+    assertThat(run("admin destroy n1", 2)).contains("--group is required");
+    assertThat(run("admin destroy n1 --group b --confirm yes", 2)).contains("32 hex digits");
+    String refusal = run("admin destroy n1 --group b", 1);
+    assertThat(refusal).contains("MAY_BE_NEEDED");
+    String bootstrapId = refusal.replaceAll("(?s).*--confirm ([0-9a-f]{32}).*", "$1");
+
+    // The restarted host has opened none of its groups.
+    HostDirectory first = start(0, "n0");
+    String wrong = " --confirm " + "1".repeat(32);
+    assertThat(run("admin destroy n1 --group b" + wrong, 1)).contains("does not have");
+    assertThat(run("admin destroy n0 --group b" + wrong, 3)).contains(bootstrapId);
+    assertThat(first.groups()).containsExactlyElementsOf(GROUPS);
+
+    await().atMost(TIMEOUT).untilAsserted(() -> run("admin destroy n0 --group a", 0));
+    assertThat(first.groups()).containsExactly(GroupId.of("b"));
+    run("admin destroy n0 --group a", 0);
+    assertThat(run("admin replace-host n0 --group a", 0)).contains("1 of its 1 groups");
+
+    run("admin destroy n1 --group b --confirm " + bootstrapId, 0);
+    assertThat(Objects.requireNonNull(hosts.get(1)).groups()).containsOnlyKeys(GroupId.of("a"));
+  }
+
   private String replaceHost(String id, int exitCode) {
     return run("admin replace-host " + id, exitCode);
   }

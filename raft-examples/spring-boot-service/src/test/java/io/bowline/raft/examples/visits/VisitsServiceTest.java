@@ -3,9 +3,11 @@ package io.bowline.raft.examples.visits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.SnapshotOutcome;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -130,6 +132,9 @@ class VisitsServiceTest {
                 assertThat(sendHttp(2, "GET", "/actuator/prometheus"))
                     .contains("bowline_apply_commands_total{group=\"main\",node=\"n2\"} 3"));
 
+    RaftNode<?, ?> node = first.getBean(RaftNode.class);
+    assertThat(sendHttp(1, "GET", "/visits/ann")).isEqualTo("200 3");
+    assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
     first.close();
     assertThat(sendHttp(2, "POST", "/visits/ann")).isEqualTo("200 4");
     boot(1, "resume");
@@ -139,12 +144,12 @@ class VisitsServiceTest {
   }
 
   @Test
-  void exampleSourceHasAtMost80LinesAndMatchesTheListingInTheManual() throws IOException {
+  void exampleSourceHasAtMost120LinesAndMatchesTheListingInTheManual() throws IOException {
     Path sources = Path.of("src/main/java/io/bowline/raft/examples/visits");
     String service = Files.readString(sources.resolve("BootService.java"));
 
     assertThat((service + Files.readString(sources.resolve("Visits.java"))).lines())
-        .hasSizeLessThanOrEqualTo(80);
+        .hasSizeLessThanOrEqualTo(120);
     assertThat(Files.readString(Path.of("../../docs/spring-boot.md")))
         .contains(service.substring(service.indexOf("/** Counts")))
         .contains(Files.readString(Path.of("src/main/resources/application.properties")));

@@ -150,6 +150,9 @@ public final class AdminService {
               stream);
         } else if (request.hasDrain()) {
           setDrained(named);
+        } else if (request.hasDestroy()) {
+          logRequest(named);
+          HostOperationRunner.destroy(served, request, stream);
         } else if (request.hasRestore()) {
           logRequest(named);
           restores.begin(context.local.cluster(), served, request, stream);

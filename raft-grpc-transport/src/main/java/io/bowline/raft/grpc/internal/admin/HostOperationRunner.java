@@ -1,22 +1,25 @@
 package io.bowline.raft.grpc.internal.admin;
 
+import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminReply;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.grpc.proto.HostProgress;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostDrain;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.NodeId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Replaces, drains or undrains a host for an operator, and streams the progress. */
+/** Runs an operator's requests that need no open group, and streams their progress. */
 final class HostOperationRunner {
   private static final int MAX_LISTED_PROBLEMS = 10;
 
@@ -48,6 +51,22 @@ final class HostOperationRunner {
     stream.onEnd(() -> call.cancel(false));
     CompletableFuture<?> unused =
         call.thenAccept(result -> stream.finish(outcome(host.node(), result)));
+  }
+
+  static void destroy(RaftHost host, AdminRequest request, AdminReplyStream stream) {
+    GroupId group = GroupId.of(request.getGroup());
+    CompletableFuture<?> unused =
+        GroupAdmin.of(host, timeout(request))
+            .destroy(group, FoundingId.parse(request.getDestroy()), List.of(host.node()))
+            .thenAccept(
+                result ->
+                    stream.finish(
+                        result.isDone()
+                            ? AdminCodec.done(host.node() + " has no replica of group " + group)
+                            // A timeout or a failed cleanup may follow the deletion.
+                            : AdminOutcome.newBuilder()
+                                .setKind(AdminOutcome.Kind.UNKNOWN)
+                                .setMessage(String.join("; ", result.problems().values()))));
   }
 
   private static Duration timeout(AdminRequest request) {
