@@ -195,6 +195,7 @@ final class LogCommand {
 
   private void print(StoredGroup group) {
     ResultFields.of(group.identity())
+        .add("founding", String.valueOf(group.identity().founding().id()))
         .add("fenced", group.identity().fence() != null)
         .add("term", group.ballot().term())
         .add("first", group.log().before().index() + 1)

@@ -106,6 +106,7 @@ class LogGroupsCommandTest {
         .satisfiesExactly(
             line -> assertThat(line).contains("group orders", "term 1", "first 1  last 2"),
             line -> assertThat(line).contains("group stock", "state complete", "fenced false"));
+    assertThat(listed.out()).containsPattern("founding [0-9a-f]{32}");
     assertThat(CommandOutput.of("log", "groups", "--json", temp.toString()).out())
         .startsWith("{\"node\":\"n1\",\"group\":\"orders\"");
     assertThat(temp.resolve("identity")).hasBinaryContent(identity);
