@@ -2,17 +2,17 @@ package io.bowline.raft.testkit;
 
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.testkit.cluster.settings.HostSettings;
-import io.bowline.raft.testkit.cluster.settings.ScriptedCase;
+import io.bowline.raft.testkit.cluster.settings.RunCatalog;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.faults.Nemesis;
-import io.bowline.raft.testkit.groups.LivenessRun;
-import io.bowline.raft.testkit.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +45,9 @@ public record RunPlan(
 
   /** The maximum number of clients in a run. */
   public static final int MAX_CLIENTS = ClusterSettings.MAX_CLIENTS;
+
+  private static final Pattern SCRIPT_SIZE =
+      Pattern.compile("nodes=(\\d+) clients=(\\d+) length=(\\d+)s");
 
   /**
    * Validates the components.
@@ -90,26 +93,11 @@ public record RunPlan(
 
   /**
    * Returns a plan that enables all categories of fault and derives everything else, such as
-   * cluster size and run length, from the seed.
+   * cluster size and run length, from the seed. With the built-in service and no further setting,
+   * the seed may also choose a scripted case or a run with many groups.
    */
   public static RunPlan of(long seed) {
     return new RunPlan(seed, 0, 0, EnumSet.allOf(FaultArea.class), null, Long.MAX_VALUE, null);
-  }
-
-  /**
-   * Returns whether this plan also runs a second simulation, of hosts with many Raft groups, after
-   * the usual one. This applies to one seed in 32, provided that the cluster size is random and all
-   * fault categories are enabled.
-   */
-  boolean hasManyGroups() {
-    return allowsExtraRuns() && ManyGroupsRun.isSelectedFor(seed);
-  }
-
-  /**
-   * Returns whether this plan also checks liveness during a lasting fault, in a separate cluster.
-   */
-  boolean hasLivenessRun() {
-    return allowsExtraRuns() && LivenessRun.isSelectedFor(seed);
   }
 
   /**
@@ -123,13 +111,22 @@ public record RunPlan(
             : Nemesis.needsRebuilding(schedule));
   }
 
-  /** Returns the scripted case that this plan also runs, in a separate cluster, or null. */
-  @Nullable ScriptedCase scriptedCase() {
-    return allowsExtraRuns() ? ScriptedCase.of(seed) : null;
+  /** Returns whether the plan fixes nothing but the seed, which then chooses the kind of run. */
+  boolean isOpen() {
+    return equals(of(seed));
   }
 
-  private boolean allowsExtraRuns() {
-    return nodes == 0 && areas.size() == FaultArea.values().length;
+  /** Returns the plan of the scripted case that the seed chooses, or else this plan. */
+  RunPlan resolve() {
+    String script = isOpen() ? RunCatalog.scriptOf(seed) : null;
+    if (script == null) {
+      return this;
+    }
+    MatchResult size = SCRIPT_SIZE.matcher(script).results().findFirst().orElseThrow();
+    return withNodes(Integer.parseInt(size.group(1)))
+        .withClients(Integer.parseInt(size.group(2)))
+        .withLength(Duration.ofSeconds(Long.parseLong(size.group(3))))
+        .withSchedule(FaultSchedule.parse(script));
   }
 
   /**

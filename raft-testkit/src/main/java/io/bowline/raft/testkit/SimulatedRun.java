@@ -24,7 +24,7 @@ import io.bowline.raft.testkit.cluster.healed.LivenessBound;
 import io.bowline.raft.testkit.cluster.settings.ClusterAge;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.testkit.cluster.settings.HostSettings;
-import io.bowline.raft.testkit.cluster.settings.ScriptedCase;
+import io.bowline.raft.testkit.cluster.settings.RunCatalog;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.faults.Nemesis;
 import io.bowline.raft.testkit.groups.LivenessRun;
@@ -42,7 +42,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
@@ -114,7 +113,7 @@ public final class SimulatedRun {
    * @param observer receives the run's events; {@link RunObserver#NONE} to ignore them
    */
   public SimulatedRun(RunPlan plan, RunObserver observer) {
-    this(plan, observer, Ledger.ofSeed(plan.seed()), null, true);
+    this(plan, observer, (Appendable) null);
   }
 
   /**
@@ -124,25 +123,21 @@ public final class SimulatedRun {
    * @param application the service to test
    */
   public SimulatedRun(RunPlan plan, RunObserver observer, Application<?, ?> application) {
-    this(plan, observer, application, null, false);
+    this(plan, observer, application, null);
   }
 
   /** Creates a run that writes a text trace, for debugging the simulator. */
   SimulatedRun(RunPlan plan, RunObserver observer, @Nullable Appendable text) {
-    this(plan, observer, Ledger.ofSeed(plan.seed()), text, true);
+    this(plan.resolve(), observer, Ledger.ofSeed(plan.seed()), text);
   }
 
   private SimulatedRun(
-      RunPlan plan,
-      RunObserver observer,
-      Served<?, ?> served,
-      @Nullable Appendable text,
-      boolean mayUseDatabase) {
+      RunPlan plan, RunObserver observer, Served<?, ?> served, @Nullable Appendable text) {
     this.plan = plan;
     this.simulation = new Simulation(plan.seed(), text);
     simulation.observe(observer);
     Prng database = simulation.random("database");
-    boolean usesDatabase = mayUseDatabase && database.nextInt(DATABASE_ONE_IN) == 0;
+    boolean usesDatabase = served instanceof Ledger && database.nextInt(DATABASE_ONE_IN) == 0;
     this.served = served;
     int drawn = SIZES[simulation.random("voters").nextInt(SIZES.length)];
     int nodes = plan.nodes() == 0 ? drawn : plan.nodes();
@@ -176,6 +171,12 @@ public final class SimulatedRun {
     this.nemesis = new Nemesis(cluster, plan.areas(), plan.schedule());
     cluster.history().limit(plan.maxOperations());
     cluster.operators().checks().forbidUnrequestedChanges();
+    FaultSchedule given = plan.schedule();
+    if (served instanceof Ledger
+        && given != null
+        && given.strikes().stream().noneMatch(strike -> strike.fault().area() == FaultArea.DISK)) {
+      cluster.nodes().forEach(node -> node.checks().requireFallbackSnapshot());
+    }
   }
 
   /**
@@ -184,6 +185,25 @@ public final class SimulatedRun {
    */
   public long appliedHash() {
     return cluster.referenceLog().appliedHash();
+  }
+
+  /**
+   * Returns a plan that repeats this run exactly, with the faults injected so far as its schedule.
+   * It is also available after {@link #run} has thrown.
+   *
+   * @return the plan, which has no schedule if the seed chose a run with many groups
+   */
+  public RunPlan recordedPlan() {
+    return hasManyGroups()
+        ? plan
+        : plan.withNodes(settings.initialMemberCount())
+            .withClients(settings.clients().size())
+            .withLength(length())
+            .withSchedule(nemesis.schedule());
+  }
+
+  private boolean hasManyGroups() {
+    return served instanceof Ledger && plan.isOpen() && RunCatalog.hasManyGroups(plan.seed());
   }
 
   Simulation simulation() {
@@ -220,29 +240,39 @@ public final class SimulatedRun {
    * @return the report; a failed check is recorded there instead of being thrown
    */
   public RunReport run() {
+    if (hasManyGroups()) {
+      return runManyGroups();
+    }
     SimulationFailure failure = null;
     try {
       runOrThrow();
-      ScriptedCase script = plan.scriptedCase();
-      if (served instanceof Ledger && script != null) {
-        runAlone(script);
-      }
-      if (served instanceof Ledger && plan.hasManyGroups()) {
-        new RestoredHostRun(plan.seed()).run();
-        long unused = new ManyGroupsRun(plan.seed(), null).run(simulation.marks());
-      }
-      if (served instanceof Ledger && plan.hasLivenessRun()) {
-        long unused = new LivenessRun(plan.seed(), null).run(simulation.marks());
-      }
-
     } catch (SimulationFailure seen) {
       failure = seen;
     }
-    return report(failure);
+    cluster.recordCoverage();
+    return report(simulation, failure, settings.initialMemberCount(), settings.clients().size());
+  }
+
+  private RunReport runManyGroups() {
+    Simulation own = new Simulation(plan.seed());
+    ManyGroupsRun run = new ManyGroupsRun(own);
+    SimulationFailure failure = null;
+    try {
+      switch (RunCatalog.nameOf(plan.seed())) {
+        case RunCatalog.GROUPS -> run.run();
+        case RunCatalog.RESTORED_HOST -> new RestoredHostRun(plan.seed()).run();
+        default -> {
+          long unused = new LivenessRun(plan.seed(), null).run(own.marks());
+        }
+      }
+    } catch (SimulationFailure seen) {
+      failure = seen;
+    }
+    return report(own, failure, run.hostCount(), 0);
   }
 
   /**
-   * Runs the simulation.
+   * Runs the simulation with one group.
    *
    * @throws SimulationFailure if a check fails
    */
@@ -331,25 +361,6 @@ public final class SimulatedRun {
     }
   }
 
-  private void runAlone(ScriptedCase script) {
-    FaultSchedule schedule =
-        FaultSchedule.parse(script.draw(new Prng(plan.seed()).split("script")));
-    RunPlan scenario =
-        RunPlan.of(plan.seed())
-            .withLayout(plan.layout())
-            .withNodes(script.nodes())
-            .withClients(2)
-            .withLength(Duration.ofSeconds(script.seconds()))
-            .withSchedule(schedule);
-    SimulatedRun run =
-        new SimulatedRun(
-            scenario, RunObserver.NONE, Ledger.ofSeed(plan.seed()), null, script.allowsDatabase());
-    if (schedule.strikes().stream().noneMatch(strike -> strike.fault().area() == FaultArea.DISK)) {
-      run.cluster.nodes().forEach(node -> node.checks().requireFallbackSnapshot());
-    }
-    run.runOrThrow();
-  }
-
   private Duration length() {
     Duration pinned = plan.length();
     return pinned != null
@@ -405,24 +416,20 @@ public final class SimulatedRun {
         .toList();
   }
 
-  private SortedMap<String, Long> coverageCounts() {
-    cluster.recordCoverage();
-    return simulation.marks().seen();
-  }
-
-  private RunReport report(@Nullable SimulationFailure failure) {
+  private RunReport report(
+      Simulation ended, @Nullable SimulationFailure failure, int nodes, int clients) {
     return new RunReport(
         plan.seed(),
-        simulation.trace().hash(),
-        simulation.trace().events(),
-        simulation.now(),
+        ended.trace().hash(),
+        ended.trace().events(),
+        ended.now(),
         cluster.history().calls().size(),
         new TreeMap<>(nemesis.struck()),
-        coverageCounts(),
+        ended.marks().seen(),
         nemesis.schedule(),
         failure,
-        settings.initialMemberCount(),
-        settings.clients().size());
+        nodes,
+        clients);
   }
 
   /**

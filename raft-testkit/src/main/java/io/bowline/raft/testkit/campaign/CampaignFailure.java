@@ -24,7 +24,8 @@ public record CampaignFailure(RunPlan plan, String check, long step, String mess
     return new CampaignFailure(plan, seen.check(), seen.step(), String.valueOf(seen.getMessage()));
   }
 
-  static CampaignFailure uncaught(RunPlan plan, Throwable thrown) {
+  /** Describes a run that threw an unexpected exception. */
+  public static CampaignFailure uncaught(RunPlan plan, Throwable thrown) {
     StringWriter text = new StringWriter();
     thrown.printStackTrace(new PrintWriter(text, true));
     return new CampaignFailure(plan, UNCAUGHT, 0, text.toString());

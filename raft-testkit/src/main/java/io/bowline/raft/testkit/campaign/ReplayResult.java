@@ -4,7 +4,6 @@ import io.bowline.raft.testkit.Application;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.SimulatedRun;
-import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import org.jspecify.annotations.Nullable;
@@ -12,14 +11,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The parts of a run's result that {@link Shrinker} needs.
  *
- * @param schedule the injected faults, or {@code null} if the run threw an unexpected exception
+ * @param recorded see {@link SimulatedRun#recordedPlan}
+ * @param operations the number of requests, or a large number if the run threw
  */
-record ReplayResult(
-    @Nullable CampaignFailure failure,
-    @Nullable FaultSchedule schedule,
-    int nodes,
-    int clients,
-    long operations) {
+record ReplayResult(@Nullable CampaignFailure failure, RunPlan recorded, long operations) {
+  private static final long UNKNOWN_OPERATIONS = 1 << 16;
 
   static ReplayResult of(RunPlan plan) {
     return of(plan, new SimulatedRun(plan, RunObserver.NONE));
@@ -35,12 +31,11 @@ record ReplayResult(
       SimulationFailure seen = report.failure();
       return new ReplayResult(
           seen == null ? null : CampaignFailure.of(plan, seen),
-          report.schedule(),
-          report.nodes(),
-          report.clients(),
+          run.recordedPlan(),
           report.operations());
     } catch (RuntimeException | Error thrown) {
-      return new ReplayResult(CampaignFailure.uncaught(plan, thrown), null, 0, 0, 0);
+      return new ReplayResult(
+          CampaignFailure.uncaught(plan, thrown), run.recordedPlan(), UNKNOWN_OPERATIONS);
     }
   }
 }

@@ -86,7 +86,7 @@ public final class Shrinker {
    * @param failure the failure and plan of the smallest failing run
    * @param strikesBefore the number of faults in the original run
    * @param replays the number of replays performed
-   * @param reproduced false if the recorded faults did not reproduce the failure, in which case the
+   * @param reproduced false if the run had many groups or is not deterministic, in which case the
    *     plan is unchanged
    */
   public record Shrunk(
@@ -96,13 +96,12 @@ public final class Shrinker {
   public Shrunk shrink() {
     replays++;
     ReplayResult first = replayer.apply(found.plan());
-    FaultSchedule schedule = first.schedule();
+    RunPlan recorded = first.recorded();
+    FaultSchedule schedule = recorded.schedule();
     if (schedule == null) {
       return new Shrunk(found, 0, replays, false);
     }
     operations = first.operations();
-    RunPlan recorded =
-        found.plan().withNodes(first.nodes()).withClients(first.clients()).withSchedule(schedule);
     int strikes = schedule.strikes().size();
     if (!tryCandidate(recorded, "the recorded faults")) {
       return new Shrunk(found, strikes, replays, false);

@@ -210,21 +210,15 @@ final class FaultGenerator {
 
   private void scheduleNext(
       long meanNanos, Supplier<Fault> fault, double minSeconds, double maxSeconds) {
-    simulation.world(
+    nemesis.at(
         simulation.now() + random.exponential(meanNanos),
-        -1,
-        "nemesis",
         () -> {
-          if (!nemesis.isStopped()) {
-            if (!cluster
-                .faultFreePhases()
-                // Skip a fault that is due during a period without faults. Postponed faults would
-                // all hit at once when that period ends.
-                .faultsSuppressed()) {
-              nemesis.inject(fault.get(), randomDurationNanos(minSeconds, maxSeconds));
-            }
-            scheduleNext(meanNanos, fault, minSeconds, maxSeconds);
+          // Skip a fault that is due during a period without faults. Postponed faults would all hit
+          // at once when that period ends.
+          if (!cluster.faultFreePhases().faultsSuppressed()) {
+            nemesis.inject(fault.get(), randomDurationNanos(minSeconds, maxSeconds));
           }
+          scheduleNext(meanNanos, fault, minSeconds, maxSeconds);
         });
   }
 
@@ -235,10 +229,8 @@ final class FaultGenerator {
       double minSeconds,
       double maxSeconds) {
     if (enabled) {
-      simulation.world(
+      nemesis.at(
           simulation.now() + random.exponential(meanNanos),
-          -1,
-          "nemesis",
           () ->
               cluster
                   .faultFreePhases()

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
+import io.bowline.raft.testkit.simulation.Event;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Prng;
@@ -87,12 +88,28 @@ public final class Nemesis {
         inject(strike.fault(), strike.lengthNanos());
         continue;
       }
-      simulation.world(
-          strike.atNanos(),
-          -1,
-          strike.fault().kind(),
-          () -> inject(strike.fault(), strike.lengthNanos()));
+      at(strike.atNanos(), () -> inject(strike.fault(), strike.lengthNanos()));
     }
+  }
+
+  /**
+   * Schedules a step that chooses or injects a fault. It must change the cluster only through
+   * {@link #inject}, because a replay repeats nothing else.
+   */
+  void at(long time, Runnable step) {
+    simulation.at(
+        time,
+        new Event(Event.Kind.INJECTION, -1) {
+          @Override
+          public void happen() {
+            step.run();
+          }
+
+          @Override
+          public boolean isCancelled() {
+            return stopped;
+          }
+        });
   }
 
   /**
@@ -109,17 +126,13 @@ public final class Nemesis {
               MIN_PHASE_TIMEOUTS * electionTimeout, MAX_PHASE_TIMEOUTS * electionTimeout);
       long latest = Math.max(1, runNanos / phases - length);
       long at = phase * runNanos / phases + random.nextLong(latest);
-      simulation.world(at, -1, "nemesis", () -> inject(new CalmFault.Calm(), length));
+      at(at, () -> inject(new CalmFault.Calm(), length));
     }
   }
 
   /** Stops injecting faults. Active faults are still undone when they expire. */
   public void stop() {
     stopped = true;
-  }
-
-  boolean isStopped() {
-    return stopped;
   }
 
   private void recordCoverage() {

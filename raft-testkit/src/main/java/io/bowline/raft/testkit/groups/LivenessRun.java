@@ -107,11 +107,6 @@ public final class LivenessRun {
     this.firstGroup = groups.values().iterator().next();
   }
 
-  /** Returns whether a campaign adds this run to the seed's ordinary run: for one seed in two. */
-  public static boolean isSelectedFor(long seed) {
-    return (Prng.mix(seed) & 1) == 1;
-  }
-
   /**
    * Runs the simulation. Call at most once.
    *

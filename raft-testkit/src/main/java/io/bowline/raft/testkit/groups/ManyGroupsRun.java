@@ -2,17 +2,14 @@ package io.bowline.raft.testkit.groups;
 
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.testkit.network.NetworkSettings;
-import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,35 +41,24 @@ public final class ManyGroupsRun {
   private final GroupOperator operator;
   private final MultiGroupFaultInjector faults;
 
-  /**
-   * Prepares the run for a seed.
-   *
-   * @param text receives one trace line per event; may be null
-   */
-  public ManyGroupsRun(long seed, @Nullable Appendable text) {
-    this.simulation = new Simulation(seed, text);
+  public ManyGroupsRun(Simulation simulation) {
+    this.simulation = simulation;
     this.cluster = new MultiGroupCluster(simulation);
     this.workload = new BurstWorkload(cluster);
     this.operator = new GroupOperator(cluster);
     this.faults = new MultiGroupFaultInjector(cluster, operator);
   }
 
-  /**
-   * Returns whether this multi-group simulation runs in addition to the ordinary simulation of the
-   * seed, which is true for one seed in 32.
-   */
-  public static boolean isSelectedFor(long seed) {
-    return (Prng.mix(seed) & 31) == 0;
+  public int hostCount() {
+    return cluster.hosts.size();
   }
 
   /**
    * Runs the simulation. Call at most once.
    *
-   * @param marks receives the coverage points reached
-   * @return the trace hash
    * @throws io.bowline.raft.testkit.simulation.SimulationFailure if a check fails
    */
-  public long run(Marks marks) {
+  public void run() {
     cluster.hosts.forEach(SimulatedHost::start);
     workload.begin();
     faults.begin();
@@ -99,10 +85,6 @@ public final class ManyGroupsRun {
         .hitIf(
             cluster.hosts.stream().anyMatch(SimulatedHost::hasFreedASegment),
             MultiGroupCoverage.SHARED_SEGMENT_FREED);
-    Set<String> seen = simulation.marks().seen().keySet();
-    Stream.of(MultiGroupCoverage.values())
-        .forEach(mark -> marks.hitIf(seen.contains(mark.text()), mark));
-    return simulation.trace().hash();
   }
 
   /** Checks that each group commits another write and that all replicas catch up. */

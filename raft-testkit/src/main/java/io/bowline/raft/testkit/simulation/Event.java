@@ -15,7 +15,13 @@ public abstract class Event {
     DELIVERY(4),
     CONNECTION(5),
     CLIENT(6),
-    WORLD(7);
+    WORLD(7),
+    /**
+     * A step of the fault injector. It runs before the other events of its instant, draws no random
+     * number and stays out of the hash, so that recorded faults repeat a run without the steps that
+     * generated them.
+     */
+    INJECTION(8);
 
     private final int code;
 

@@ -22,7 +22,8 @@ final class EventQueue {
   }
 
   void add(Event event, long time) {
-    event.setOrder(time, ties.nextLong(), sequence++);
+    long tie = event.kind() == Event.Kind.INJECTION ? Long.MIN_VALUE : ties.nextLong();
+    event.setOrder(time, tie, sequence++);
     if (size == heap.length) {
       heap = Arrays.copyOf(heap, size * 2);
     }

@@ -205,8 +205,10 @@ public final class Simulation {
   }
 
   private void step(Event event) {
-    trace.event(event);
-    counts.event(event);
+    if (event.kind() != Event.Kind.INJECTION) {
+      trace.event(event);
+      counts.event(event);
+    }
     if (capturingLogs) {
       event.happen();
     } else {

@@ -44,7 +44,7 @@ class ShrinkerTest {
         plan.schedule() == null ? plan.withNodes(5).withClients(4).withSchedule(RECORDED) : plan;
     CampaignFailure failure =
         rule.test(full) ? new CampaignFailure(plan, "LIVENESS", 1, "stuck") : null;
-    return new ReplayResult(failure, full.schedule(), full.nodes(), full.clients(), 300);
+    return new ReplayResult(failure, full, 300);
   }
 
   private static List<String> kinds(RunPlan plan) {
@@ -111,8 +111,7 @@ class ShrinkerTest {
     ReplayResult replay = replay(plan, rule);
     CampaignFailure other = new CampaignFailure(plan, "ELECTION_SAFETY", 1, "another");
     @Nullable CampaignFailure failure = replay.failure() == null ? other : replay.failure();
-    return new ReplayResult(
-        failure, replay.schedule(), replay.nodes(), replay.clients(), replay.operations());
+    return new ReplayResult(failure, replay.recorded(), replay.operations());
   }
 
   @Test

@@ -2,12 +2,14 @@ package io.bowline.raft.testkit.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.simulation.Simulation;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,14 +24,14 @@ class ManyGroupsRunTest {
   void seedsPassAllChecksAndReachAllCoveragePoints() throws IOException {
     String[] seeds = System.getProperty("groups.seeds", "1-24").split("-", 2);
     String trace = System.getProperty("groups.trace");
-    Marks marks = new Marks();
+    Set<String> seen = new TreeSet<>();
     try (Writer text = trace == null ? null : Files.newBufferedWriter(Path.of(trace))) {
       for (long seed = Long.decode(seeds[0]); seed <= Long.decode(seeds[1]); seed++) {
-        long unused = new ManyGroupsRun(seed, text).run(marks);
+        seen.addAll(run(new Simulation(seed, text)).marks().seen().keySet());
       }
     }
 
-    assertThat(marks.seen().keySet())
+    assertThat(seen)
         .containsAll(
             trace != null
                 ? List.of()
@@ -38,7 +40,12 @@ class ManyGroupsRunTest {
 
   @Test
   void sameSeedGivesSameTraceHash() {
-    assertThat(new ManyGroupsRun(7, null).run(new Marks()))
-        .isEqualTo(new ManyGroupsRun(7, null).run(new Marks()));
+    assertThat(run(new Simulation(7)).trace().hash())
+        .isEqualTo(run(new Simulation(7)).trace().hash());
+  }
+
+  private static Simulation run(Simulation simulation) {
+    new ManyGroupsRun(simulation).run();
+    return simulation;
   }
 }

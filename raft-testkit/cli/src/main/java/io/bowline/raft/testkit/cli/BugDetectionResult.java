@@ -21,6 +21,8 @@ import java.util.zip.CRC32;
  * @param slow whether the search stopped early, as it does when the first block takes over a
  *     minute, or only one block was requested
  * @param message the first failure's message
+ * @param seed the seed that detected the bug in the first block
+ * @param aimed whether the search ran only the rare kind of run that the bug names
  */
 record BugDetectionResult(
     String id,
@@ -29,11 +31,14 @@ record BugDetectionResult(
     List<Long> seeds,
     List<Double> seconds,
     boolean slow,
-    String message) {
+    String message,
+    long seed,
+    boolean aimed) {
 
   /** Returns the state of a search that has not started. */
   static BugDetectionResult untried(SeededBug bug) {
-    return new BugDetectionResult(bug.id(), patchChecksum(bug), "", List.of(), List.of(), true, "");
+    return new BugDetectionResult(
+        bug.id(), patchChecksum(bug), "", List.of(), List.of(), true, "", 0, false);
   }
 
   /** Returns whether a search with this limit of CPU seconds has nothing left to do. */
@@ -65,7 +70,16 @@ record BugDetectionResult(
 
   String line() {
     return String.join(
-        "\t", id, edit, check, joined(seeds), joined(seconds), Boolean.toString(slow), message);
+        "\t",
+        id,
+        edit,
+        check,
+        joined(seeds),
+        joined(seconds),
+        Boolean.toString(slow),
+        message,
+        Long.toString(seed),
+        Boolean.toString(aimed));
   }
 
   private static String joined(List<?> values) {
@@ -75,7 +89,9 @@ record BugDetectionResult(
   /** Parses the output of {@link #line}. */
   static BugDetectionResult parse(String line) {
     String[] parts = line.split("\t", -1);
-    if (parts.length != 7) {
+    if (parts.length == 7) { // An earlier release wrote this line, and its seeds made other runs.
+      return new BugDetectionResult(parts[0], "", "", List.of(), List.of(), true, "", 0, false);
+    } else if (parts.length != 9) {
       throw new IllegalArgumentException(
           "the line '" + line + "' is not a valid result of the hunt command");
     }
@@ -86,7 +102,9 @@ record BugDetectionResult(
         splitList(parts[3]).stream().map(Long::valueOf).toList(),
         splitList(parts[4]).stream().map(Double::valueOf).toList(),
         Boolean.parseBoolean(parts[5]),
-        parts[6]);
+        parts[6],
+        Long.parseLong(parts[7]),
+        Boolean.parseBoolean(parts[8]));
   }
 
   private static List<String> splitList(String text) {
@@ -94,21 +112,22 @@ record BugDetectionResult(
   }
 
   static final String HEADER =
-      "| bug | description | detected by | seeds, median of the blocks | seconds |\n"
-          + "|---|---|---|---|---|";
+      "| bug | description | detected by | seeds, median of the blocks | seconds | runs |\n"
+          + "|---|---|---|---|---|---|";
 
   /** Formats this result as a Markdown table row. */
-  String row(String title) {
+  String row(SeededBug bug) {
     String needed =
         found() ? String.format(Locale.ROOT, "%,d", medianSeeds()) : "not in " + medianSeeds();
     return String.format(
         Locale.ROOT,
-        "| %s | %s | %s | %s%s | %.1f |",
+        "| %s | %s | %s | %s%s | %.1f | %s |",
         id,
-        title,
+        bug.title(),
         found() ? "`" + check + "`" : "nobody",
         needed,
         slow ? " (one block)" : "",
-        medianSeconds());
+        medianSeconds(),
+        aimed ? "only " + bug.seeds() : "campaign");
   }
 }

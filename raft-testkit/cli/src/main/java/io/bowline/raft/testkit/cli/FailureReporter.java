@@ -7,6 +7,7 @@ import io.bowline.raft.testkit.campaign.CampaignFailure;
 import io.bowline.raft.testkit.campaign.PlanFile;
 import io.bowline.raft.testkit.campaign.Regression;
 import io.bowline.raft.testkit.campaign.Shrinker;
+import io.bowline.raft.testkit.cluster.settings.RunCatalog;
 import io.bowline.raft.testkit.picture.RunPicture;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
@@ -36,7 +37,13 @@ final class FailureReporter {
    * code.
    */
   int replay(RunPlan plan) throws IOException {
-    RunReport report = new SimulatedRun(plan, RunObserver.NONE).run();
+    RunReport report;
+    try {
+      report = new SimulatedRun(plan, RunObserver.NONE).run();
+    } catch (RuntimeException | Error thrown) {
+      reportFailure(CampaignFailure.uncaught(plan, thrown));
+      return 1;
+    }
     SimulationFailure failure = report.failure();
     System.out.println(
         String.format(
@@ -52,7 +59,7 @@ final class FailureReporter {
             report.hash()));
     if (failure == null) {
       System.out.println("all checks passed");
-      writeTimeline(plan, report);
+      writeTimeline(plan);
       return 0;
     }
     reportFailure(
@@ -67,13 +74,19 @@ final class FailureReporter {
    */
   void reportFailure(CampaignFailure failure) throws IOException {
     System.out.println(failure.message().stripTrailing());
+    long seed = failure.plan().seed();
+    boolean seedChoosesRun = failure.plan().equals(RunPlan.of(seed));
+    if (seedChoosesRun) {
+      System.out.println("run      " + RunCatalog.nameOf(seed));
+    }
     if (failure.plan().schedule() == null) {
       System.out.println("replay   " + ReplayArguments.commandFor(failure));
     }
-    CampaignFailure smallest = shrink ? shrinkAndSave(failure) : failure;
-    if (html != null && !failure.check().equals(CampaignFailure.UNCAUGHT)) {
-      writeTimeline(smallest.plan(), new SimulatedRun(smallest.plan(), RunObserver.NONE).run());
+    if (shrink && seedChoosesRun && RunCatalog.hasManyGroups(seed)) {
+      System.out.println("shrunk   no: a run with many groups can only be replayed");
+      return;
     }
+    writeTimeline((shrink ? shrinkAndSave(failure) : failure).plan());
   }
 
   private CampaignFailure shrinkAndSave(CampaignFailure failure) throws IOException {
@@ -108,18 +121,33 @@ final class FailureReporter {
     return shrunk.failure();
   }
 
-  private void writeTimeline(RunPlan plan, RunReport report) throws IOException {
+  private void writeTimeline(RunPlan plan) throws IOException {
     Path file = html;
-    if (file != null) {
-      RunPicture picture = new RunPicture(report.nodes(), report.clients());
-      RunReport drawn = new SimulatedRun(plan, picture).run();
-      if (drawn.hash() != report.hash()) {
-        throw new IllegalStateException(
-            "the simulation is not deterministic: repeating the run to record its "
-                + "timeline produced a different trace hash");
-      }
-      picture.write(file, String.format(Locale.ROOT, "Bowline, seed 0x%X", plan.seed()));
-      System.out.println("timeline " + file);
+    if (file == null) {
+      return;
+    }
+    SimulatedRun first = new SimulatedRun(plan, RunObserver.NONE);
+    RunPlan size = first.recordedPlan();
+    if (size.schedule() == null) {
+      System.out.println("timeline no: a run with many groups can only be replayed");
+      return;
+    }
+    RunPicture picture = new RunPicture(size.nodes(), size.clients());
+    if (!fingerprint(first).equals(fingerprint(new SimulatedRun(plan, picture)))) {
+      throw new IllegalStateException(
+          "the simulation is not deterministic: repeating the run to record its "
+              + "timeline produced a different trace hash");
+    }
+    picture.write(file, String.format(Locale.ROOT, "Bowline, seed 0x%X", plan.seed()));
+    System.out.println("timeline " + file);
+  }
+
+  /** Runs the simulation, and returns its trace hash or the type of exception that ended it. */
+  private static Object fingerprint(SimulatedRun run) {
+    try {
+      return run.run().hash();
+    } catch (RuntimeException | Error thrown) {
+      return thrown.getClass();
     }
   }
 }

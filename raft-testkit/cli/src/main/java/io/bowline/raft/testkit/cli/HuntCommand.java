@@ -78,6 +78,14 @@ final class HuntCommand implements Callable<Integer> {
   long limitSeconds;
 
   @Option(
+      names = "--campaign-limit",
+      defaultValue = "3",
+      description =
+          "CPU seconds of an ordinary campaign for each bug, before the search runs only the"
+              + " scripted case that the bug names.")
+  long campaignSeconds;
+
+  @Option(
       names = "--blocks",
       defaultValue = "5",
       description =
@@ -110,6 +118,9 @@ final class HuntCommand implements Callable<Integer> {
               + limitSeconds
               + ": --blocks must be 1 to 99, and --limit at least 1");
     }
+    if (campaignSeconds < 0) {
+      throw usageError("--campaign-limit=" + campaignSeconds + ": must be at least 0");
+    }
     if (workers < 1) {
       throw usageError("--workers=" + workers + ": must be at least 1");
     }
@@ -135,7 +146,7 @@ final class HuntCommand implements Callable<Integer> {
   private SeededBugRunner.Hunt newHunt(Consumer<String> progress) {
     Path work = results.resolveSibling("hunted");
     return new SeededBugRunner.Hunt(
-        root, work, blocks, limitSeconds, new ConcurrentHashMap<>(), progress);
+        root, work, blocks, limitSeconds, campaignSeconds, new ConcurrentHashMap<>(), progress);
   }
 
   /** Searches in rounds of growing length, so that a rare bug does not delay the others. */
@@ -248,17 +259,27 @@ final class HuntCommand implements Callable<Integer> {
         StandardOpenOption.WRITE);
   }
 
-  private static int print(List<SeededBug> bugs, Map<String, BugDetectionResult> known) {
+  private int print(List<SeededBug> bugs, Map<String, BugDetectionResult> known) {
     System.out.println(BugDetectionResult.HEADER);
     int found = 0;
+    int aimed = 0;
     for (SeededBug bug : bugs) {
       BugDetectionResult result = known.get(bug.id());
       if (result != null) {
-        System.out.println(result.row(bug.title()));
+        System.out.println(result.row(bug));
+        aimed += result.found() && result.aimed() ? 1 : 0;
         found += result.found() ? 1 : 0;
       }
     }
-    System.out.println(String.format(Locale.ROOT, "%n%d of %d found", found, bugs.size()));
+    System.out.println(
+        String.format(
+            Locale.ROOT,
+            "%n%d of %d found: %d by an ordinary campaign, and %d only by their own kind of run, after %d CPU seconds of a campaign had missed them",
+            found,
+            bugs.size(),
+            found - aimed,
+            aimed,
+            campaignSeconds));
     return found == bugs.size() ? 0 : 1;
   }
 }

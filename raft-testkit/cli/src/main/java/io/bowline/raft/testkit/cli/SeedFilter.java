@@ -2,41 +2,35 @@ package io.bowline.raft.testkit.cli;
 
 import io.bowline.raft.testkit.campaign.SeededBug;
 import io.bowline.raft.testkit.cluster.settings.HostSettings;
-import io.bowline.raft.testkit.cluster.settings.ScriptedCase;
-import io.bowline.raft.testkit.groups.LivenessRun;
-import io.bowline.raft.testkit.groups.ManyGroupsRun;
+import io.bowline.raft.testkit.cluster.settings.RunCatalog;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 
 /**
- * Interprets a seeded bug's {@code seeds} line, which names the kind of run that can detect the
- * bug. That run does exactly what it does in a campaign.
+ * Interprets a seeded bug's {@code seeds} line, which names the kind of run that detects the bug
+ * soonest. A filter only skips seeds, so each run is exactly as in a campaign.
  *
- * @param selects whether a campaign's seed includes that kind of run
- * @param skipsMainRun whether it is a run that follows the main run, which is then not needed
+ * @param selects whether a campaign's seed makes that kind of run
+ * @param isAimed whether that is a rare kind, such as one scripted case
  */
-record SeedFilter(LongPredicate selects, boolean skipsMainRun) {
+record SeedFilter(LongPredicate selects, boolean isAimed) {
+  static final SeedFilter ALL = new SeedFilter(seed -> true, false);
+
   private static final Map<String, SeedFilter> BY_NAME = filters();
 
   private static Map<String, SeedFilter> filters() {
-    Map<String, LongPredicate> extraRuns = new LinkedHashMap<>();
-    extraRuns.put("groups", ManyGroupsRun::isSelectedFor);
-    extraRuns.put("liveness", LivenessRun::isSelectedFor);
-
-    for (ScriptedCase script : ScriptedCase.values()) {
-      extraRuns.put(
-          script.name().toLowerCase(Locale.ROOT), seed -> ScriptedCase.of(seed) == script);
+    Map<String, SeedFilter> all = new LinkedHashMap<>(Map.of("all", ALL));
+    for (String name : RunCatalog.names()) {
+      boolean isAimed = !name.equals(RunCatalog.MAIN);
+      all.put(name, new SeedFilter(seed -> RunCatalog.nameOf(seed).equals(name), isAimed));
     }
-    LongPredicate hasExtraRun =
-        extraRuns.values().stream().reduce(seed -> false, LongPredicate::or);
-    Map<String, SeedFilter> all = new LinkedHashMap<>();
-    all.put("all", new SeedFilter(seed -> true, false));
-    all.put("main", new SeedFilter(hasExtraRun.negate(), false));
-    all.put("corruption", new SeedFilter(HostSettings::rebuildsIn, false));
-    extraRuns.forEach((name, selects) -> all.put(name, new SeedFilter(selects, true)));
+    LongPredicate rebuilds = HostSettings::rebuildsIn;
+    all.put(
+        "corruption",
+        new SeedFilter(
+            rebuilds.and(seed -> RunCatalog.nameOf(seed).equals(RunCatalog.MAIN)), true));
     return all;
   }
 

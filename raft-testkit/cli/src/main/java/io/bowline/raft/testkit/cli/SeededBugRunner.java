@@ -3,7 +3,6 @@ package io.bowline.raft.testkit.cli;
 import io.bowline.raft.testkit.campaign.MutantCompiler;
 import io.bowline.raft.testkit.campaign.SeededBug;
 import io.bowline.raft.testkit.cli.SimulationWorker.Run;
-import io.bowline.raft.testkit.cli.SimulationWorker.Trial;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Compile the patched files.
  *   <li>Swap their code into the running {@link SimulationWorker}. A patch that changes more than
  *       method bodies gets a JVM of its own.
- *   <li>Run seeds until one fails that passes without the bug.
+ *   <li>Run a campaign's seeds until one fails that passes without the bug.
+ *   <li>If the bug names a rare kind of run and the campaign's time is up, skip all other seeds.
  * </ol>
  *
  * <p>Not thread-safe.
@@ -50,6 +50,7 @@ public final class SeededBugRunner implements AutoCloseable {
    * The settings and shared state of one {@code hunt} command.
    *
    * @param limitSeconds the CPU time for one bug and block
+   * @param campaignSeconds the CPU time for the seeds of an ordinary campaign, before aiming
    * @param passesWithoutBug a thread-safe cache of the seeds that ran on the original code
    */
   record Hunt(
@@ -57,11 +58,14 @@ public final class SeededBugRunner implements AutoCloseable {
       Path workDirectory,
       int blocks,
       long limitSeconds,
-      Map<Trial, Boolean> passesWithoutBug,
+      long campaignSeconds,
+      Map<Long, Boolean> passesWithoutBug,
       Consumer<String> progress) {}
 
   /** The seeds and time that one block has used, and the run that detected the bug, if any. */
-  private record Block(long seeds, double seconds, @Nullable Run detection) {}
+  private record Block(long seeds, double seconds, @Nullable Run detection, long lastSeed) {
+    static final Block EMPTY = new Block(0, 0, null, 0);
+  }
 
   private final Hunt hunt;
   private final long roundSeconds;
@@ -96,8 +100,17 @@ public final class SeededBugRunner implements AutoCloseable {
   private BugDetectionResult search(
       SeededBug bug, BugDetectionResult before, SimulationWorker worker)
       throws IOException, InterruptedException {
-    Block start = new Block(before.medianSeeds(), before.medianSeconds(), null);
-    Block first = searchBlock(bug, 1, start, roundSeconds, worker);
+    SeedFilter filter = SeedFilter.of(bug);
+    Block first = Block.EMPTY;
+    if (filter.isAimed() && before.seeds().isEmpty()) {
+      first = searchBlock(bug, SeedFilter.ALL, 1, first, hunt.campaignSeconds(), worker);
+    }
+    if (first.detection() != null) {
+      filter = SeedFilter.ALL;
+    } else {
+      Block start = new Block(before.medianSeeds(), before.medianSeconds(), null, 0);
+      first = searchBlock(bug, filter, 1, start, roundSeconds, worker);
+    }
     List<Block> blocks = new ArrayList<>(List.of(first));
     Run detection = first.detection();
     while (detection != null
@@ -105,7 +118,7 @@ public final class SeededBugRunner implements AutoCloseable {
         && first.seconds() <= SLOW_BLOCK_SECONDS
         && blocks.size() < hunt.blocks()) {
       blocks.add(
-          searchBlock(bug, blocks.size() + 1, new Block(0, 0, null), hunt.limitSeconds(), worker));
+          searchBlock(bug, filter, blocks.size() + 1, Block.EMPTY, hunt.limitSeconds(), worker));
     }
     return new BugDetectionResult(
         bug.id(),
@@ -114,37 +127,43 @@ public final class SeededBugRunner implements AutoCloseable {
         blocks.stream().map(Block::seeds).toList(),
         blocks.stream().map(Block::seconds).toList(),
         blocks.size() == 1,
-        detection == null ? "" : detection.message());
+        detection == null ? "" : detection.message(),
+        first.lastSeed(),
+        filter.isAimed());
   }
 
   private Block searchBlock(
-      SeededBug bug, int block, Block start, long limitSeconds, SimulationWorker worker)
+      SeededBug bug,
+      SeedFilter filter,
+      int block,
+      Block start,
+      long limitSeconds,
+      SimulationWorker worker)
       throws IOException, InterruptedException {
     long runs = start.seeds();
     double seconds = start.seconds();
-    SeedFilter filter = SeedFilter.of(bug);
     PrimitiveIterator.OfLong seeds = filter.seedsOf(block).skip(runs).iterator();
     while (seconds < limitSeconds) {
-      Trial trial = new Trial(seeds.nextLong(), filter.skipsMainRun());
-      Run run = worker.run(trial);
+      long seed = seeds.nextLong();
+      Run run = worker.run(seed, 0);
       runs++;
       seconds += run.seconds();
-      if (run.failed() && passesWithoutBug(trial, bug, worker.equals(shared))) {
-        return new Block(runs, seconds, run);
+      if (run.failed() && passesWithoutBug(seed, bug, worker.equals(shared))) {
+        return new Block(runs, seconds, run, seed);
       }
       hunt.progress().accept(bug.id() + " block " + block + ": " + runs + " seeds");
     }
-    return new Block(runs, seconds, null);
+    return new Block(runs, seconds, null, 0);
   }
 
-  private boolean passesWithoutBug(Trial trial, SeededBug bug, boolean isSwappedIn)
+  private boolean passesWithoutBug(long seed, SeededBug bug, boolean isSwappedIn)
       throws IOException, InterruptedException {
-    Boolean known = hunt.passesWithoutBug().get(trial);
+    Boolean known = hunt.passesWithoutBug().get(seed);
     if (known != null) {
       return known;
     }
     shared.unpatch();
-    Run original = shared.run(trial);
+    Run original = shared.run(seed, 0);
     if (isSwappedIn) {
       shared.patch(classesOf(bug));
     }
@@ -153,9 +172,9 @@ public final class SeededBugRunner implements AutoCloseable {
           "ignoring a seed that fails "
               + original.check()
               + " without any bug; see simulate --replay "
-              + trial.seed());
+              + seed);
     }
-    hunt.passesWithoutBug().put(trial, !original.failed());
+    hunt.passesWithoutBug().put(seed, !original.failed());
     return !original.failed();
   }
 
@@ -168,11 +187,10 @@ public final class SeededBugRunner implements AutoCloseable {
     Path classes = classesOf(bug);
     try {
       compile(bug);
-      long seed =
-          SeedFilter.of(bug).seedsOf(1).skip(result.seeds().get(0) - 1).iterator().nextLong();
       List<String> command = new ArrayList<>(ChildJvm.javaCommand(List.of(classes)));
       command.addAll(
-          List.of(TestkitMain.class.getName(), "simulate", "--replay", Long.toString(seed)));
+          List.of(
+              TestkitMain.class.getName(), "simulate", "--replay", Long.toString(result.seed())));
       command.addAll(List.of("--shrink", "--html", html.toString()));
       new ProcessBuilder(command).inheritIO().start().waitFor();
     } finally {

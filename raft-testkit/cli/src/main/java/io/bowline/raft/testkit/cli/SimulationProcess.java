@@ -4,7 +4,6 @@ import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.campaign.CampaignFailure;
 import io.bowline.raft.testkit.cli.mutation.MutantSwitch;
-import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.io.File;
@@ -16,7 +15,6 @@ import java.lang.instrument.UnmodifiableClassException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -56,24 +54,13 @@ public final class SimulationProcess {
         ChildJvm.sendToParent(Boolean.toString(process.patch(fields[1])));
       } else {
         MutantSwitch.enable(Integer.parseInt(fields[2]));
-        RunPlan plan = plan(Long.parseLong(fields[1]), Boolean.parseBoolean(fields[3]));
+        RunPlan plan = RunPlan.of(Long.parseLong(fields[1]));
         // A new thread keeps a bug's thread-local state and interrupt flag out of later runs.
         FutureTask<String[]> run = new FutureTask<>(() -> simulate(plan));
         new Thread(run, "simulation").start();
         ChildJvm.sendToParent(run.get());
       }
     }
-  }
-
-  /** A short main run without faults costs little, and does not affect the later runs. */
-  private static RunPlan plan(long seed, boolean skipsMainRun) {
-    RunPlan plan = RunPlan.of(seed);
-    return skipsMainRun
-        ? plan.withLength(Duration.ofSeconds(3))
-            .withSchedule(new FaultSchedule(List.of()))
-            .withClients(1)
-            .withMaxOperations(3)
-        : plan;
   }
 
   private static String[] simulate(RunPlan plan) {

@@ -40,8 +40,6 @@ public final class SimulationWorker implements AutoCloseable {
     }
   }
 
-  record Trial(long seed, boolean skipsMainRun) {}
-
   private final List<Path> classes;
   private final boolean optimizes;
   private final Path agent;
@@ -78,18 +76,8 @@ public final class SimulationWorker implements AutoCloseable {
 
   /** Runs one seed with the given mutant enabled, or with none if it is 0. */
   public Run run(long seed, int mutant) throws IOException, InterruptedException {
-    return run(seed, mutant, false);
-  }
-
-  /** Runs one seed of a campaign, or only the runs that follow its main run. */
-  Run run(Trial trial) throws IOException, InterruptedException {
-    return run(trial.seed(), 0, trial.skipsMainRun());
-  }
-
-  private Run run(long seed, int mutant, boolean skipsMainRun)
-      throws IOException, InterruptedException {
     ChildJvm jvm = started();
-    jvm.send(SimulationProcess.RUN + "\t" + seed + "\t" + mutant + "\t" + skipsMainRun);
+    jvm.send(SimulationProcess.RUN + "\t" + seed + "\t" + mutant);
     List<String> fields = jvm.receive();
     if (fields == null || fields.isEmpty()) {
       stop();

@@ -1,0 +1,51 @@
+package io.bowline.raft.testkit;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.testkit.campaign.PlanFile;
+import io.bowline.raft.testkit.cluster.settings.RunCatalog;
+import io.bowline.raft.testkit.simulation.RunObserver;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class RunCatalogTest {
+  static LongStream seedsOf(String name) {
+    return LongStream.range(1, 1_000_000).filter(seed -> RunCatalog.nameOf(seed).equals(name));
+  }
+
+  /** Few seeds run each case, so a renamed fault would otherwise go unnoticed. */
+  @Test
+  void everyCaseIsAPlanFileThatStartsItsFaultsInTime() {
+    for (String name : RunCatalog.names()) {
+      long seed = seedsOf(name).findFirst().orElseThrow();
+      String script = RunCatalog.scriptOf(seed);
+      if (!name.equals(RunCatalog.MAIN) && !RunCatalog.hasManyGroups(seed)) {
+        RunPlan plan = PlanFile.parse(requireNonNull(script)).withSeed(seed);
+        long length = requireNonNull(plan.length()).toNanos();
+
+        assertThat(RunPlan.of(seed).resolve()).isEqualTo(plan);
+        assertThat(requireNonNull(plan.schedule()).strikes())
+            .isNotEmpty()
+            .allMatch(strike -> strike.atNanos() < length);
+      }
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void recordedPlanRepeatsTheRunEventForEvent() {
+    LongStream.concat(seedsOf(RunCatalog.MAIN).limit(8), seedsOf("joint_changes").limit(1))
+        .forEach(
+            seed -> {
+              SimulatedRun first = new SimulatedRun(RunPlan.of(seed), RunObserver.NONE);
+              RunReport original = first.run();
+              RunPlan recorded = PlanFile.parse(PlanFile.format(first.recordedPlan()));
+
+              RunReport replay = new SimulatedRun(recorded, RunObserver.NONE).run();
+
+              assertThat(replay.hash()).as("seed %d", seed).isEqualTo(original.hash());
+            });
+  }
+}
