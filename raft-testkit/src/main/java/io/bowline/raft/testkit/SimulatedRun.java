@@ -167,7 +167,9 @@ public final class SimulatedRun {
     if (usesDatabase) {
       cluster.service().useSimulatedDatabase();
     }
-    FaultFreeChecks.install(cluster, settings);
+    if (served instanceof Ledger) { // Their latency bounds assume the ledger's small commands.
+      FaultFreeChecks.install(cluster, settings);
+    }
     this.nemesis = new Nemesis(cluster, plan.areas(), plan.schedule());
     cluster.history().limit(plan.maxOperations());
     cluster.operators().checks().forbidUnrequestedChanges();
@@ -300,7 +302,8 @@ public final class SimulatedRun {
     if (simulation.random("black box").nextInt(HISTORY_CHECK_ONE_IN) == 0) {
       cluster.service().checkHistory();
     }
-    if (cluster.service().nextDeadline(healthySlots()).isEmpty()) { // or else a tick may still come
+    // The checks of cost and memory test Bowline, so a user's service does not pay for them.
+    if (served instanceof Ledger && cluster.service().nextDeadline(healthySlots()).isEmpty()) {
       new IdleResourceChecks(simulation, cluster).check(healthySlots());
     }
     if (served instanceof Ledger && settings.hosts().quiesces()) {

@@ -74,13 +74,28 @@ final class NodeShutdown {
     }
   }
 
-  /**
-   * Checks the process after a whole drain period without a fault. A blocked task may end just
-   * before the period does, and its last callback then leaves a short timer.
-   */
+  /** Checks the process after a drain period at whose start and end it had nothing to do. */
   private void awaitDrain() {
-    boolean wasDelayed = isDelayedByFault();
-    schedule(DRAIN_NANOS, "check resources released", () -> requireResourcesReleased(wasDelayed));
+    boolean wasBusy = isBusy();
+    schedule(
+        DRAIN_NANOS,
+        "check resources released",
+        () -> {
+          if (wasBusy || isBusy()) {
+            awaitDrain();
+          } else {
+            process.requireResourcesReleased();
+            finished = true;
+            onFinished.run();
+          }
+        });
+  }
+
+  /** Tasks that were queued before the close get as long to end as the close itself. */
+  private boolean isBusy() {
+    SimulatedEnvironment world = process.environment();
+    return isDelayedByFault()
+        || (world != null && world.tasks() > 0 && simulation.now() - closedAt < CLOSE_NANOS);
   }
 
   /** Returns whether an injected fault is delaying the process, which extends its deadlines. */
@@ -92,27 +107,6 @@ final class NodeShutdown {
         // A stopped clock also delays the shutdown, because no timer fires while it is stopped.
         || machine.clock().standsUntil() > lately
         || (world != null && world.hasBlockedTask());
-  }
-
-  /**
-   * Returns whether the slow read executor may still hold the tasks of cancelled reads. A close
-   * does not wait for them, because their views are closed and they do nothing.
-   */
-  private boolean isDrainingReads() {
-    SimulatedEnvironment world = process.environment();
-    return world != null
-        && world.stage(Stage.READ).waiting() > 0
-        && simulation.now() - closedAt < CLOSE_NANOS;
-  }
-
-  private void requireResourcesReleased(boolean wasDelayed) {
-    if (wasDelayed || isDelayedByFault() || isDrainingReads()) {
-      awaitDrain();
-      return;
-    }
-    process.requireResourcesReleased();
-    finished = true;
-    onFinished.run();
   }
 
   private void requireClosed() {

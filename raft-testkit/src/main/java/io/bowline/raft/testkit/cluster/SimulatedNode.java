@@ -231,11 +231,6 @@ public final class SimulatedNode {
     return simulation.counts().of(slot, disk.counts().fsyncs, checks.hints().readBacks());
   }
 
-  /** Returns the bytes that the running process has verified in the background. */
-  public long scrubbedBytes() {
-    return scrubStatus().verifiedBytes();
-  }
-
   /** Returns the scrubber's status in the latest process. */
   public ScrubStatus scrubStatus() {
     return process == null ? NodeProcess.NOTHING_SCRUBBED : process.scrubStatus();

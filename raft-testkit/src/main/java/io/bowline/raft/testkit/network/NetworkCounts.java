@@ -11,7 +11,6 @@ public final class NetworkCounts {
   long lost;
   long duplicated;
   long delivered;
-  long late;
   long connections;
   long breaks;
   long refusals;
@@ -22,10 +21,6 @@ public final class NetworkCounts {
   long full;
   long failed;
 
-  /** Returns the number of messages, including duplicates, delivered after a long delay. */
-  public long late() {
-    return late;
-  }
 
   public void recordCoverage(Marks marks) {
     marks.hitIf(breaks > 0, NetworkCoverage.CONNECTION_BROKE);

@@ -40,11 +40,6 @@ final class OneWayPipe {
     abstract String describe();
   }
 
-  /**
-   * A message that is in transit for longer than this is counted as late in the network's
-   * statistics.
-   */
-  private static final long LATE_NANOS = 500_000_000L;
 
   private final SimulatedNetwork network;
   private final int from;
@@ -162,7 +157,6 @@ final class OneWayPipe {
   final class Arrival extends Event {
     private final @Nullable Packet unordered;
     private final boolean first;
-    private final long sentAt = network.simulation().now();
 
     Arrival(Packet sample, @Nullable Packet unordered, boolean first) {
       super(sample.kind, sample.receiver);
@@ -176,6 +170,11 @@ final class OneWayPipe {
 
     int to() {
       return to;
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return super.isCancelled() || (unordered != null && !first && network.dropsCopies);
     }
 
     private @Nullable Packet packet() {
@@ -210,7 +209,6 @@ final class OneWayPipe {
         lost(packet, "half-open");
       } else {
         network.counts().delivered++;
-        network.counts().late += network.simulation().now() - sentAt > LATE_NANOS ? 1 : 0;
         network.simulation().observer().delivered(packet.id, network.simulation().now());
         packet.arrive();
       }

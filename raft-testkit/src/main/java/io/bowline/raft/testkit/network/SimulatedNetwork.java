@@ -113,6 +113,7 @@ public final class SimulatedNetwork {
   private SendListener sendListener = (group, to, message) -> {};
   private long messages;
   private boolean healed;
+  boolean dropsCopies;
 
   final RecordCodec<Envelope> envelopes = RecordCodec.of(Envelope.class);
   final RecordCodec<GroupWord> handshakes = RecordCodec.of(GroupWord.class);
@@ -141,6 +142,11 @@ public final class SimulatedNetwork {
   /** Assigns an address to a machine. */
   public void listen(String address, int slot) {
     slots.put(address, slot);
+  }
+
+  /** Drops the duplicates that faults have scheduled, which could arrive for another minute. */
+  public void dropCopies() {
+    dropsCopies = true;
   }
 
   public void observe(Observer observer) {

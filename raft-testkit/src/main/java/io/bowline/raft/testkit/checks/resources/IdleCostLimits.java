@@ -5,12 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that an idle node uses no more messages, loop iterations and disk operations than
- * heartbeats, reconnects and retransmissions to broken peers require.
+ * heartbeats and reconnects require.
  *
  * @param nanos length of the observation
  * @param peers number of other nodes
- * @param broken number of peers that may receive from the leader but accept no entries
- * @param largest maximum bytes of a message with entries
  * @param groups number of groups on the node
  * @param heartbeatNanos the node's heartbeat interval
  * @param electionTimeoutNanos the node's election timeout
@@ -21,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 public record IdleCostLimits(
     long nanos,
     int peers,
-    int broken,
-    long largest,
     int groups,
     long heartbeatNanos,
     long electionTimeoutNanos,
@@ -35,21 +31,12 @@ public record IdleCostLimits(
    */
   private static final int MAX_HEARTBEAT_BYTES = 128;
 
-  /**
-   * Number of heartbeat intervals for which a leader waits for a follower's progress before it
-   * first resends the oldest unacknowledged batch.
-   */
-  private static final int INITIAL_BACKOFF_HEARTBEATS = 3;
-
   /** Replacing a file atomically takes one fsync for the file and one for its directory. */
   private static final int FSYNCS_PER_FILE = 2;
 
   private static final int HANDSHAKE_MESSAGES_PER_PEER = 20;
 
   private static final long ANNOUNCE_INTERVAL_NANOS = 1_000_000_000L;
-
-  /** The retransmission backoff doubles up to this many heartbeat intervals. */
-  private static final int MAX_BACKOFF_HEARTBEATS = 24;
 
   private long maxAnnouncements() {
     return announces ? nanos / ANNOUNCE_INTERVAL_NANOS + 1 : 0;
@@ -71,17 +58,6 @@ public record IdleCostLimits(
     return groups * (nanos / heartbeatNanos + 2);
   }
 
-  /** Batches that the leader may resend to peers that accept no entries. */
-  private long maxRetransmits() {
-    long batches = 2;
-    long backoff = INITIAL_BACKOFF_HEARTBEATS * heartbeatNanos;
-    for (long at = backoff; at < nanos; at += backoff) {
-      batches++;
-      backoff = Math.min(2 * backoff, MAX_BACKOFF_HEARTBEATS * heartbeatNanos);
-    }
-    return batches * broken * groups;
-  }
-
   /**
    * Returns how often timers may wake an idle node. This allows for the election timer, and for a
    * ten-second snapshot timer that runs after a snapshot was in progress.
@@ -96,7 +72,7 @@ public record IdleCostLimits(
    * connect event plus four handshake messages.
    */
   private long maxHandshakeMessages() {
-    return (long) HANDSHAKE_MESSAGES_PER_PEER * (peers + broken + nonMembers) * groups;
+    return (long) HANDSHAKE_MESSAGES_PER_PEER * (peers + nonMembers) * groups;
   }
 
   /** Describes the first exceeded limit, or returns {@code null} if none is exceeded. */
@@ -117,7 +93,7 @@ public record IdleCostLimits(
             + maxAnnouncements()
             + (mayLead ? heartbeats() : 0)
             + maxHandshakeWakeUps(spent);
-    String found = above("requests", spent.asked(), (peers + broken) * heartbeats());
+    String found = above("requests", spent.asked(), peers * heartbeats());
     // Allow replies to requests that arrived just before the measurement began.
     long late = (long) peers * groups;
     found = found != null ? found : above("answers", spent.answered(), spent.received() + late);
@@ -131,7 +107,7 @@ public record IdleCostLimits(
     long causes = 2 * (received + spent.wakeUps() + spent.readBacks()) + groups * 4L;
     found = found != null ? found : above("loop iterations", spent.turns(), causes);
     found = found != null ? found : above("fsyncs", spent.forces(), maxBootIdFsyncs(spent));
-    return found != null ? found : above("read-backs", spent.readBacks(), maxRetransmits());
+    return found != null ? found : above("read-backs", spent.readBacks(), 0);
   }
 
   /**
@@ -139,7 +115,7 @@ public record IdleCostLimits(
    * peer that may be re-established.
    */
   private long maxHandshakeWakeUps(Spent spent) {
-    return spent.words() == 0 ? 0 : 2L * (peers + broken + nonMembers) * groups;
+    return spent.words() == 0 ? 0 : 2L * (peers + nonMembers) * groups;
   }
 
   /**
@@ -147,11 +123,11 @@ public record IdleCostLimits(
    * the node must then persist the ID of that new start (its boot ID).
    */
   private long maxBootIdFsyncs(Spent spent) {
-    return spent.words() == 0 ? 0 : (long) FSYNCS_PER_FILE * (peers + broken) * groups;
+    return spent.words() == 0 ? 0 : (long) FSYNCS_PER_FILE * peers * groups;
   }
 
   private long maxBytes(Spent spent) {
-    return MAX_HEARTBEAT_BYTES * (spent.asked() + spent.answered()) + largest * maxRetransmits();
+    return MAX_HEARTBEAT_BYTES * (spent.asked() + spent.answered());
   }
 
   private static @Nullable String above(String what, long spent, long allowed) {

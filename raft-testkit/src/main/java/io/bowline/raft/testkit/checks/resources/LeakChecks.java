@@ -15,11 +15,9 @@ import org.jspecify.annotations.Nullable;
  * @param files number of log files plus the number of 64 KiB ranges in them
  * @param terms number of terms in the log
  * @param tailBytes size of the tail cache plus the largest message
- * @param allAnswer whether all peers are reachable; batches sent to an unreachable peer stay
- *     unacknowledged
  */
 public record LeakChecks(
-    int peers, int groups, int clients, long files, long terms, long tailBytes, boolean allAnswer) {
+    int peers, int groups, int clients, long files, long terms, long tailBytes) {
   private static final int BASE_ELEMENTS = 24;
   private static final int ELEMENTS_PER_PEER = 8;
   private static final long BASE_BYTES = 64 << 10;
@@ -128,8 +126,7 @@ public record LeakChecks(
       }
     }
     for (String counter : PENDING_COUNTERS) {
-      boolean isOfPeers = counter.equals("UnackedBatches.bytes");
-      if (held.numbers().getOrDefault(counter, 0L) != 0 && (allAnswer || !isOfPeers)) {
+      if (held.numbers().getOrDefault(counter, 0L) != 0) {
         return counter + " is " + held.numbers().get(counter) + " although nothing is pending";
       }
     }

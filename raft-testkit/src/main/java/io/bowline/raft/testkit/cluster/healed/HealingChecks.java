@@ -25,13 +25,14 @@ public final class HealingChecks {
   private static final long HEALING_NANOS = 120 * SECOND;
 
   /**
-   * The clients stop writing after this time, because a new replica whose state machine is slower
-   * than the load would never catch up.
+   * After this time an operator helps, as docs/operations/damaged-log.md says. The clients stop
+   * writing, because a replica that is slower than the load would never catch up. A few small
+   * entries follow instead, because a segment with overwritten entries can be dropped only after the
+   * log has grown past them again.
    */
-  private static final long UNDER_LOAD_NANOS = 40 * SECOND;
+  private static final long UNAIDED_NANOS = 40 * SECOND;
 
-  private static final Pattern NEEDED_INDEX = Pattern.compile("entries up to index (\\d+)");
-  private static final int MAX_WRITES_AT_ONCE = 16;
+  private static final int WRITES_AT_ONCE = 16;
 
   private final Cluster cluster;
   private final Simulation simulation;
@@ -44,7 +45,7 @@ public final class HealingChecks {
   /** Runs the cluster until every disk is intact and every lost replica has been replaced. */
   public void awaitHealed() {
     long deadline = simulation.now() + HEALING_NANOS;
-    long writesEnd = simulation.now() + UNDER_LOAD_NANOS;
+    long writesEnd = simulation.now() + UNAIDED_NANOS;
     for (String problem = problem(); problem != null; problem = problem()) {
       if (simulation.now() > deadline) {
         throw simulation.failure(
@@ -52,8 +53,8 @@ public final class HealingChecks {
       }
       if (simulation.now() > writesEnd) {
         stopWrites(true);
+        writeWhileARepairWaits();
       }
-      writeIfRepairNeedsEntries();
       simulation.runUntil(simulation.now() + SECOND / 5);
     }
     stopWrites(false);
@@ -67,22 +68,13 @@ public final class HealingChecks {
     }
   }
 
-  /**
-   * Follows the runbook for a repair on an idle group. A segment with overwritten entries can be
-   * dropped only after the log has grown past them again (docs/operations/damaged-log.md).
-   */
-  private void writeIfRepairNeedsEntries() {
-    long needed =
-        cluster.nodes().stream()
-            .flatMap(node -> node.scrubStatus().problems().stream())
-            .flatMap(problem -> NEEDED_INDEX.matcher(problem).results())
-            .mapToLong(match -> Long.parseLong(match.group(1)))
-            .max()
-            .orElse(0);
-    long missing = Math.min(needed - cluster.protocol().commitIndex(), MAX_WRITES_AT_ONCE);
+  private void writeWhileARepairWaits() {
+    if (cluster.nodes().stream().allMatch(node -> node.scrubStatus().problems().isEmpty())) {
+      return;
+    }
     int slot = cluster.leaderSlot();
     RaftNode<?, ?> leader = slot < 0 ? null : cluster.node(slot).node();
-    for (int i = 0; leader != null && i < missing; i++) {
+    for (int i = 0; leader != null && i < WRITES_AT_ONCE; i++) {
       simulation.run(
           () -> {
             CompletableFuture<?> unused = leader.openSession();

@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.cluster.healed;
 
+import io.bowline.raft.testkit.cluster.settings.HostSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.resources.HeapWalker;
@@ -22,24 +23,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks that idle nodes do little work and retain little memory at the end of a run. Work is
  * measured by the simulator's counters, and memory by walking each node's object graph.
+ *
+ * <p>There is one rule: each node must be within {@link IdleCostLimits} during one of the next eight
+ * intervals. Work that is legal, such as a last snapshot or a pass of the scrubber, ends or pauses
+ * in that time. If the rule raises a false alarm, narrow {@link #canBeIdle} instead of excusing the
+ * work.
  */
 public final class IdleResourceChecks {
-  /** Time for background work to finish after the last call. */
-  static final long SETTLE_NANOS = 1_000_000_000L;
-
-  /** Election timeouts allowed for electing a leader, including split votes. */
-  private static final int ELECTION_TIMEOUTS = 8;
-
   private static final int HEAP_SAMPLES = 4;
   private static final long HEAP_SAMPLE_INTERVAL_NANOS = 13_000_000L;
 
   private static final int MAX_MEASUREMENTS = 8;
-  static final long MEASUREMENT_NANOS = 2_000_000_000L;
+  private static final long MEASUREMENT_NANOS = 2_000_000_000L;
 
   private final Simulation simulation;
   private final Cluster cluster;
   private final int groups;
-  private long newestAtLastMeasurement;
 
   public IdleResourceChecks(Simulation simulation, Cluster cluster) {
     this.simulation = simulation;
@@ -48,117 +47,60 @@ public final class IdleResourceChecks {
   }
 
   /**
-   * Runs the cluster without client calls for a while, and checks the work and memory of the given
-   * nodes, whose faults have all been repaired.
+   * Runs the cluster without client calls for a while, and checks the given nodes, whose faults
+   * have all been repaired. Checks nothing unless they are all the members.
    */
   public void check(List<Integer> healedSlots) {
-    for (int slot : healedSlots) {
-      if (cluster.node(slot).pauses().isActive()) {
-        return; // The cluster cannot be idle while a paused node has queued work.
-      }
-    }
-    long snapshots = snapshots();
-    long newest = newestIndex();
-    simulation.runUntil(simulation.now() + settleNanos(healedSlots.size() < members()));
-    if (!checkIdleCost(healedSlots, snapshots, newest)) {
+    if (!canBeIdle(healedSlots)) {
       return;
     }
-    for (int slot : healedSlots) {
-      SimulatedNode node = cluster.node(slot);
-      if (node.isUp()) {
-        requireNoLeak(node, healedSlots.size() == members());
-        // An idle leader may record its time in a no-op, whose proof follows a moment later.
-        if (!cluster.protocol().isCorrupted(slot) && newestIndex() == newestAtLastMeasurement) {
-          node.checks().hints().requireDurabilityProof(node.checks().log().last());
-        }
-      }
+    cluster.network().dropCopies();
+    List<SimulatedNode> busy = healedSlots.stream().map(cluster::node).toList();
+    for (int interval = 1; !busy.isEmpty(); interval++) {
+      busy = measure(busy, interval == MAX_MEASUREMENTS);
     }
     new MembershipViewChecks(cluster).check(healedSlots);
     for (SimulatedClient<?, ?> client : cluster.clients()) {
       Life life = client.life();
       // Skip crashed clients, whose unfinished calls would look like a leak.
       if (life != null && !life.isDead()) {
-        LeakChecks allowed = new LeakChecks(cluster.size(), 1, 0, 0, 0, 0, true);
+        LeakChecks allowed = new LeakChecks(cluster.size(), 1, 0, 0, 0, 0);
         requireNoLeak(client.slot(), client.client(), allowed);
       }
     }
   }
 
-  /**
-   * Checks the work done while idle, and returns false if the measurement is inconclusive: a broken
-   * node came back, or delayed messages kept arriving. An interval in which a snapshot completes is
-   * measured again, and so is a node that scrubs its files during the interval, or is still
-   * deleting compacted segments. The fsyncs of a legal entry may extend into the next interval.
-   */
-  private boolean checkIdleCost(
-      List<Integer> healedSlots, long snapshotsBefore, long newestBefore) {
-    long snapshots = snapshotsBefore;
-    long previousNewest = newestBefore;
-    boolean hasElected = false;
-    for (int watch = 0; watch < MAX_MEASUREMENTS; watch++) {
-      List<Spent> before = new ArrayList<>();
-      healedSlots.forEach(slot -> before.add(cluster.node(slot).resourceUsage()));
-      List<Object> brokenNodeStates = brokenNodeStates(healedSlots);
-      List<Long> scrubbed =
-          healedSlots.stream().map(slot -> cluster.node(slot).scrubbedBytes()).toList();
-      List<Long> segments = healedSlots.stream().map(this::netSegmentsAdded).toList();
-      long late = cluster.network().counts().late();
-      long term = simulation.marks().newestTerm;
-      long newest = newestIndex();
-      newestAtLastMeasurement = newest;
-      long transferMessages = cluster.operators().transfers().transferMessageCount();
-      simulation.runUntil(simulation.now() + MEASUREMENT_NANOS);
-      if (!brokenNodeStates(healedSlots).equals(brokenNodeStates)) {
-        return false;
-      }
-      boolean finishesEntry = newest > previousNewest && newestIndex() == newest;
-      previousNewest = newest;
-      String excess = excess(healedSlots, before, i -> true);
-      String unexplained =
-          excess(
-              healedSlots,
-              before,
-              i ->
-                  cluster.node(healedSlots.get(i)).scrubbedBytes() == scrubbed.get(i)
-                      && netSegmentsAdded(healedSlots.get(i)) >= segments.get(i));
-      if (cluster.operators().transfers().transferMessageCount() > transferMessages) {
-        // Inconclusive: the leader was not idle, because it tried to transfer leadership to a
-        // broken voter with higher priority.
-        return false;
-      } else if (excess == null) {
-        return true;
-      } else if (simulation.marks().newestTerm > term && !hasElected) {
-        hasElected =
-            // Allow one election, because the leader may have lost its quorum just before the
-            // faults were repaired.
-            true;
-      } else if (watch == 0 && newestIndex() > newestBefore) {
-        // Measure again, because a fault may have delayed one last entry, such as a session's end.
-        snapshots = snapshots();
-      } else if (unexplained != null
-          && cluster.network().counts().late() == late
-          && snapshots() == snapshots
-          && !finishesEntry
-          && !recordedTimeOnConnect(healedSlots, before, newest)) {
-        throw simulation.failure("COST_AT_REST", unexplained);
-      }
-      snapshots = snapshots();
-    }
-    return false;
+  private boolean canBeIdle(List<Integer> healedSlots) {
+    return healedSlots.size() == members()
+        && cluster.hosts().scrubPauseNanos() >= HostSettings.MIN_SCRUB_PAUSE
+        && healedSlots.stream()
+            .map(cluster::node)
+            .allMatch(node -> node.isUp() && !node.pauses().isActive());
   }
 
-  /**
-   * Returns whether an entry was appended and a handshake took place. A leader appends a no-op with
-   * its idle time when a peer connects, as a broken peer may do again and again.
-   */
-  private boolean recordedTimeOnConnect(
-      List<Integer> healedSlots, List<Spent> before, long newestBefore) {
-    int leader = healedSlots.indexOf(cluster.leaderSlot());
-    if (cluster.leaderSlot() < 0 || newestIndex() <= newestBefore) {
-      return false;
+  /** Measures one interval, checks the memory of the idle nodes, and returns the other nodes. */
+  private List<SimulatedNode> measure(List<SimulatedNode> nodes, boolean isLastChance) {
+    List<Spent> before = nodes.stream().map(SimulatedNode::resourceUsage).toList();
+    long newest = newestIndex();
+    simulation.runUntil(simulation.now() + MEASUREMENT_NANOS);
+    List<SimulatedNode> busy = new ArrayList<>();
+    for (int i = 0; i < nodes.size(); i++) {
+      SimulatedNode node = nodes.get(i);
+      String excess =
+          newestIndex() > newest
+              ? "the log grows"
+              : excess(node, node.resourceUsage().since(before.get(i)));
+      if (excess == null) {
+        node.checks().hints().requireDurabilityProof(node.checks().log().last());
+      } else if (isLastChance) {
+        throw simulation.failure(
+            "COST_AT_REST", cluster.id(node.slot()) + " does too much work while idle: " + excess);
+      } else {
+        busy.add(node);
+      }
     }
-    return leader < 0 // The leader itself was left broken.
-        || cluster.node(cluster.leaderSlot()).resourceUsage().since(before.get(leader)).words() > 0;
+    nodes.stream().filter(node -> !busy.contains(node)).forEach(this::requireNoLeak);
+    return busy;
   }
 
   /** Returns the leader's last log index, or the commit index while there is no leader. */
@@ -197,77 +139,18 @@ public final class IdleResourceChecks {
             .count();
   }
 
-  private long netSegmentsAdded(int slot) {
-    DiskCounts counts = cluster.node(slot).disk().counts();
-    return counts.logFiles - counts.logFilesRemoved;
-  }
-
-  private long snapshots() {
-    return cluster.nodes().stream().mapToLong(node -> node.disk().counts().snapshots).sum();
-  }
-
-  private @Nullable String excess(
-      List<Integer> healedSlots, List<Spent> before, IntPredicate isChecked) {
-    for (int i = 0; i < healedSlots.size(); i++) {
-      SimulatedNode node = cluster.node(healedSlots.get(i));
-      Spent spent = node.resourceUsage().since(before.get(i));
-      String excess =
-          node.isUp() && isChecked.test(i)
-              ? excess(node, spent, members() - healedSlots.size())
-              : null;
-      if (excess != null) {
-        return excess;
-      }
-    }
-    return null;
-  }
-
-  /**
-   * Captures the state of the nodes that were left broken, so that a later comparison shows whether
-   * any has restarted or resumed.
-   */
-  private List<Object> brokenNodeStates(List<Integer> healedSlots) {
-    List<Object> all = new ArrayList<>();
-    for (SimulatedNode node : cluster.nodes()) {
-      if (!healedSlots.contains(node.slot())) {
-        all.add(node.startCount());
-        all.add(node.isUp());
-        all.add(node.pauses().isActive());
-      }
-    }
-    return all;
-  }
-
-  /**
-   * Returns the time to wait before measuring. It includes an election if the leader may be among
-   * the broken nodes.
-   */
-  private long settleNanos(boolean someAreBroken) {
-    long timeout = 0;
-    for (SimulatedNode node : cluster.nodes()) {
-      timeout = Math.max(timeout, node.settings().bounds().electionTimeoutNanos());
-    }
-    return SETTLE_NANOS + (someAreBroken ? ELECTION_TIMEOUTS * timeout : 0);
-  }
-
-  private @Nullable String excess(SimulatedNode node, Spent spent, int broken) {
+  private @Nullable String excess(SimulatedNode node, Spent spent) {
     ConfiguredNodeLimits bounds = node.settings().bounds();
-    String excess =
-        new IdleCostLimits(
-                MEASUREMENT_NANOS,
-                peers(),
-                broken,
-                simulation.counts().largest(),
-                groups,
-                bounds.heartbeatNanos(),
-                bounds.electionTimeoutNanos(),
-                cluster.hosts().quiesces(),
-                runningNonMembers(),
-                cluster.hosts().rebuilds())
-            .excess(spent, node.isLeader() || leadsNeighbourAlone(node));
-    return excess == null
-        ? null
-        : cluster.id(node.slot()) + " does too much work while idle: " + excess;
+    return new IdleCostLimits(
+            MEASUREMENT_NANOS,
+            peers(),
+            groups,
+            bounds.heartbeatNanos(),
+            bounds.electionTimeoutNanos(),
+            cluster.hosts().quiesces(),
+            runningNonMembers(),
+            cluster.hosts().rebuilds())
+        .excess(spent, node.isLeader() || leadsNeighbourAlone(node));
   }
 
   private boolean leadsNeighbourAlone(SimulatedNode node) {
@@ -276,7 +159,7 @@ public final class IdleResourceChecks {
         && cluster.protocol().bootstrap().initialMemberCount() == 1;
   }
 
-  private void requireNoLeak(SimulatedNode node, boolean allAnswer) {
+  private void requireNoLeak(SimulatedNode node) {
     StorageChecks log = node.checks();
     // If the host runs a second Raft group, assume that it wrote batches of the maximum size,
     // because the simulator does not record its writes.
@@ -295,8 +178,7 @@ public final class IdleResourceChecks {
             2 * cluster.clients().size(),
             files,
             terms,
-            Math.max(node.settings().tailCacheBytes(), largest) + 3 * largest,
-            allAnswer);
+            Math.max(node.settings().tailCacheBytes(), largest) + 3 * largest);
     requireNoLeak(node.slot(), node.node(), allowed);
   }
 

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * section 6).
  */
 public final class MembershipViewChecks {
+  private static final long ANSWER_NANOS = 1_000_000_000L;
+
   private final Cluster cluster;
   private final Simulation simulation;
 
@@ -46,7 +48,7 @@ public final class MembershipViewChecks {
         simulation.run(() -> statuses.put(slot, node.status()));
       }
     }
-    simulation.runUntil(simulation.now() + IdleResourceChecks.SETTLE_NANOS);
+    simulation.runUntil(simulation.now() + ANSWER_NANOS);
     statuses.forEach(
         (slot, answer) -> {
           NodeStatus status = answer.getNow(null);

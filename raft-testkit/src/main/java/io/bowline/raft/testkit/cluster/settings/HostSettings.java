@@ -25,7 +25,7 @@ public record HostSettings(
   private static final long DEFAULT_COMPARE_INTERVAL = 60_000 * MILLI;
 
   /** Long enough that a measurement of idle work fits between two passes. */
-  private static final long MIN_SCRUB_PAUSE = 3_000 * MILLI;
+  public static final long MIN_SCRUB_PAUSE = 3_000 * MILLI;
 
   /** Returns settings that resemble the library's defaults for the layout. */
   public static HostSettings defaults(StorageLayout layout) {

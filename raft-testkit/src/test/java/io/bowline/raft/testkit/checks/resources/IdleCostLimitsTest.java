@@ -10,15 +10,13 @@ import org.junit.jupiter.api.Test;
 /** Tests each resource limit of an idle node at and just above its boundary. */
 class IdleCostLimitsTest {
   /** Limits for two seconds with two peers and a heartbeat interval of 100 ms. */
-  private final IdleCostLimits costs = withBrokenPeers(0, 0);
+  private final IdleCostLimits costs = limits();
 
-  private static IdleCostLimits withBrokenPeers(int broken, long largestMessage) {
+  private static IdleCostLimits limits() {
     ConfiguredNodeLimits bounds = NodeSettings.faultFree().bounds();
     return new IdleCostLimits(
         2_000_000_000L,
         2,
-        broken,
-        largestMessage,
         1,
         bounds.heartbeatNanos(),
         bounds.electionTimeoutNanos(),
@@ -57,14 +55,5 @@ class IdleCostLimitsTest {
   void idleNodeMayNotAccessDisk() {
     assertThat(costs.excess(new Spent(0, 0, 0, 0, 0, 0, 0, 1, 0))).contains("1 fsyncs");
     assertThat(costs.excess(new Spent(0, 0, 0, 0, 0, 0, 0, 0, 1))).contains("1 read-backs");
-  }
-
-  @Test
-  void allowsRetransmitsWithBackoffToBrokenPeer() {
-    IdleCostLimits broken = withBrokenPeers(1, 1_000);
-
-    assertThat(broken.excess(new Spent(0, 0, 0, 0, 8, 0, 8 * 128 + 4_000, 0, 4))).isNull();
-    assertThat(broken.excess(new Spent(0, 0, 0, 0, 8, 0, 8 * 128 + 4_001, 0, 0))).contains("bytes");
-    assertThat(broken.excess(new Spent(0, 0, 0, 0, 8, 0, 0, 0, 5))).contains("5 read-backs");
   }
 }

@@ -107,7 +107,7 @@ class LeakChecksTest {
   }
 
   private @Nullable String leak() {
-    LeakChecks allowed = new LeakChecks(2, 1, 0, 8, 8, 4 << 20, true);
+    LeakChecks allowed = new LeakChecks(2, 1, 0, 8, 8, 4 << 20);
     return allowed.findLeak(HeapWalker.of(Objects.requireNonNull(cluster.node(0).node())));
   }
 }
