@@ -27,9 +27,7 @@ import io.bowline.raft.testkit.cluster.settings.HostSettings;
 import io.bowline.raft.testkit.cluster.settings.RunCatalog;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.faults.Nemesis;
-import io.bowline.raft.testkit.groups.LivenessRun;
 import io.bowline.raft.testkit.groups.ManyGroupsRun;
-import io.bowline.raft.testkit.groups.RestoredHostRun;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.simulation.FaultArea;
@@ -158,10 +156,13 @@ public final class SimulatedRun {
       hosts = hosts.withRebuilding(simulation.random("rebuilding"), layout);
     }
     initialSettings = initialSettings.withHosts(hosts);
-    this.settings =
-        plan.areas().contains(FaultArea.OPERATOR) && !hosts.rebuilds()
-            ? initialSettings.withDrawnSpares(simulation.random("spares"), commandBytes)
-            : initialSettings;
+    FaultSchedule given = plan.schedule();
+    if (given != null && Nemesis.needsGenerousSettings(given)) {
+      initialSettings = initialSettings.withGenerousLimits(simulation.random("generous limits"));
+    } else if (plan.areas().contains(FaultArea.OPERATOR) && !hosts.rebuilds()) {
+      initialSettings = initialSettings.withDrawnSpares(simulation.random("spares"), commandBytes);
+    }
+    this.settings = initialSettings;
     observer.machines(settings.nodes().size());
     this.cluster = new Cluster(simulation, settings, served);
     if (usesDatabase) {
@@ -173,7 +174,6 @@ public final class SimulatedRun {
     this.nemesis = new Nemesis(cluster, plan.areas(), plan.schedule());
     cluster.history().limit(plan.maxOperations());
     cluster.operators().checks().forbidUnrequestedChanges();
-    FaultSchedule given = plan.schedule();
     if (served instanceof Ledger
         && given != null
         && given.strikes().stream().noneMatch(strike -> strike.fault().area() == FaultArea.DISK)) {
@@ -190,8 +190,8 @@ public final class SimulatedRun {
   }
 
   /**
-   * Returns a plan that repeats this run exactly, with the faults injected so far as its schedule.
-   * It is also available after {@link #run} has thrown.
+   * Returns a plan that repeats this run exactly, with the given faults, or else those generated so
+   * far, as its schedule. It is also available after {@link #run} has thrown.
    *
    * @return the plan, which has no schedule if the seed chose a run with many groups
    */
@@ -201,7 +201,7 @@ public final class SimulatedRun {
         : plan.withNodes(settings.initialMemberCount())
             .withClients(settings.clients().size())
             .withLength(length())
-            .withSchedule(nemesis.schedule());
+            .withSchedule(plan.schedule() == null ? nemesis.schedule() : plan.schedule());
   }
 
   private boolean hasManyGroups() {
@@ -261,11 +261,9 @@ public final class SimulatedRun {
     SimulationFailure failure = null;
     try {
       switch (RunCatalog.nameOf(plan.seed())) {
-        case RunCatalog.GROUPS -> run.run();
-        case RunCatalog.RESTORED_HOST -> new RestoredHostRun(plan.seed()).run();
-        default -> {
-          long unused = new LivenessRun(plan.seed(), null).run(own.marks());
-        }
+        case RunCatalog.RESTORED_HOST -> run.runWithRestoredHost();
+        case RunCatalog.HUNG_HOST -> run.runWithHungHost();
+        default -> run.run();
       }
     } catch (SimulationFailure seen) {
       failure = seen;

@@ -4,9 +4,15 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.campaign.PlanFile;
+import io.bowline.raft.testkit.checks.coverage.LivenessCoverage;
 import io.bowline.raft.testkit.cluster.settings.RunCatalog;
+import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.faults.Nemesis;
 import io.bowline.raft.testkit.simulation.RunObserver;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +37,24 @@ class RunCatalogTest {
             .allMatch(strike -> strike.atNanos() < length);
       }
     }
+  }
+
+  @Test
+  @Tag("slow")
+  void groupServesDuringEachLastingFault() {
+    Set<String> seen = new TreeSet<>();
+    for (String name : RunCatalog.names()) {
+      for (long seed : seedsOf(name).limit(4).toArray()) {
+        FaultSchedule faults = RunPlan.of(seed).resolve().schedule();
+        if (faults != null && Nemesis.needsGenerousSettings(faults)) {
+          RunReport report = new SimulatedRun(RunPlan.of(seed), RunObserver.NONE).run();
+          seen.addAll(report.requirePassed().marks().keySet());
+        }
+      }
+    }
+
+    assertThat(seen)
+        .containsAll(Stream.of(LivenessCoverage.values()).map(LivenessCoverage::text).toList());
   }
 
   @Test

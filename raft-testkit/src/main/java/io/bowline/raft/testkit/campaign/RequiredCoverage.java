@@ -14,7 +14,6 @@ import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.checks.coverage.TimeCoverage;
 import io.bowline.raft.testkit.disk.DiskCoverage;
 import io.bowline.raft.testkit.faults.FaultMark;
-import io.bowline.raft.testkit.groups.LivenessCoverage;
 import io.bowline.raft.testkit.groups.MultiGroupCoverage;
 import io.bowline.raft.testkit.network.NetworkCoverage;
 import io.bowline.raft.testkit.network.OverloadLimitCoverage;
@@ -46,7 +45,6 @@ final class RequiredCoverage {
               ReadCoverage.values(),
               LeadershipTransferCoverage.values(),
               FaultMark.values(),
-              LivenessCoverage.values(),
               CorruptionCoverage.values(),
               MultiGroupCoverage.values())
           .flatMap(Stream::of)
@@ -63,9 +61,7 @@ final class RequiredCoverage {
     SortedSet<String> names = new TreeSet<>();
     boolean small = plan.nodes() == 1 || plan.nodes() == 2;
     for (Mark mark : ALL) {
-      boolean isLeftOut =
-          (mark instanceof MultiGroupCoverage || mark instanceof LivenessCoverage)
-              && plan.nodes() != 0;
+      boolean isLeftOut = mark instanceof MultiGroupCoverage && plan.nodes() != 0;
       if (!small
           && !isLeftOut
           && plan.schedule() == null

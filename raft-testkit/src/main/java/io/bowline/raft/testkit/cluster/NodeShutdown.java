@@ -1,7 +1,6 @@
 package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Locale;

@@ -25,6 +25,7 @@ public sealed interface Fault
         StormFault,
         LeaderStorm,
         TimingStorm,
+        LivenessFault,
         CalmFault {
   /**
    * Injects this fault.

@@ -66,6 +66,11 @@ public final class Nemesis {
         .anyMatch(strike -> strike.fault() instanceof CorruptionFault);
   }
 
+  /** Returns whether the schedule has a fault during which every call must succeed. */
+  public static boolean needsGenerousSettings(FaultSchedule schedule) {
+    return schedule.strikes().stream().anyMatch(strike -> strike.fault() instanceof LivenessFault);
+  }
+
   /** Returns the number of injections per fault kind. */
   public Map<String, Long> struck() {
     return injectionCounts;

@@ -1,6 +1,10 @@
 package io.bowline.raft.testkit.groups;
 
 import io.bowline.raft.HostDirectory;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
@@ -18,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The run starts with client calls and faults. After the faults end, every group must serve
  * writes, leaders must spread evenly across hosts, and all groups must quiesce (stop their
  * heartbeats while idle). A final fault then checks that quiesced groups detect failures without
- * any call to wake them.
+ * any call to wake them. Two shorter runs each have a single fault instead.
  */
 public final class ManyGroupsRun {
   private static final long SECOND = 1_000_000_000L;
@@ -87,8 +91,93 @@ public final class ManyGroupsRun {
             MultiGroupCoverage.SHARED_SEGMENT_FREED);
   }
 
+  /**
+   * Hangs the state machines of one host, which the balancer then finds short of leaders. No group
+   * may transfer its leadership to a replica that lags far behind, and all must keep serving.
+   */
+  public void runWithHungHost() {
+    SimulatedHost hung = startAndPickHost(simulation.random("hung host"));
+    SimulatedHost.Running process = Objects.requireNonNull(hung.running());
+    process.environment.stage(Stage.APPLY).eachStands(3_600 * SECOND);
+    workload.begin();
+    for (int second = 0; second < 20; second++) {
+      cluster.groups.values().forEach(this::write);
+      simulation.run(Duration.ofSeconds(1));
+      if (second == 6) {
+        cluster.network.onSend(
+            (group, to, message) ->
+                require(
+                    to != hung.slot || !(message instanceof Message.TimeoutNow),
+                    "SUCCESSOR_CAUGHT_UP",
+                    "the leadership of " + group + " goes to a replica that lags far behind"));
+      }
+    }
+    workload.stop();
+    requireAllGroupsCommit();
+    cluster.network.onSend((group, to, message) -> {});
+    process.environment.stage(Stage.APPLY).release();
+    requireAllGroupsServe();
+  }
+
+  /**
+   * Replaces a host's directory with an old copy, which must be fenced. Only one other host, the
+   * witness, runs and knows of a later start. The seed chooses how often each restarts, and whether
+   * a new group connects the two first.
+   */
+  public void runWithRestoredHost() {
+    Prng random = simulation.random("restored host");
+    SimulatedHost restored = startAndPickHost(random);
+    SimulatedHost witness = cluster.hosts.get((restored.slot + 1) % cluster.hosts.size());
+    restored.crash();
+    SimulatedDisk copy = restored.disk.cachedCopy(random.split("copy"));
+    restored.start();
+    requireAllGroupsServe();
+    simulation.run(Duration.ofSeconds(3));
+
+    cluster.hosts.forEach(SimulatedHost::crash);
+    restored.disk.replaceWith(copy);
+    restored.isRestored = true;
+    for (int starts = random.nextInt(1, 5); starts > 0; starts--) {
+      restored.crash();
+      restored.start();
+    }
+    witness.start();
+    if (random.nextInt(4) > 0) {
+      ReferenceGroup added =
+          new ReferenceGroup(simulation, GroupId.of("new"), List.of(restored.slot, witness.slot));
+      cluster.groups.put(added.id, added);
+      added.slots.forEach(slot -> simulation.run(() -> cluster.hosts.get(slot).bootstrap(added)));
+      simulation.run(Duration.ofMillis(random.logUniform(10, 5_000)));
+    }
+    if (random.nextBoolean()) {
+      witness.crash();
+      witness.start();
+    }
+    simulation.run(restored::openGroups);
+    await(
+        "HOST_COPY_FENCED",
+        FAILOVER_NANOS,
+        () ->
+            restored.isFenced(MultiGroupCluster.ALL_HOSTS_GROUP) ? null : "the copy is not fenced");
+  }
+
+  private SimulatedHost startAndPickHost(Prng random) {
+    cluster.hosts.forEach(SimulatedHost::start);
+    requireAllGroupsServe();
+    return cluster.hosts.get(random.nextInt(cluster.hosts.size()));
+  }
+
+  private void write(ReferenceGroup group) {
+    cluster.leaders(group).forEach(slot -> simulation.run(() -> workload.call(group, slot, false)));
+  }
+
   /** Checks that each group commits another write and that all replicas catch up. */
   private void requireAllGroupsServe() {
+    requireAllGroupsCommit();
+    await("GROUPS_CATCH_UP", 2 * FAILOVER_NANOS, () -> firstProblem(this::lagging));
+  }
+
+  private void requireAllGroupsCommit() {
     for (ReferenceGroup group : cluster.groups.values()) {
       long before = group.applied();
       await(
@@ -98,13 +187,10 @@ public final class ManyGroupsRun {
             if (group.acknowledged() > before) {
               return null;
             }
-            cluster
-                .leaders(group)
-                .forEach(slot -> simulation.run(() -> workload.call(group, slot, false)));
+            write(group);
             return group.id + " has not committed a write";
           });
     }
-    await("GROUPS_CATCH_UP", 2 * FAILOVER_NANOS, () -> firstProblem(this::lagging));
   }
 
   private @Nullable String lagging(ReferenceGroup group) {

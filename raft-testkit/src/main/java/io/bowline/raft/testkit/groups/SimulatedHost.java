@@ -9,6 +9,7 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -74,6 +76,12 @@ final class SimulatedHost {
   /** Whether restarts are disabled. */
   boolean staysDown;
 
+  /**
+   * Whether the disk is an old copy. The host then opens its groups only when told to, and may
+   * halt.
+   */
+  boolean isRestored;
+
   SimulatedHost(MultiGroupCluster cluster, int slot) {
     this.cluster = cluster;
     this.simulation = cluster.simulation;
@@ -124,7 +132,9 @@ final class SimulatedHost {
       fresh.host = host;
       fresh.directory =
           host.directory(DIRECTORY, SimulatedMachine.STORAGE, (on, id) -> describe(fresh, on, id));
-      openGroups();
+      if (!isRestored) {
+        openGroups();
+      }
     } catch (RaftException e) {
       onFailure(fresh, String.valueOf(e.getMessage()));
     }
@@ -147,6 +157,30 @@ final class SimulatedHost {
             .thenAccept(outcome -> opened(now, outcome));
   }
 
+  /** Creates a new group's replica on this running host. */
+  void bootstrap(ReferenceGroup group) {
+    Running now = Objects.requireNonNull(running);
+    try {
+      describe(now, Objects.requireNonNull(now.host), group.id)
+          .storage(Objects.requireNonNull(now.directory).place(group.id))
+          .bootstrap(group.initial());
+    } catch (RaftException e) {
+      onFailure(now, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Returns whether this running host has recorded that its directory is an outdated copy. */
+  boolean isFenced(GroupId group) {
+    try {
+      return Objects.requireNonNull(Objects.requireNonNull(running).directory)
+          .place(group)
+          .owner()
+          .fenced();
+    } catch (StorageException e) {
+      throw simulation.failure("GROUP_RUNS", Names.id(slot) + ": " + e.getMessage());
+    }
+  }
+
   private void opened(Running life, GroupsOutcome<GroupId> outcome) {
     hasBootstrapped |= outcome.isDone();
     outcome
@@ -165,7 +199,7 @@ final class SimulatedHost {
    * cause fails the run.
    */
   private void onFailure(Running life, String problem) {
-    if (life.life.isDead()) {
+    if (life.life.isDead() || isRestored) {
       return;
     } else if (disk.failures() == life.failuresBefore) {
       throw simulation.failure("GROUP_RUNS", Names.id(slot) + ": " + problem);

@@ -17,7 +17,7 @@ import io.bowline.raft.transport.Transport;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The disk, clock and address of a scripted run's machine, which runs one process at a time. */
+/** The disk, clock and address of a host's machine, which runs one process at a time. */
 final class SimulatedMachine {
   /** Small segments, so that logs soon roll over and a full disk runs out of preallocated space. */
   static final StorageOptions STORAGE = StorageOptions.defaults().withSegmentBytes(64 << 10);
@@ -27,7 +27,6 @@ final class SimulatedMachine {
 
   final int slot;
   final Prng random;
-  final DiskTiming diskTiming;
   final SimulatedDisk disk;
   private final Simulation simulation;
   private final SimulatedNetwork network;
@@ -45,7 +44,7 @@ final class SimulatedMachine {
     this.network = network;
     this.slot = slot;
     this.random = simulation.random("host " + slot);
-    this.diskTiming =
+    DiskTiming diskTiming =
         new DiskTiming(random.split("timing"), random.logUniform(100_000, maxFsyncNanos));
     this.disk =
         new SimulatedDisk(random.split("disk"), diskTiming.fsyncScheduler(simulation, slot));

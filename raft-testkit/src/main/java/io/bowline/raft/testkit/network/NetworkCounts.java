@@ -21,7 +21,6 @@ public final class NetworkCounts {
   long full;
   long failed;
 
-
   public void recordCoverage(Marks marks) {
     marks.hitIf(breaks > 0, NetworkCoverage.CONNECTION_BROKE);
     marks.hitIf(refusals > 0, NetworkCoverage.HELLO_REFUSED);

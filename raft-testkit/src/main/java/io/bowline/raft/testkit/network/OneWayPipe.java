@@ -40,7 +40,6 @@ final class OneWayPipe {
     abstract String describe();
   }
 
-
   private final SimulatedNetwork network;
   private final int from;
   private final int to;

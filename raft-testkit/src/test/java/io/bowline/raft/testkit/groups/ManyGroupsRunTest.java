@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.io.IOException;
@@ -13,6 +14,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs a few seeds of the multi-group simulation. Use {@code -Dgroups.seeds=FIRST-LAST} to choose
@@ -36,6 +39,19 @@ class ManyGroupsRunTest {
             trace != null
                 ? List.of()
                 : Stream.of(MultiGroupCoverage.values()).map(MultiGroupCoverage::text).toList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void hostRestoredFromAnOldCopyIsFenced(long seed) {
+    assertThatNoException()
+        .isThrownBy(new ManyGroupsRun(new Simulation(seed))::runWithRestoredHost);
+  }
+
+  @Test
+  @Tag("slow")
+  void balancerAvoidsAHostWhoseStateMachinesHang() {
+    assertThatNoException().isThrownBy(new ManyGroupsRun(new Simulation(1))::runWithHungHost);
   }
 
   @Test

@@ -44,6 +44,7 @@ public final class CheckedCallHistory<C, R> {
   private final ReadModeGenerator readModes;
   private final AppliedIndexWatchChecks watches;
   private final TypedQueryChecks typedQueries;
+  private final AvailabilityChecks availability;
   private long bytes;
   private final PauseTracker pauses;
   private long position;
@@ -60,6 +61,7 @@ public final class CheckedCallHistory<C, R> {
     this.simulation = service.simulation();
     this.service = service;
     this.referenceLog = service.referenceLog();
+    this.availability = new AvailabilityChecks(simulation);
     this.pauses = new PauseTracker(simulation);
     this.order = new ReplyOrderChecks<>(simulation, referenceLog, pauses);
     this.inFlight = new InFlightCallCounter(simulation);
@@ -167,6 +169,10 @@ public final class CheckedCallHistory<C, R> {
 
   public AppliedIndexWatchChecks watches() {
     return watches;
+  }
+
+  public AvailabilityChecks availability() {
+    return availability;
   }
 
   public TypedQueryChecks typedQueries() {
@@ -363,6 +369,7 @@ public final class CheckedCallHistory<C, R> {
           "THREE_OUTCOMES", call + " completed a second time, with " + outcome);
     }
     requireInTime(call);
+    availability.onOutcome(call, outcome);
     if (call.faultFreeCall != null) {
       call.faultFreeCall.ended(outcome);
     }

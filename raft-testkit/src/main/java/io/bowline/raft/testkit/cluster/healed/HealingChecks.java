@@ -11,7 +11,6 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +26,8 @@ public final class HealingChecks {
   /**
    * After this time an operator helps, as docs/operations/damaged-log.md says. The clients stop
    * writing, because a replica that is slower than the load would never catch up. A few small
-   * entries follow instead, because a segment with overwritten entries can be dropped only after the
-   * log has grown past them again.
+   * entries follow instead, because a segment with overwritten entries can be dropped only after
+   * the log has grown past them again.
    */
   private static final long UNAIDED_NANOS = 40 * SECOND;
 

@@ -1,6 +1,5 @@
 package io.bowline.raft.testkit.cluster.healed;
 
-import io.bowline.raft.testkit.cluster.settings.HostSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.resources.HeapWalker;
@@ -10,13 +9,12 @@ import io.bowline.raft.testkit.checks.safety.StorageChecks;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedClient;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
-import io.bowline.raft.testkit.disk.DiskCounts;
+import io.bowline.raft.testkit.cluster.settings.HostSettings;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.Spent;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * Checks that idle nodes do little work and retain little memory at the end of a run. Work is
  * measured by the simulator's counters, and memory by walking each node's object graph.
  *
- * <p>There is one rule: each node must be within {@link IdleCostLimits} during one of the next eight
- * intervals. Work that is legal, such as a last snapshot or a pass of the scrubber, ends or pauses
- * in that time. If the rule raises a false alarm, narrow {@link #canBeIdle} instead of excusing the
- * work.
+ * <p>There is one rule: each node must be within {@link IdleCostLimits} during one of the next
+ * eight intervals. Work that is legal, such as a last snapshot or a pass of the scrubber, ends or
+ * pauses in that time. If the rule raises a false alarm, narrow {@link #canBeIdle} instead of
+ * excusing the work.
  */
 public final class IdleResourceChecks {
   private static final int HEAP_SAMPLES = 4;

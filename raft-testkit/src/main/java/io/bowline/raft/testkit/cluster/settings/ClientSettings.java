@@ -25,7 +25,7 @@ public record ClientSettings(
     long maxInFlightBytes) {
   private static final long MILLI = 1_000_000;
 
-  /** Upper bound on the timeout of any call in a simulation. */
+  /** Upper bound on the timeout of any call among random faults. */
   public static final long MAX_CALL_NANOS = 10_000 * MILLI;
 
   private static final int LARGE_CALL_LIMIT = 2_048;
@@ -48,6 +48,12 @@ public record ClientSettings(
   static ClientSettings pipelining() {
     return new ClientSettings(
         20 * MILLI, 15, 0.5, 0, MAX_CALL_NANOS, 1_000 * MILLI, LARGE_CALL_LIMIT, LARGE_BYTE_LIMIT);
+  }
+
+  /** Returns a light workload whose calls wait for 20 default election timeouts. */
+  static ClientSettings patient() {
+    return new ClientSettings(
+        150 * MILLI, 2, 0, 0.4, 20_000 * MILLI, 1_000 * MILLI, LARGE_CALL_LIMIT, LARGE_BYTE_LIMIT);
   }
 
   static ClientSettings faultFree() {

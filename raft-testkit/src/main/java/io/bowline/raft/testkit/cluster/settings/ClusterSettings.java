@@ -115,6 +115,26 @@ public record ClusterSettings(
     return withSpares(more);
   }
 
+  /**
+   * Returns a copy in which no limit or timeout can make a call fail. It keeps the numbers of nodes
+   * and clients and the feature level.
+   */
+  public ClusterSettings withGenerousLimits(Prng random) {
+    GroupSettings usual =
+        GroupSettings.defaults().withLevels(group.featureLevel(), group.applicationLevel());
+    return new ClusterSettings(
+        new NetworkSettings(
+            random.nextBoolean(), 250_000, random.logUniform(250_000, 5_000_000), 16 << 20),
+        nodes.stream().map(any -> NodeSettings.drawGenerous(random)).toList(),
+        clients.stream().map(any -> ClientSettings.patient()).toList(),
+        random.nextBoolean() ? withLeases(usual, random) : usual,
+        false,
+        false,
+        spares,
+        age,
+        hosts);
+  }
+
   /** Returns fixed, benign settings for tests that inject their own faults. */
   public static ClusterSettings faultFree(int nodes, int clients) {
     List<NodeSettings> all = new ArrayList<>();

@@ -61,18 +61,30 @@ public record NodeSettings(
   private static final int LARGE_COUNT_LIMIT = 1 << 16;
 
   public static NodeSettings faultFree() {
+    return generous(256 << 10, MILLI / 10, LARGE_BYTE_LIMIT);
+  }
+
+  /** Draws default timeouts and generous limits, with segments that a full disk soon exhausts. */
+  static NodeSettings drawGenerous(Prng random) {
+    return generous(
+        MIN_SEGMENT_BYTES,
+        random.logUniform(MILLI / 10, 5 * MILLI),
+        random.logUniform(32 << 10, 1 << 20));
+  }
+
+  private static NodeSettings generous(long segmentBytes, long fsyncNanos, long snapshotLogBytes) {
     return new NodeSettings(
         100 * MILLI,
         1_000 * MILLI,
         1 << 20,
         8 << 20,
         64,
-        256 << 10,
+        segmentBytes,
         512,
         1 << 20,
         false,
         0,
-        MILLI / 10,
+        fsyncNanos,
         0,
         0,
         0,
@@ -80,7 +92,7 @@ public record NodeSettings(
         LARGE_COUNT_LIMIT,
         LARGE_COUNT_LIMIT,
         LARGE_COUNT_LIMIT,
-        LARGE_BYTE_LIMIT);
+        snapshotLogBytes);
   }
 
   public NodeSettings withBlockAlignment(int bytes) {

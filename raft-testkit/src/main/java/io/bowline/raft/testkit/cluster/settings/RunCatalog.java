@@ -28,7 +28,7 @@ public final class RunCatalog {
   public static final String RESTORED_HOST = "restored_host";
 
   /** Many groups, and a host whose state machines hang while the balancer runs. */
-  public static final String HUNG_HOST = "liveness";
+  public static final String HUNG_HOST = "hung_host";
 
   private static final List<String> MULTI_GROUP = List.of(GROUPS, RESTORED_HOST, HUNG_HOST);
   private static final Pattern RANDOM_NUMBER = Pattern.compile("\\?(\\d*)");

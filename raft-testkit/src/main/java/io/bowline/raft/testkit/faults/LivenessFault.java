@@ -1,0 +1,76 @@
+package io.bowline.raft.testkit.faults;
+
+import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.simulation.FaultArea;
+
+/**
+ * A lasting fault during which the group must keep serving. It must be the only fault of its time.
+ * A schedule with one gives the cluster default timeouts and generous limits, and every call 20
+ * election timeouts, so the fault must last longer than that to reveal a stall.
+ */
+sealed interface LivenessFault extends Fault {
+  @Override
+  default FaultArea area() {
+    return FaultArea.DISK;
+  }
+
+  /** What goes wrong on a node. */
+  enum Defect {
+    HUNG_STATE_MACHINE,
+    SLOW_STATE_MACHINE,
+    LARGE_MESSAGE_LOSS,
+    BANDWIDTH_LIMIT,
+    FULL_DISK,
+    STALLED_DISK,
+    PARTITION
+  }
+
+  /**
+   * Impairs a minority of the nodes. Every call must succeed ({@code MAJORITY_SERVES}), even if an
+   * operator tries to remove a voter, and no replica that lags far behind may be made the leader
+   * ({@code SUCCESSOR_CAUGHT_UP}).
+   *
+   * @param order the seed that chooses the nodes, whether one is preferred, and the removal
+   */
+  record FaultyMinority(Defect defect, long order) implements LivenessFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      return LivenessScenario.begin(cluster, scenario -> scenario.impairMinority(defect, order));
+    }
+  }
+
+  /**
+   * Makes every state machine take this long for each batch. Equally slow replicas must keep their
+   * leader ({@code NO_FUTILE_TRANSFER}).
+   */
+  record EquallySlowReplicas(long millis) implements LivenessFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      return LivenessScenario.begin(cluster, scenario -> scenario.slowAllReplicas(millis));
+    }
+  }
+
+  /**
+   * Fills all disks. An established leader must serve reads and refuse writes with {@code DiskFull}
+   * ({@code FULL_DISKS_SERVE_READS}).
+   */
+  record EquallyFullDisks() implements LivenessFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      return LivenessScenario.begin(cluster, LivenessScenario::fillAllDisks);
+    }
+  }
+
+  /**
+   * Limits all links, and writes a command that takes eight election timeouts to cross one. It must
+   * commit without an election, and other calls must succeed ({@code LARGE_COMMAND_COMMITS}).
+   *
+   * @param order the seed that chooses the bandwidth
+   */
+  record EquallySlowLinks(long order) implements LivenessFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      return LivenessScenario.begin(cluster, scenario -> scenario.slowAllLinks(order));
+    }
+  }
+}
