@@ -25,7 +25,9 @@ public interface SyncableState extends DurableState {
    * <p>The task runs at most once, usually on another thread, and may block. Later batches are
    * applied while it runs; it need not cover them. A task may be dropped without being run, so it
    * must not hold resources. If it throws, nothing is compacted and the node halts, because a
-   * database may lose writes after a failed fsync even if the next one succeeds. The exception is {@link io.bowline.raft.disk.StorageException#full}, which states that no write was lost: the node then syncs again later.
+   * database may lose writes after a failed fsync even if the next one succeeds. The exception is
+   * {@link io.bowline.raft.disk.StorageException#full}, which states that no write was lost: the
+   * node then syncs again later.
    *
    * @return the task, whose result is ignored; not null
    * @throws Exception if the transaction cannot be committed; the node then halts

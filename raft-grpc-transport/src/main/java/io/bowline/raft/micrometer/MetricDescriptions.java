@@ -64,8 +64,11 @@ final class MetricDescriptions {
           Map.entry(
               "bowline.snapshot.index", "Last index in the newest usable snapshot on this node"),
           Map.entry("bowline.database.bytes", "Size of the database's table files"),
-          Map.entry("bowline.database.cache.bytes", "Memory in use in the database's cache, which other databases may share"),
-          Map.entry("bowline.database.pending.merge.bytes", "Bytes that the database still has to merge"),
+          Map.entry(
+              "bowline.database.cache.bytes",
+              "Memory in use in the database's cache, which other databases may share"),
+          Map.entry(
+              "bowline.database.pending.merge.bytes", "Bytes that the database still has to merge"),
           Map.entry("bowline.database.stalled", "1 while the database delays or stops writes"),
           Map.entry("bowline.snapshot.bytes", "Size of the newest usable snapshot on this node"),
           Map.entry("bowline.snapshot.seconds", "Time to write and verify one snapshot"),

@@ -99,7 +99,8 @@ final class DatabaseVolume {
   /** Returns the space that the database needs on the volume of another directory. */
   synchronized long bytesNeededBeside(Path other) {
     try {
-      if (!Files.getAttribute(other, "unix:dev").equals(Files.getAttribute(directory, "unix:dev"))) {
+      if (!Files.getAttribute(other, "unix:dev")
+          .equals(Files.getAttribute(directory, "unix:dev"))) {
         return 0;
       }
     } catch (IOException | UnsupportedOperationException e) {

@@ -25,8 +25,8 @@ interface Engine extends AutoCloseable {
     byte @Nullable [] get(byte[] key);
 
     /**
-     * Puts the span's first entries in the empty {@code page}: at most {@code limit}, and at least one if
-     * there is any. The span must not be empty.
+     * Puts the span's first entries in the empty {@code page}: at most {@code limit}, and at least
+     * one if there is any. The span must not be empty.
      *
      * @return whether more entries may follow
      */

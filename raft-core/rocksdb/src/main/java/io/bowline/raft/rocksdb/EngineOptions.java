@@ -139,10 +139,13 @@ final class EngineOptions implements AutoCloseable {
     long files = MIN_OPEN_FILES + (memory - MemoryBudget.MIN_DATABASE_BYTES) / MEMORY_PER_OPEN_FILE;
     Map<String, Object> defaults =
         Map.of(
-            "max_open_files", Math.min(files, 1 << 20),
-            "max_background_jobs", JOBS,
+            "max_open_files",
+            Math.min(files, 1 << 20),
+            "max_background_jobs",
+            JOBS,
             // Spreads the writeback of a flush, so that it does not delay the Raft log's fsyncs.
-            "bytes_per_sync", 1 << 20);
+            "bytes_per_sync",
+            1 << 20);
     DBOptions options = parse(config, DATABASE_OPTIONS, defaults, DBOptions::getDBOptionsFromProps);
     int limit = options.maxOpenFiles();
     return options

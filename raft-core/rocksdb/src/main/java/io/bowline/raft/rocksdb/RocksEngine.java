@@ -357,7 +357,8 @@ final class RocksEngine implements Engine {
           clearCache();
           ColumnFamilyHandle old = tables;
           database.dropColumnFamily(old);
-          tables = database.createColumnFamily(new ColumnFamilyDescriptor(TABLES, engineOptions.tables));
+          tables =
+              database.createColumnFamily(new ColumnFamilyDescriptor(TABLES, engineOptions.tables));
           database.destroyColumnFamilyHandle(old);
         });
     run(lock.readLock(), () -> ingest(entries));

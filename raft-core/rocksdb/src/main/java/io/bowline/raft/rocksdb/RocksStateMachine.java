@@ -58,8 +58,7 @@ public sealed class RocksStateMachine<C, R>
     this.application = application;
   }
 
-  static <C, R> RocksStateMachine<C, R> create(
-      Engine engine, RocksApplication<C, R> application) {
+  static <C, R> RocksStateMachine<C, R> create(Engine engine, RocksApplication<C, R> application) {
     return application instanceof TimedRocksApplication<C, R> timed
         ? new Timed<>(engine, timed)
         : new RocksStateMachine<>(engine, application);

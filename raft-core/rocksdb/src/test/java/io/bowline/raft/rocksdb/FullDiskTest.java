@@ -47,7 +47,8 @@ class FullDiskTest {
             }
           }
         };
-    return RocksStateMachine.create(new RocksEngine(directory, RocksConfig.defaults(), disk), Scripts.APPLICATION);
+    return RocksStateMachine.create(
+        new RocksEngine(directory, RocksConfig.defaults(), disk), Scripts.APPLICATION);
   }
 
   private static List<Long> keys(RocksStateMachine<?, ?> state) {

@@ -118,7 +118,8 @@ public final class ApplyPipeline extends Actor {
     this.node = node;
     Applier.Durable database = state.database();
     this.space = new DatabaseSpaceMonitor(database, environment, this::wake);
-    this.sampler = database == null ? null : new DatabaseMetricsSampler(database, environment, metrics);
+    this.sampler =
+        database == null ? null : new DatabaseMetricsSampler(database, environment, metrics);
     this.unapplied = new UnappliedTracker(storage, environment.log(ApplyPipeline.class));
   }
 
@@ -156,7 +157,9 @@ public final class ApplyPipeline extends Actor {
     batchListener = listener;
   }
 
-  /** Sets the listener that learns whether the database has space. Call it before {@link #start}. */
+  /**
+   * Sets the listener that learns whether the database has space. Call it before {@link #start}.
+   */
   public void watchDatabaseSpace(Consumer<Boolean> listener) {
     space.setListener(listener);
   }
@@ -308,7 +311,9 @@ public final class ApplyPipeline extends Actor {
 
   /** Whether a restore waits until the view of a snapshot or of a read is closed, or for space. */
   private boolean isRestoreBlocked() {
-    return state.isRestoreBlocked() || views.isDraining() || (space.isFull() && state.mustRestore());
+    return state.isRestoreBlocked()
+        || views.isDraining()
+        || (space.isFull() && state.mustRestore());
   }
 
   @Override

@@ -48,7 +48,12 @@ public final class NodeMetrics {
   private static final String READS = "bowline.reads.total";
   private static final String VERDICTS = "bowline.sessions.verdicts.total";
 
-  private static final List<String> DATABASE_GAUGES = List.of("bowline.database.bytes", "bowline.database.cache.bytes", "bowline.database.pending.merge.bytes", "bowline.database.stalled");
+  private static final List<String> DATABASE_GAUGES =
+      List.of(
+          "bowline.database.bytes",
+          "bowline.database.cache.bytes",
+          "bowline.database.pending.merge.bytes",
+          "bowline.database.stalled");
 
   private final @Nullable Sink sink;
   private final UserCodeGuard guard;

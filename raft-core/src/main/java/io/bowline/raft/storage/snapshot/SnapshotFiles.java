@@ -331,7 +331,7 @@ public final class SnapshotFiles {
               + " are free and "
               + reserveBytes
               + " of them are kept for the log"
- + (forDatabase == 0 ? "" : ", and " + forDatabase + " for the database"));
+              + (forDatabase == 0 ? "" : ", and " + forDatabase + " for the database"));
     }
   }
 

@@ -96,7 +96,14 @@ class FullVolumeTest {
 
   @ParameterizedTest
   @CsvSource({
-    "45,true", "70,true", "100,true", "120,true", "140,true", "158,true", "170,true", "20,false",
+    "45,true",
+    "70,true",
+    "100,true",
+    "120,true",
+    "140,true",
+    "158,true",
+    "170,true",
+    "20,false",
     "150,false"
   })
   void readsContinueAndWritesResume(int mib, boolean holdsLog) throws Exception {
@@ -120,7 +127,8 @@ class FullVolumeTest {
 
   private void fillAndEnlarge(LocalCluster<byte[], Long> cluster, RaftClient<byte[], Long> client)
       throws Exception {
-    while (write(client) || cluster.nodes().stream().filter(id -> isFull(cluster, id)).count() < 2) {
+    while (write(client)
+        || cluster.nodes().stream().filter(id -> isFull(cluster, id)).count() < 2) {
       assertNoneHalted(cluster);
     }
     for (long key : List.of(acknowledged.get(0), acknowledged.get(acknowledged.size() - 1))) {
