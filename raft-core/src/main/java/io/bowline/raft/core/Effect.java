@@ -61,9 +61,17 @@ public sealed interface Effect {
    * Sends the chunk of snapshot {@code id} at {@code offset}, or the first chunk of the newest
    * snapshot if that ID does not exist. The snapshot must cover index {@code atLeast}; the runtime
    * takes a new one if necessary. It responds with {@link Input.ChunkSent}.
+   *
+   * @param isProbe whether to send the chunk without its bytes, only to learn the follower's offset
    */
   record SendSnapshot(
-      Peer to, long term, int replication, @Nullable SnapshotId id, long offset, long atLeast)
+      Peer to,
+      long term,
+      int replication,
+      @Nullable SnapshotId id,
+      long offset,
+      long atLeast,
+      boolean isProbe)
       implements Effect {}
 
   /**

@@ -95,7 +95,10 @@ final class FollowerProgress {
   /** Batches sent but not yet acknowledged. */
   private final UnackedBatches inflight = new UnackedBatches();
 
-  /** The congestion limit on the bytes in {@link #inflight}. Each stream starts with a new one. */
+  /**
+   * The congestion limit on the entry or snapshot bytes in flight. Each stream starts with a new
+   * one.
+   */
   private SendWindow window = new SendWindow();
 
   /**
@@ -209,7 +212,7 @@ final class FollowerProgress {
     window = new SendWindow();
     silentSince = now;
     requestedIndex = 0;
-    snapshot.onReconnected();
+    snapshot.onReconnected(now);
     probeFrom(matchIndex == 0 ? leaderNextIndex : matchIndex + 1, State.PROBE);
     retryAt = Long.MIN_VALUE;
   }
@@ -263,9 +266,9 @@ final class FollowerProgress {
     return inflight.bytes();
   }
 
-  /** Returns whether no batch has been in flight since the given time. */
+  /** Returns whether no batch or snapshot chunk has been in flight since the given time. */
   boolean isIdleSince(long time) {
-    return inflight.isEmpty() && windowMovedAt <= time;
+    return inflight.isEmpty() && windowMovedAt <= time && snapshot.isIdleSince(time);
   }
 
   /** Returns whether the oldest in-flight batch may need over an election timeout to arrive. */

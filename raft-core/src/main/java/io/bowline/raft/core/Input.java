@@ -141,8 +141,10 @@ public sealed interface Input {
 
   /**
    * A chunk of snapshot {@code sent} was passed to the transport; null means that the send failed.
+   * {@code bytes} is the length of the chunk, and {@code size} that of the snapshot.
    */
-  record ChunkSent(Peer to, int replication, @Nullable SnapshotId sent) implements Input {}
+  record ChunkSent(Peer to, int replication, @Nullable SnapshotId sent, long bytes, long size)
+      implements Input {}
 
   /**
    * Reports that the state machine cannot be rebuilt because the log is compacted and no snapshot
@@ -150,8 +152,12 @@ public sealed interface Input {
    */
   record StateLost(boolean lost) implements Input {}
 
-  /** The first {@code offset} bytes of an incoming snapshot are stored. */
-  record SnapshotStored(Peer from, long term, int replication, SnapshotId id, long offset)
+  /**
+   * The first {@code offset} bytes of an incoming snapshot are stored, and the runtime can queue
+   * {@code window} more.
+   */
+  record SnapshotStored(
+      Peer from, long term, int replication, SnapshotId id, long offset, long window)
       implements Input {}
 
   /** An incoming snapshot is complete, verified and durable. */

@@ -255,7 +255,7 @@ final class Leader implements Role {
   public void onChunkSent(Input.ChunkSent part) {
     FollowerProgress peer = replicator.peer(part.to());
     if (peer != null && peer.streamId() == part.replication()) {
-      replicator.onChunkSent(peer, part.sent());
+      replicator.onChunkSent(peer, part);
     }
   }
 

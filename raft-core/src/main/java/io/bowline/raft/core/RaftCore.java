@@ -382,7 +382,12 @@ public final class RaftCore {
       state.sendAfterTermAndVote(
           part.from(),
           new Message.SnapshotReply(
-              state.self(), part.term(), part.replication(), part.id(), part.offset()));
+              state.self(),
+              part.term(),
+              part.replication(),
+              part.id(),
+              part.offset(),
+              part.window()));
     }
   }
 

@@ -171,8 +171,8 @@ final class Replicator {
    */
   private void sendSnapshotChunk(FollowerProgress peer) {
     SnapshotSendState snapshot = peer.snapshot();
-    if (snapshot.maySend(state.now())) {
-      snapshot.onSendRequested();
+    long limit = Math.min(peer.window().bytes(), state.config.maxInflightBytes());
+    if (snapshot.maySend(state.now(), limit)) {
       long compactedIndex = state.log.terms().before().index();
       state.emit(
           new Effect.SendSnapshot(
@@ -180,10 +180,12 @@ final class Replicator {
               state.term(),
               peer.streamId(),
               snapshot.id(),
-              snapshot.offset(),
+              snapshot.nextOffset(),
               snapshot.isRequestedByFollower(state.now())
                   ? Math.max(snapshot.requiredIndex(), compactedIndex)
-                  : compactedIndex));
+                  : compactedIndex,
+              snapshot.isProbeDue()));
+      snapshot.onSendRequested();
     }
   }
 
@@ -229,18 +231,30 @@ final class Replicator {
 
   // ---- replies
 
-  void onChunkSent(FollowerProgress peer, @Nullable SnapshotId sent) {
+  void onChunkSent(FollowerProgress peer, Input.ChunkSent chunk) {
+    SnapshotId sent = chunk.sent();
     if (sent != null) {
-      peer.snapshot().onSent(sent, state.now());
+      peer.snapshot().onSent(sent, chunk.bytes(), chunk.size(), state.now());
+      sendTo(peer);
     } else {
       peer.snapshot().onSendFailed(state.now() + state.config.heartbeatNanos());
     }
   }
 
   void onSnapshotReply(FollowerProgress peer, Message.SnapshotReply reply) {
-    if (reply.replication() == peer.streamId()) {
-      peer.snapshot().onReply(reply.id(), reply.offset());
+    if (reply.replication() != peer.streamId()) {
+      return;
     }
+    SnapshotSendState snapshot = peer.snapshot();
+    long inflight = snapshot.inflightBytes();
+    long storedBefore = snapshot.storedBytes();
+    snapshot.onReply(reply.id(), reply.offset(), reply.window(), state.now());
+    peer.window()
+        .onAcknowledged(
+            inflight,
+            Math.min(inflight, snapshot.storedBytes() - storedBefore),
+            state.now() - peer.lastContact(),
+            state.config);
   }
 
   /**
@@ -305,7 +319,7 @@ final class Replicator {
     if (peer.isStalled(state.now(), timeout)) {
       onWindowStalled(peer);
     }
-    peer.snapshot().onFollowerAlive(state.now(), timeout);
+    peer.snapshot().onFollowerAlive(peer.lastContact(), state.now(), timeout);
     sendTo(peer);
   }
 

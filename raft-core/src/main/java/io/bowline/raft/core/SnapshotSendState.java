@@ -4,13 +4,42 @@ import io.bowline.raft.model.SnapshotId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of a snapshot transfer to one follower (protocol.md rule 22). One chunk is in flight
- * at a time, and each reply gives the next offset. Log replication may continue in parallel. The
- * follower keeps received chunks, so the transfer resumes after a reconnection.
+ * The progress of a snapshot transfer to one follower (protocol.md rule 22). Log replication may
+ * continue in parallel. The follower keeps received chunks, so the transfer resumes after a
+ * reconnection.
+ *
+ * <ol>
+ *   <li>The leader sends one chunk. The reply gives the next offset and the follower's window.
+ *   <li>The leader pipelines chunks up to that window and its own {@link SendWindow}. An older
+ *       follower grants no window, because it drops a chunk while it stores another.
+ *   <li>If the acknowledged offset stands still, the leader sends an empty chunk as a probe. The
+ *       follower answers in order, so a reply without progress shows that chunks were lost, and the
+ *       leader returns to step 1. A follower that is merely slow receives no duplicates.
+ * </ol>
  */
 final class SnapshotSendState {
+  /** The state of the probe for chunks that have gone unacknowledged for too long. */
+  private enum Probe {
+    NONE,
+    DUE,
+    SENT
+  }
+
   private @Nullable SnapshotId id;
+
+  /** The bytes of snapshot {@link #id} that the follower has stored. */
   private long offset;
+
+  /** Where the next chunk starts. The bytes from {@link #offset} up to here are in flight. */
+  private long nextOffset;
+
+  /** The size of snapshot {@link #lastSentId}. */
+  private long size;
+
+  /** The unacknowledged bytes that the follower accepts. While 0, chunks go one at a time. */
+  private long followerWindow;
+
+  private Probe probe = Probe.NONE;
 
   /** Total bytes that the follower has acknowledged, across all snapshots. */
   private long storedBytes;
@@ -21,8 +50,17 @@ final class SnapshotSendState {
   /** Whether the runtime is still reading the requested chunk. */
   private boolean sendRequested;
 
+  /** The offset of the chunk that was last requested from the runtime. */
+  private long requestedOffset;
+
   private boolean awaitingReply;
-  private long sentAt;
+
+  /** When the retransmission timer last restarted. */
+  private long waitingSince;
+
+  /** When the follower last acknowledged bytes, or the bytes in flight were given up. */
+  private long settledAt = Long.MIN_VALUE;
+
   private final RetransmitBackoff backoff = new RetransmitBackoff();
 
   /**
@@ -45,9 +83,17 @@ final class SnapshotSendState {
     return id;
   }
 
-  /** Returns how many bytes of the snapshot the follower has stored. */
-  long offset() {
-    return offset;
+  long nextOffset() {
+    return nextOffset;
+  }
+
+  long inflightBytes() {
+    return nextOffset - offset;
+  }
+
+  /** Returns whether no bytes have been in flight since the given time. */
+  boolean isIdleSince(long time) {
+    return inflightBytes() == 0 && settledAt <= time;
   }
 
   long storedBytes() {
@@ -72,59 +118,107 @@ final class SnapshotSendState {
 
   // ---- chunks
 
-  boolean maySend(long now) {
-    return !sendRequested && !awaitingReply && !isUnreachable && now >= retryAt;
+  /** Returns whether another chunk may be sent under the leader's limit on bytes in flight. */
+  boolean maySend(long now, long limitBytes) {
+    if (sendRequested || isUnreachable || now < retryAt) {
+      return false;
+    }
+    boolean mayPipeline = nextOffset < size && inflightBytes() < followerWindow;
+    return isProbeDue() || (inflightBytes() < limitBytes && (!awaitingReply || mayPipeline));
+  }
+
+  boolean isProbeDue() {
+    return probe == Probe.DUE;
   }
 
   void onSendRequested() {
     sendRequested = true;
+    requestedOffset = nextOffset;
+    probe = isProbeDue() ? Probe.SENT : probe;
   }
 
-  void onSent(SnapshotId snapshotId, long now) {
+  void onSent(SnapshotId snapshotId, long chunkBytes, long snapshotBytes, long now) {
     lastSentId = snapshotId;
+    size = snapshotBytes;
     sendRequested = false;
+    if (!snapshotId.equals(id)) {
+      rewind(now); // only the follower's reply tells where this snapshot continues
+    } else if (requestedOffset == nextOffset) {
+      nextOffset += chunkBytes;
+    } else {
+      return; // a reply or a timeout moved the next offset while the chunk was being read
+    }
+    waitingSince = awaitingReply ? waitingSince : now;
     awaitingReply = true;
-    sentAt = now;
   }
 
   void onSendFailed(long retryAtNanos) {
     sendRequested = false;
     isUnreachable = true;
     retryAt = retryAtNanos;
+    probe = probe == Probe.SENT ? Probe.DUE : probe;
   }
 
   /**
    * Records how many snapshot bytes the follower reports as stored. If that number has not grown,
-   * the follower is busy, so the chunk is resent only after a timeout. A reply about a different
-   * snapshot is ignored as stale. Acting on it could make chunks of two snapshots alternate, and
-   * the follower would start over with each.
+   * nothing is resent before a timeout, because the reply may answer a duplicate. A reply about a
+   * different snapshot is ignored as stale. Acting on it could make chunks of two snapshots
+   * alternate, and the follower would start over with each.
    */
-  void onReply(SnapshotId snapshotId, long upTo) {
-    if (snapshotId.equals(lastSentId) && (!snapshotId.equals(id) || upTo != offset)) {
-      storedBytes += snapshotId.equals(id) ? Math.max(0, upTo - offset) : upTo;
-      id = snapshotId;
-      offset = upTo;
-      awaitingReply = false;
-      backoff.reset();
+  void onReply(SnapshotId snapshotId, long upTo, long window, long now) {
+    if (!snapshotId.equals(lastSentId)) {
+      return;
     }
+    boolean continues = snapshotId.equals(id);
+    if (continues && upTo == offset) {
+      if (probe == Probe.SENT) {
+        rewind(now);
+      }
+      return;
+    }
+    storedBytes += continues ? Math.max(0, upTo - offset) : upTo;
+    nextOffset = continues && upTo > offset ? Math.max(nextOffset, upTo) : upTo;
+    id = snapshotId;
+    offset = upTo;
+    followerWindow = window;
+    probe = Probe.NONE;
+    awaitingReply = nextOffset > upTo;
+    waitingSince = now;
+    settledAt = now;
+    backoff.reset();
   }
 
   /**
-   * Handles a heartbeat reply. A chunk that is still unacknowledged after the timeout counts as
-   * lost.
+   * Handles a heartbeat reply. The timeout runs until that heartbeat was sent, not until now, so
+   * that a long round trip is not mistaken for a loss.
    */
-  void onFollowerAlive(long now, long baseTimeout) {
+  void onFollowerAlive(long heartbeatSentAt, long now, long baseTimeout) {
     isUnreachable = false;
-    if (awaitingReply && backoff.hasExpired(now - sentAt, baseTimeout)) {
-      awaitingReply = false;
+    if (awaitingReply && backoff.hasExpired(heartbeatSentAt - waitingSince, baseTimeout)) {
       backoff.onTimeout();
+      waitingSince = now;
+      // A probe that is still due could not be sent, or the follower no longer needs the snapshot.
+      if (followerWindow > 0 && inflightBytes() > 0 && !isProbeDue()) {
+        probe = Probe.DUE;
+      } else {
+        rewind(now);
+      }
     }
   }
 
-  /** Forgets the in-flight chunk and all retry delays after a reconnection. */
-  void onReconnected() {
-    sendRequested = false;
+  /** Treats the chunks in flight as lost, and sends one at a time until the follower stores one. */
+  private void rewind(long now) {
+    nextOffset = offset;
+    followerWindow = 0;
+    probe = Probe.NONE;
     awaitingReply = false;
+    settledAt = now;
+  }
+
+  /** Forgets the chunks in flight and all retry delays after a reconnection. */
+  void onReconnected(long now) {
+    rewind(now);
+    sendRequested = false;
     isUnreachable = false;
     retryAt = Long.MIN_VALUE;
     backoff.reset();

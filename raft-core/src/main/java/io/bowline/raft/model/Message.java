@@ -119,9 +119,20 @@ public sealed interface Message {
       Payload bytes)
       implements Message {}
 
-  /** Acknowledges snapshot bytes up to {@code offset}, where the next chunk must start. */
-  record SnapshotReply(NodeId from, long term, int replication, SnapshotId id, long offset)
-      implements Message {}
+  /**
+   * Acknowledges snapshot bytes up to {@code offset}, where the next chunk must start.
+   *
+   * @param window how many unacknowledged bytes the leader may send; 0 allows one chunk at a time,
+   *     so a transport that drops this field only makes transfers slower
+   */
+  record SnapshotReply(
+      NodeId from, long term, int replication, SnapshotId id, long offset, long window)
+      implements Message {
+    /** Creates a reply that allows one chunk at a time. */
+    public SnapshotReply(NodeId from, long term, int replication, SnapshotId id, long offset) {
+      this(from, term, replication, id, offset, 0);
+    }
+  }
 
   /**
    * Asks the leader for a snapshot that covers index {@code atLeast}, even if the sender's log is

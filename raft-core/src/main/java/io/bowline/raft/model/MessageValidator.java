@@ -38,7 +38,7 @@ final class MessageValidator {
           ? "the read index must not be 0"
           : checkRange(reply.question(), reply.index());
     } else if (message instanceof Message.SnapshotReply reply) {
-      return checkReplication(reply.replication(), reply.offset());
+      return checkReplication(reply.replication(), reply.offset(), reply.window());
     } else if (message instanceof Message.StateLostReply reply) {
       return checkReplication(reply.replication(), reply.atLeast());
     } else if (message instanceof Message.SnapshotChunk chunk) {

@@ -98,8 +98,8 @@ public final class Mailbox implements LogWriter.Listener {
   /**
    * Creates an empty mailbox.
    *
-   * @param undurableBytes supplies the size of the entries that have left the mailbox but are not
-   *     durable yet
+   * @param undurableBytes supplies the size of the entries and snapshot chunks that have left the
+   *     mailbox but are not on disk yet
    * @param wake schedules the loop on its executor
    * @param wakeInline like {@code wake}, but may run the loop on the calling thread
    */
@@ -192,6 +192,15 @@ public final class Mailbox implements LogWriter.Listener {
     }
     reservedBytes.addAndGet(bytes);
     return true;
+  }
+
+  /**
+   * Returns how many unacknowledged snapshot bytes the leader may send without risking a drop. The
+   * window shrinks as the host's groups queue more, but stays positive, because 0 would tell the
+   * leader that this node queues no chunks at all.
+   */
+  long snapshotWindow() {
+    return Math.max(1, Math.min(config.maxReceivedBytes() / 2, budget.freeBytes()));
   }
 
   /**

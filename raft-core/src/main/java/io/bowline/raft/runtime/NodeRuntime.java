@@ -230,7 +230,7 @@ public final class NodeRuntime {
         setup.config(),
         admission,
         setup.receiveBudget(),
-        tail::undurableBytes,
+        () -> tail.undurableBytes() + transfer.queuedBytes(),
         () -> loop.wake(),
         () -> loop.wakeInline());
   }
@@ -371,6 +371,7 @@ public final class NodeRuntime {
         snapshots,
         () -> apply.requestSnapshot(SnapshotPurpose.PEER, outcome -> {}),
         apply::onSnapshotReceived,
+        mailbox::snapshotWindow,
         mailbox::postResult,
         this::statusOnRaftStage);
   }

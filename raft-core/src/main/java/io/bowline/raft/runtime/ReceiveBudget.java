@@ -35,6 +35,11 @@ public final class ReceiveBudget {
     }
   }
 
+  /** Returns the bytes that groups with a backlog can still reserve; negative if overdrawn. */
+  long freeBytes() {
+    return maxBytes / 2 - usedBytes.get();
+  }
+
   void release(long bytes) {
     usedBytes.addAndGet(-bytes);
   }

@@ -81,12 +81,12 @@ class FollowerProgressTest {
     for (Runnable waits :
         List.<Runnable>of(
             part::onSendRequested,
-            () -> part.onSent(new SnapshotId(1, 1), 1_000),
+            () -> part.onSent(new SnapshotId(1, 1), 10, 100, 1_000),
             () -> part.onSendFailed(5_000))) {
       waits.run();
-      assertThat(part.maySend(1_000)).isFalse();
+      assertThat(part.maySend(1_000, 100)).isFalse();
       peer.startStream(peer.streamId() + 1, 1, 1_000);
-      assertThat(part.maySend(1_000)).isTrue();
+      assertThat(part.maySend(1_000, 100)).isTrue();
     }
   }
 

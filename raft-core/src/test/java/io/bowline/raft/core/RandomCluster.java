@@ -10,7 +10,6 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SnapshotId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -315,13 +314,15 @@ final class RandomCluster {
       if (e.atLeast() > node.snapshot) {
         node.followUps.add(snapshots.take(node));
       }
-      SnapshotId sent = null;
+      Input sent = new Input.ChunkSent(e.to(), e.replication(), null, 0, 0);
       if (random.nextInt(50) > 0 && e.atLeast() <= node.snapshot) {
         Message.SnapshotChunk chunk = snapshots.chunk(node, e);
         transmit(node, e.to(), chunk);
-        sent = chunk.id();
+        sent =
+            new Input.ChunkSent(
+                e.to(), e.replication(), chunk.id(), chunk.bytes().length(), chunk.size());
       }
-      node.followUps.add(new Input.ChunkSent(e.to(), e.replication(), sent));
+      node.followUps.add(sent);
     } else if (effect instanceof Effect.StoreSnapshot e) {
       Message.SnapshotChunk chunk = Objects.requireNonNull(node.chunk);
       int bootCount = node.bootCount;

@@ -60,7 +60,7 @@ final class SnapshotSimulator {
                 + node.snapshot);
     SnapshotMeta meta = meta(node.snapshot);
     long offset = meta.id().equals(request.id()) ? request.offset() : 0;
-    Payload part = Payload.of(new byte[offset == CHUNKS ? 0 : 1]);
+    Payload part = Payload.of(new byte[offset == CHUNKS || request.isProbe() ? 0 : 1]);
     return new Message.SnapshotChunk(
         node.id,
         request.term(),
@@ -83,7 +83,12 @@ final class SnapshotSimulator {
     }
     if (node.receivedChunks < CHUNKS) {
       return new Input.SnapshotStored(
-          from.from(), from.term(), from.replication(), chunk.id(), node.receivedChunks);
+          from.from(),
+          from.term(),
+          from.replication(),
+          chunk.id(),
+          node.receivedChunks,
+          random.nextInt(CHUNKS));
     }
     node.snapshot = Math.max(node.snapshot, chunk.last().index());
     return new Input.SnapshotReceived(

@@ -186,6 +186,20 @@ class MailboxTest {
   }
 
   @Test
+  void snapshotWindowShrinksAsOtherGroupsUseTheBudgetButStaysPositive() {
+    EntryBatch batch = TailCacheTest.batch(1, 1, 1);
+    ReceiveBudget budget = new ReceiveBudget(4L * batch.byteLength());
+    Mailbox receiver = sharing(budget, tail);
+    assertThat(receiver.snapshotWindow()).isEqualTo(2L * batch.byteLength());
+
+    assertThat(sharing(budget, tail).offer(entries(batch))).isTrue();
+    assertThat(receiver.snapshotWindow()).isEqualTo(batch.byteLength());
+
+    assertThat(sharing(budget, tail).offer(entries(batch))).isTrue();
+    assertThat(receiver.snapshotWindow()).isOne();
+  }
+
+  @Test
   void hostBudgetIsHeldUntilEntriesAreDurableOrTheNodeStops() {
     ReceiveBudget budget = new ReceiveBudget(1);
     Mailbox alone = sharing(budget, tail);

@@ -9,7 +9,6 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -174,8 +173,11 @@ public final class Outbox {
     if (request.term() != leadership.term()) {
       return null;
     }
-    SnapshotId sent = chunk != null && transmit(request.to(), chunk) ? chunk.id() : null;
-    return new Input.ChunkSent(request.to(), request.replication(), sent);
+    if (chunk == null || !transmit(request.to(), chunk)) {
+      return new Input.ChunkSent(request.to(), request.replication(), null, 0, 0);
+    }
+    return new Input.ChunkSent(
+        request.to(), request.replication(), chunk.id(), chunk.bytes().length(), chunk.size());
   }
 
   private static Input sendFailed(Effect.SendEntries request) {

@@ -116,7 +116,7 @@ final class SnapshotSender {
       return null;
     }
     long offset = offsetIn(reader, request);
-    Payload chunk = chunk(reader, offset);
+    Payload chunk = request.isProbe() ? Payload.EMPTY : chunk(reader, offset);
     unservedAt.remove(request.to());
     boolean isSent = offset + chunk.length() == reader.bytes();
     transfers.put(

@@ -17,21 +17,27 @@ import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends and receives snapshots, with one chunk per transfer in memory. The sending leader retries
- * after any failure.
+ * Sends and receives snapshots. The sender reads one chunk per transfer at a time, and the receiver
+ * queues chunks and stores them in order. The sending leader retries after any failure.
  *
- * <p>Called by the Raft stage; disk I/O runs on the background and {@code RESTORE} executors.
- * {@link #receiving} guards the receiving state, and this object's lock guards the cleanup timer.
+ * <p>Called by the Raft stage; disk I/O runs on the background and {@code RESTORE} executors. The
+ * lock of {@link #queue} guards the receiving state, and this object's lock the cleanup timer.
  */
 public final class SnapshotTransfer {
+  /** Bounds the number of small chunks. The mailbox's limits bound the queued bytes. */
+  private static final int MAX_QUEUED_CHUNKS = 1_024;
+
+  private record QueuedChunk(Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {}
+
   private final @Nullable SnapshotFiles files;
   private final @Nullable SnapshotSender sender;
   private final NodeEnvironment environment;
@@ -42,13 +48,19 @@ public final class SnapshotTransfer {
   private final long maxPinnedLogBytes;
   private final UserCodeGuard guard;
   private final Runnable onReceived;
+  private final LongSupplier window;
   private final Consumer<ReplicationIoResult> raftStage;
   private final Consumer<Consumer<CoreStatus>> coreStatus;
 
-  /** Set while a chunk is being stored or a received snapshot is being verified. */
-  private final AtomicBoolean receiving = new AtomicBoolean();
+  /** Received chunks. While there are any, exactly one background task stores the first. */
+  private final ArrayDeque<QueuedChunk> queue = new ArrayDeque<>(0);
 
-  /** The snapshot being received. Accessed only while {@link #receiving} is held. */
+  private volatile long queuedBytes;
+
+  /** Set while a received snapshot is being verified. The queue is empty meanwhile. */
+  private volatile boolean isVerifying;
+
+  /** The snapshot being received. Accessed only by the task that stores a chunk. */
   private @Nullable SnapshotId incomingId;
 
   private SnapshotProgress.@Nullable Operation incomingOperation;
@@ -61,7 +73,8 @@ public final class SnapshotTransfer {
   /**
    * Creates the instance. Background threads use {@code raftStage} to pass results back to the
    * node's event loop, and {@code coreStatus} to ask it for its status. {@code files} is null if
-   * the state machine or the storage does not support snapshots.
+   * the state machine or the storage does not support snapshots. {@code window} supplies the
+   * unacknowledged bytes that a leader may send.
    */
   public SnapshotTransfer(
       NodeId self,
@@ -72,6 +85,7 @@ public final class SnapshotTransfer {
       SnapshotProgress progress,
       Runnable takeSnapshot,
       Runnable onReceived,
+      LongSupplier window,
       Consumer<ReplicationIoResult> raftStage,
       Consumer<Consumer<CoreStatus>> coreStatus) {
     this.environment = nodeEnvironment;
@@ -87,6 +101,7 @@ public final class SnapshotTransfer {
             ? null
             : new SnapshotSender(self, files, nodeEnvironment, progress, takeSnapshot);
     this.onReceived = onReceived;
+    this.window = window;
     this.raftStage = raftStage;
     this.coreStatus = coreStatus;
   }
@@ -134,9 +149,12 @@ public final class SnapshotTransfer {
 
   // ---- receiving
 
-  /**
-   * Stores a received chunk. If another is being stored, drops this one, and the leader resends it.
-   */
+  /** Returns the size of the chunks that wait to be stored. Thread-safe. */
+  public long queuedBytes() {
+    return queuedBytes;
+  }
+
+  /** Queues a received chunk. If it has to be dropped, the leader resends it. */
   public void store(Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     SnapshotFiles into = files;
     if (into == null) {
@@ -146,37 +164,79 @@ public final class SnapshotTransfer {
           new IOException("dropped"));
       return;
     }
-    if (!receiving.compareAndSet(false, true)) {
-      return;
+    boolean isFirst;
+    synchronized (queue) {
+      if (isVerifying || queue.size() >= MAX_QUEUED_CHUNKS) {
+        return;
+      }
+      isFirst = queue.isEmpty();
+      queue.add(new QueuedChunk(from, chunk));
+      queuedBytes += chunk.bytes().length();
     }
     storedAt = environment.nanoTime();
     scheduleCleanup();
+    if (isFirst) {
+      scheduleStore(into, new QueuedChunk(from, chunk));
+    }
+  }
+
+  private void scheduleStore(SnapshotFiles into, QueuedChunk first) {
     try {
-      background.execute(() -> store(into, from, chunk));
+      background.execute(() -> storeFirst(into, first.from(), first.chunk()));
     } catch (RuntimeException e) {
-      receiving.set(false);
+      clearQueue();
       guard.reportFailure(
           "the background executor rejected a snapshot chunk; the leader will resend it", e);
     }
   }
 
-  private void store(SnapshotFiles into, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
-    boolean isComplete = false;
+  /** Stores one chunk per task, so that the host's other groups get their turn at the executor. */
+  private void storeFirst(
+      SnapshotFiles into, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
+    long offset;
     try {
-      long offset = into.store(chunk, throttle);
+      offset = into.store(chunk, throttle);
       recordProgress(from, chunk, offset);
-      raftStage.accept(
-          new ReplicationIoResult.CoreInput(
-              new Input.SnapshotStored(
-                  from.from(), from.term(), from.replication(), chunk.id(), offset)));
-      isComplete = offset == chunk.size();
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException | Error e) { // the queue must not stay blocked
+      clearQueue();
       guard.reportFailure("failed to store a snapshot chunk; the leader will resend it", e);
-    } finally {
-      receiving.set(isComplete);
+      return;
     }
+    boolean isComplete = offset == chunk.size();
+    QueuedChunk next = removeFirst(isComplete);
+    // The reply comes after the removal, because it makes the Raft stage release the chunk's bytes.
+    raftStage.accept(
+        new ReplicationIoResult.CoreInput(
+            new Input.SnapshotStored(
+                from.from(),
+                from.term(),
+                from.replication(),
+                chunk.id(),
+                offset,
+                window.getAsLong())));
     if (isComplete) {
       restoreExecutor.execute(() -> complete(into, from, chunk));
+    } else if (next != null) {
+      scheduleStore(into, next);
+    }
+  }
+
+  /** Removes the stored chunk from the queue, and returns the next one to store, or null. */
+  private @Nullable QueuedChunk removeFirst(boolean isComplete) {
+    synchronized (queue) {
+      queuedBytes -= queue.remove().chunk().bytes().length();
+      isVerifying = isComplete;
+      if (isComplete) {
+        clearQueue();
+      }
+      return queue.peek();
+    }
+  }
+
+  private void clearQueue() {
+    synchronized (queue) {
+      queue.clear();
+      queuedBytes = 0;
     }
   }
 
@@ -213,7 +273,7 @@ public final class SnapshotTransfer {
         onReceived.run();
       }
     } finally {
-      receiving.set(false);
+      isVerifying = false;
     }
   }
 

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
  */
 class SnapshotChunkTransferTest {
   private static final int STATE_BYTES = 300_000;
+  private static final long WINDOW_BYTES = 1 << 20;
   private static final Effect.StoreSnapshot FROM =
       new Effect.StoreSnapshot(StorageFixture.SELF, 3, 1);
 
@@ -58,6 +59,7 @@ class SnapshotChunkTransferTest {
               progress,
               () -> {},
               () -> {},
+              () -> WINDOW_BYTES,
               results::add,
               status -> {});
       baselineOpenFiles = environment.disk.open();
@@ -77,7 +79,7 @@ class SnapshotChunkTransferTest {
 
   private static Effect.SendSnapshot request(long index, long offset) {
     return new Effect.SendSnapshot(
-        StorageFixture.OTHER, 3, 1, Snapshots.meta(index).id(), offset, index);
+        StorageFixture.OTHER, 3, 1, Snapshots.meta(index).id(), offset, index, false);
   }
 
   private Message.SnapshotChunk readChunk(long index, long offset) {
@@ -200,12 +202,43 @@ class SnapshotChunkTransferTest {
   }
 
   @Test
-  void dropsChunkWhileAnotherIsBeingStored() {
+  void queuesChunksAndStoresThemInOrder() {
+    Message.SnapshotChunk second = readChunk(5, 4096);
+    long end = 4096L + second.bytes().length();
     follower.transfer.store(FROM, readChunk(5, 0));
-    follower.transfer.store(FROM, readChunk(5, 4096));
+    follower.transfer.store(FROM, second);
+    assertThat(follower.transfer.queuedBytes()).isEqualTo(end);
+
     follower.environment.run();
 
-    assertThat(follower.results).hasSize(1);
+    assertThat(follower.results).containsExactly(stored(4096), stored(end));
+    assertThat(follower.transfer.queuedBytes()).isZero();
+  }
+
+  private static ReplicationIoResult stored(long offset) {
+    return new ReplicationIoResult.CoreInput(
+        new Input.SnapshotStored(
+            StorageFixture.SELF, 3, 1, Snapshots.meta(5).id(), offset, WINDOW_BYTES));
+  }
+
+  @Test
+  void chunksQueuedAfterTheLastOneDoNotCompleteTheSnapshotTwice() {
+    long size = leader.files.newestBytes();
+    for (long offset = 0; offset < size; ) {
+      Message.SnapshotChunk chunk = readChunk(5, offset);
+      follower.transfer.store(FROM, chunk);
+      offset += chunk.bytes().length();
+    }
+    follower.transfer.store(FROM, readChunk(5, 4096));
+
+    follower.environment.run();
+
+    assertThat(follower.results)
+        .containsOnlyOnce(stored(size))
+        .containsOnlyOnce(
+            new ReplicationIoResult.CoreInput(
+                new Input.SnapshotReceived(StorageFixture.SELF, 3, 1, Snapshots.meta(5))));
+    assertThat(follower.transfer.queuedBytes()).isZero();
   }
 
   @Test

@@ -54,7 +54,7 @@ class SnapshotSenderTest {
 
   private Message.@Nullable SnapshotChunk requestChunk(
       @Nullable SnapshotId id, long offset, long atLeast) throws IOException {
-    return sender.nextChunk(new Effect.SendSnapshot(PEER, 3, 1, id, offset, atLeast));
+    return sender.nextChunk(new Effect.SendSnapshot(PEER, 3, 1, id, offset, atLeast, false));
   }
 
   private Message.SnapshotChunk requireChunk(@Nullable SnapshotId id, long offset, long atLeast)
@@ -91,6 +91,19 @@ class SnapshotSenderTest {
 
     assertThat(newer.last().index()).isEqualTo(10);
     assertThat(newer.offset()).isZero();
+  }
+
+  @Test
+  void probeIsAnEmptyChunkAtTheRequestedOffset() throws IOException {
+    Snapshots.publish(files, 5, 0, STATE_BYTES);
+    SnapshotId id = requireChunk(null, 0, 1).id();
+
+    Message.SnapshotChunk probe =
+        Objects.requireNonNull(
+            sender.nextChunk(new Effect.SendSnapshot(PEER, 3, 1, id, 4096, 1, true)));
+
+    assertThat(probe.offset()).isEqualTo(4096);
+    assertThat(probe.bytes().length()).isZero();
   }
 
   @Test

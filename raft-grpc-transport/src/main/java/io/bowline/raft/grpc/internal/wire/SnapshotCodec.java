@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotCodec {
   /**
    * These constants are the protobuf field numbers of {@code SnapshotChunk}. {@code SnapshotReply}
-   * shares the first four. {@code StateLostReply} shares the first, and its {@code at_least} field
-   * has the same number as a chunk's offset.
+   * shares the first four, and adds the window. {@code StateLostReply} shares the first, and its
+   * {@code at_least} field has the same number as a chunk's offset.
    */
   private static final int REPLICATION = 1;
 
@@ -35,6 +35,7 @@ final class SnapshotCodec {
   private static final int LAST_INDEX = 6;
   private static final int LAST_TERM = 7;
   private static final int BYTES = 8;
+  private static final int WINDOW = 9;
 
   private SnapshotCodec() {}
 
@@ -71,6 +72,9 @@ final class SnapshotCodec {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     CodedOutputStream out = CodedOutputStream.newInstance(body);
     writeCommonFields(out, reply.replication(), reply.id(), reply.offset());
+    if (reply.window() > 0) {
+      out.writeUInt64(WINDOW, reply.window());
+    }
     out.flush();
     return new PacketBody.Encoded(
         PeerPacket.SNAPSHOT_REPLY_FIELD_NUMBER, Payload.of(body.toByteArray()), Payload.EMPTY);
@@ -99,7 +103,7 @@ final class SnapshotCodec {
     CodedInputStream in = packet.bodyReader();
     long term = packet.term;
     int replication = 0;
-    long[] numbers = new long[BYTES];
+    long[] numbers = new long[WINDOW + 1];
     Payload part = Payload.EMPTY;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       int field = WireFormat.getTagFieldNumber(tag);
@@ -107,8 +111,9 @@ final class SnapshotCodec {
         case REPLICATION ->
             replication = NetworkInputChecks.nonNegativeInt("replication", in.readUInt32());
         case ID_HIGH, ID_LOW -> numbers[field] = in.readFixed64();
-        case OFFSET, SIZE, LAST_INDEX, LAST_TERM ->
-            numbers[field] = number("snapshot offset, size, index or term", in.readUInt64());
+        case OFFSET, SIZE, LAST_INDEX, LAST_TERM, WINDOW ->
+            numbers[field] =
+                number("snapshot offset, size, index, term or window", in.readUInt64());
         case BYTES -> {
           int length = in.readRawVarint32();
           NetworkInputChecks.atMost("snapshot chunk bytes", length, Message.MAX_CHUNK_BYTES);
@@ -124,7 +129,8 @@ final class SnapshotCodec {
     }
     SnapshotId id = new SnapshotId(numbers[ID_HIGH], numbers[ID_LOW]);
     if (packet.type == PeerPacket.BodyCase.SNAPSHOT_REPLY) {
-      return new Message.SnapshotReply(from, term, replication, id, numbers[OFFSET]);
+      return new Message.SnapshotReply(
+          from, term, replication, id, numbers[OFFSET], numbers[WINDOW]);
     }
     EntryId last = new EntryId(numbers[LAST_INDEX], numbers[LAST_TERM]);
     return new Message.SnapshotChunk(
