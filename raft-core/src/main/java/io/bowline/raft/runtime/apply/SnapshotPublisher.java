@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.logging.SnapshotCheckReport;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotMeta;
@@ -14,6 +15,7 @@ import io.bowline.raft.model.SnapshotOutcome.Reason;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.apply.SnapshotPolicy.Kind;
 import io.bowline.raft.runtime.apply.SnapshotPolicy.Plan;
+import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
@@ -207,6 +209,7 @@ final class SnapshotPublisher {
       SnapshotProgress.Operation work = progress.begin(SnapshotWork.Kind.TAKING, null, index, 0);
       String name = "the state machine's " + (contents == null ? "sync" : "writeTo");
       BlockedCallDetector.Call call = environment.guard().watchSnapshotCall(name);
+      SnapshotCheckReport check = SnapshotCheckReport.begin();
       SnapshotOutcome outcome = new NotTaken(Reason.FAILED, "the failure could not be reported");
       long bytes = 0;
       try {
@@ -228,6 +231,10 @@ final class SnapshotPublisher {
           closeQuietly(contents.state());
         }
         call.end();
+        FailureTracker failures = environment.guard().failures();
+        check.end(
+            () -> failures.clear(FailureTracker.Work.SNAPSHOT_CHECK),
+            problem -> failures.record(FailureTracker.Work.SNAPSHOT_CHECK, problem));
         UserCodeGuard.clearInterrupt("the state machine's snapshot");
         work.end();
         result.complete(new Result(outcome, bytes, started, environment.nanoTime()));
