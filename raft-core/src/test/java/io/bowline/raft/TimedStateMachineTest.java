@@ -70,6 +70,12 @@ class TimedStateMachineTest {
     group.close();
   }
 
+  private static List<String> failures(RaftNode<?, ?> node) {
+    return node.runtime().guard().failures().current().stream()
+        .map(failure -> failure.name() + ": " + failure.lastError())
+        .toList();
+  }
+
   private RaftNode<String, Long> openWithTimers(long... delaysInMillis) throws RaftException {
     RaftNode<String, Long> node = group.open(group.builder(alarms), true);
     for (long delay : delaysInMillis) {
@@ -127,24 +133,31 @@ class TimedStateMachineTest {
   @Test
   void deadlineThatTicksDoNotChangeSlowsThemDownWithAWarning() throws Exception {
     alarms.fires = false;
-    openWithTimers(0);
+    RaftNode<String, Long> node = openWithTimers(0);
 
     environment.advance(11 * SECOND);
 
     assertThat(alarms.ticks).isEqualTo(110);
     assertThat(group.warnings).singleElement().asString().contains("overdue deadline");
+    assertThat(failures(node)).singleElement().asString().startsWith("tick: ticks do not change");
+
+    alarms.fires = true;
+    environment.advance(2 * SECOND);
+    assertThat(failures(node)).isEmpty();
   }
 
   @Test
   void exceptionFromNextDeadlineDelaysTimersByAMinute() throws Exception {
     alarms.failsToAnswer = true;
-    openWithTimers(10);
+    RaftNode<String, Long> node = openWithTimers(10);
+    assertThat(failures(node)).singleElement().asString().contains("the database is busy");
     alarms.failsToAnswer = false;
 
     environment.advance(60 * SECOND);
 
     assertThat(alarms.fired).containsExactly("10");
     assertThat(group.warnings).singleElement().asString().contains("the database is busy");
+    assertThat(failures(node)).isEmpty();
   }
 
   @Test

@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable copy of a core's state, for metrics, simulator checks and operators. {@code
- * leaderProblem} is set only on a leader that is not able to serve. From {@code
- * leaderOutdatedAtNanos} on, {@code leader} has been silent for too long to be reported.
+ * leaderProblem} is set only on a leader that is not able to serve.
  */
 public record CoreStatus(
     NodeId self,
@@ -30,8 +29,7 @@ public record CoreStatus(
     Membership effective,
     MembershipAt committed,
     List<Replication> peers,
-    @Nullable ServingProblem leaderProblem,
-    long leaderOutdatedAtNanos) {
+    @Nullable ServingProblem leaderProblem) {
   /**
    * Returns the status of a replica that has no core yet because bootstrap is incomplete
    * (identity.md rule 6).
@@ -51,8 +49,7 @@ public record CoreStatus(
         list,
         new MembershipAt(EntryId.ZERO, list),
         List.of(),
-        null,
-        Long.MAX_VALUE);
+        null);
   }
 
   /**

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The follower role (Raft paper, Figure 2), which learners also use. A follower accepts entries,
  * snapshots and the commit index from its leader. A voter campaigns after an election timeout
- * without leader contact; a learner never does.
+ * without leader contact; a learner only forgets its leader.
  *
  * <p>A follower commits only within the log prefix that it has verified against the current leader,
  * because later entries may come from a deposed one.
@@ -99,16 +99,6 @@ final class Follower implements Role {
       return false;
     }
     return leader != null && state.now() - lastLeaderContact < state.config.electionTimeoutNanos();
-  }
-
-  /**
-   * Returns from when a status must no longer name the leader. A voter forgets a silent leader when
-   * its election timer expires, but a learner has no such timer.
-   */
-  long leaderOutdatedAt() {
-    return isQuiescent || state.members.selfMayCampaign()
-        ? NEVER
-        : lastLeaderContact + electionTimeout;
   }
 
   // ---- messages from the leader
@@ -441,7 +431,10 @@ final class Follower implements Role {
     if (isQuiescent) {
       return NEVER;
     }
-    return state.members.selfMayCampaign() && !termOrVotePending ? deadline() : NEVER;
+    if (!state.members.selfMayCampaign()) {
+      return leader == null ? NEVER : lastLeaderContact + electionTimeout;
+    }
+    return termOrVotePending ? NEVER : deadline();
   }
 
   /**
@@ -473,6 +466,9 @@ final class Follower implements Role {
   public Role onTimer() {
     if (state.now() < wakeAtNanos()) {
       return this;
+    }
+    if (!state.members.selfMayCampaign()) {
+      return new Follower(state, null);
     }
     if (state.now() >= fastFailoverAt && mayCampaign()) {
       return Candidate.forFastFailover(state);

@@ -222,8 +222,7 @@ public final class RaftCore {
         state.members.effective(),
         state.members.committed(),
         role instanceof Leader leader ? leader.peers() : List.of(),
-        role instanceof Leader leader ? leader.serving.problem(state.selfPeer()) : null,
-        role instanceof Follower follower ? follower.leaderOutdatedAt() : Long.MAX_VALUE);
+        role instanceof Leader leader ? leader.serving.problem(state.selfPeer()) : null);
   }
 
   /**
@@ -394,6 +393,10 @@ public final class RaftCore {
   /**
    * Replies to a request from an older term with the current term, so that the sender steps down.
    * The sender need not be a known member (identity.md rule 14).
+   *
+   * <p>The reply names stream 0 and round 0, which no leader uses. The sender may have restarted
+   * and won the current term, and it then counts both from 1 again. It would take the request's own
+   * numbers for the answer to a current message (protocol.md rule 6).
    */
   private void rejectStaleTerm(Message message, Peer sender) {
     NodeId self = state.self();
@@ -402,17 +405,13 @@ public final class RaftCore {
       long prev = append.prev().index();
       long last = state.log.lastIndex();
       state.sendAfterTermAndVote(
-          sender,
-          new Message.AppendReply(self, term, append.replication(), false, prev, last, List.of()));
+          sender, new Message.AppendReply(self, term, 0, false, prev, last, List.of()));
     } else if (message instanceof Message.SnapshotChunk chunk) {
-      state.sendAfterTermAndVote(
-          sender, new Message.SnapshotReply(self, term, chunk.replication(), chunk.id(), 0));
-    } else if (message instanceof Message.Heartbeat heartbeat) {
-      state.sendAfterTermAndVote(
-          sender,
-          new Message.HeartbeatReply(self, term, heartbeat.replication(), heartbeat.round()));
-    } else if (message instanceof Message.Rest offer) {
-      state.sendAfterTermAndVote(sender, new Message.RestReply(self, term, offer.round()));
+      state.sendAfterTermAndVote(sender, new Message.SnapshotReply(self, term, 0, chunk.id(), 0));
+    } else if (message instanceof Message.Heartbeat) {
+      state.sendAfterTermAndVote(sender, new Message.HeartbeatReply(self, term, 0, 0));
+    } else if (message instanceof Message.Rest) {
+      state.sendAfterTermAndVote(sender, new Message.RestReply(self, term, 0));
     } else if (message instanceof Message.RequestVote) {
       state.sendAfterTermAndVote(sender, new Message.VoteReply(self, term, false));
     }

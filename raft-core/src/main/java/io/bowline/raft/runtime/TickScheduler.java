@@ -5,6 +5,8 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.OptionalLong;
@@ -45,7 +47,10 @@ public final class TickScheduler implements LeaderServices.Service {
   /** A deadline that is pending but never reached, because replicated time ends before it. */
   private static final long UNREACHABLE = Message.MAX_NUMBER + 1;
 
+  private static final String NEXT_DEADLINE = "nextDeadline";
+
   private final NodeRuntime runtime;
+  private final FailureTracker failures;
   private final NodeEnvironment environment;
   private final Callable<OptionalLong> nextDeadline;
   private final LongFunction<CompletableFuture<? extends Outcome<?>>> proposeTick;
@@ -80,6 +85,7 @@ public final class TickScheduler implements LeaderServices.Service {
       Callable<OptionalLong> nextDeadline,
       LongFunction<CompletableFuture<? extends Outcome<?>>> proposeTick) {
     this.runtime = runtime;
+    this.failures = runtime.guard().failures();
     this.environment = runtime.setup().environment();
     this.nextDeadline = nextDeadline;
     this.proposeTick = proposeTick;
@@ -100,9 +106,12 @@ public final class TickScheduler implements LeaderServices.Service {
   private long askStateMachine() {
     try {
       OptionalLong next = nextDeadline.call();
+      failures.clear(Work.TICK, NEXT_DEADLINE);
       return next.isEmpty() ? NONE : Math.max(0, Math.min(UNREACHABLE, next.getAsLong()));
     } catch (Exception | Error e) {
       runtime.guard().reportException("the state machine's nextDeadline", e);
+      failures.record(Work.TICK, NEXT_DEADLINE, FailureTracker.describe(e));
+      reportedTerm = 0; // the Raft stage must clear the failure if the node no longer leads
       return UNREACHABLE; // the periodic no-op then causes another call
     } finally {
       UserCodeGuard.clearInterrupt("the state machine's nextDeadline");
@@ -130,6 +139,8 @@ public final class TickScheduler implements LeaderServices.Service {
   public void stop() {
     deadline = NONE;
     timer.cancel();
+    failures.clear(Work.TICK);
+    failures.clear(Work.TICK, NEXT_DEADLINE);
   }
 
   /** Does whatever is due, and arms the timer for the next step. */
@@ -190,7 +201,9 @@ public final class TickScheduler implements LeaderServices.Service {
           new IllegalStateException(invalid.toString()));
     } else if (!(outcome instanceof Outcome.Committed)) {
       nextTickAt = environment.nanoTime() + RETRY_NANOS;
-    } else if (deadline == tickDeadline && ++ineffectiveTicks >= MAX_TICKS_PER_DEADLINE) {
+    } else if (deadline != tickDeadline) {
+      failures.clear(Work.TICK);
+    } else if (++ineffectiveTicks >= MAX_TICKS_PER_DEADLINE) {
       slowDown(
           "ticks do not change an overdue deadline, so they slow to one per second. Make apply"
               + " fire every timer whose deadline is at or before timeNanos()",
@@ -201,6 +214,7 @@ public final class TickScheduler implements LeaderServices.Service {
 
   private void slowDown(String warning, Throwable cause) {
     nextTickAt = environment.nanoTime() + STUCK_INTERVAL_NANOS;
+    failures.record(Work.TICK, warning + ": " + FailureTracker.describe(cause));
     runtime.guard().reportFailure(warning, cause);
   }
 }

@@ -107,8 +107,7 @@ class RecordTextTest {
             members,
             new EntryBatch.MembershipAt(EntryId.ZERO, members),
             List.of(),
-            null,
-            Long.MAX_VALUE);
+            null);
 
     String line = RecordText.write(status);
 

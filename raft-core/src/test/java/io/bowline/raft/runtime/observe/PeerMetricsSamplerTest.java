@@ -74,8 +74,7 @@ class PeerMetricsSamplerTest {
         members,
         new EntryBatch.MembershipAt(EntryId.ZERO, members),
         peers,
-        null,
-        Long.MAX_VALUE);
+        null);
   }
 
   private static CoreStatus leaderStatus(String state, long matchIndex) {

@@ -27,5 +27,8 @@ class LearnerStatusTest {
     cluster.machines.stream().filter(other -> !other.equals(learner)).forEach(Machine::crash);
     cluster.simulation.run(Duration.ofSeconds(10));
     assertThat(cluster.get(learner.node(GROUP)::status).leader()).isNull();
+    assertThat(learner.node(GROUP).leader()).isNull();
+    assertThat(cluster.get(learner.node(GROUP)::status).service().trouble())
+        .contains("no leader is known");
   }
 }
