@@ -16,6 +16,7 @@ import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.apply.SnapshotPolicy.Kind;
 import io.bowline.raft.runtime.apply.SnapshotPolicy.Plan;
 import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
@@ -135,6 +136,7 @@ final class SnapshotPublisher {
     } else if (wasAbandoned) {
       return new NotTaken(Reason.IN_PROGRESS, "the node is restoring the leader's newer snapshot");
     }
+    environment.guard().failures().record(Work.SNAPSHOT, e);
     environment.guard().reportFailure("failed to write a snapshot; will retry later", e);
     boolean isFull = e instanceof StorageException error && error.retryable();
     return new NotTaken(isFull ? Reason.DISK_FULL : Reason.FAILED, String.valueOf(e));
@@ -233,8 +235,8 @@ final class SnapshotPublisher {
         call.end();
         FailureTracker failures = environment.guard().failures();
         check.end(
-            () -> failures.clear(FailureTracker.Work.SNAPSHOT_CHECK),
-            problem -> failures.record(FailureTracker.Work.SNAPSHOT_CHECK, problem));
+            () -> failures.clear(Work.SNAPSHOT_CHECK),
+            problem -> failures.record(Work.SNAPSHOT_CHECK, problem));
         UserCodeGuard.clearInterrupt("the state machine's snapshot");
         work.end();
         result.complete(new Result(outcome, bytes, started, environment.nanoTime()));
@@ -298,6 +300,7 @@ final class SnapshotPublisher {
     }
 
     private void onTaken(EntryId at, long bytes, long nanos) {
+      environment.guard().failures().clear(Work.SNAPSHOT);
       progress.onTaken(at.index(), bytes, nanos);
       metrics.recordSnapshot(nanos);
       String what =

@@ -4,9 +4,13 @@ import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.ServiceStatus;
+import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
+import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,6 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Tests that retried work appears in a node's status while it fails, and only then. */
 class FailingWorkTest {
   private final DamageCluster cluster = new DamageCluster(1, Layout.GROUP_DIRECTORY, 3, 1);
+  private boolean failsSnapshots;
 
   private List<String> failingWork(Machine machine) {
     return cluster.get(machine.node(GROUP)::status).service().failures().stream()
@@ -51,5 +56,38 @@ class FailingWorkTest {
     leader.disk.setHandlesExhausted(false);
     cluster.simulation.run(Duration.ofSeconds(3));
     assertThat(failingWork(leader)).isEmpty();
+  }
+
+  @Test
+  void automaticSnapshotFailsUntilOneSucceeds() {
+    cluster.groupOptions =
+        group -> group.snapshots(SnapshotConfig.defaults().withEveryLogBytes(1 << 20));
+    cluster.diskWrapper =
+        disk ->
+            new ForwardingDisk(disk) {
+              @Override
+              public void rename(Path from, Path to) throws IOException {
+                if (failsSnapshots && to.toString().contains("snapshots")) {
+                  throw new IOException("injected");
+                }
+                super.rename(from, to);
+              }
+            };
+    Machine leader = cluster.startAndFill().leader(GROUP);
+
+    failsSnapshots = true;
+    writeOneInterval();
+    assertThat(failingWork(leader)).containsExactly("snapshot");
+
+    failsSnapshots = false;
+    writeOneInterval();
+    assertThat(failingWork(leader)).isEmpty();
+  }
+
+  private void writeOneInterval() {
+    for (int i = 0; i < 40; i++) {
+      cluster.write(GROUP, "x".repeat(30_000));
+    }
+    cluster.simulation.run(Duration.ofSeconds(1));
   }
 }
