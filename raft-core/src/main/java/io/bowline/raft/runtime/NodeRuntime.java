@@ -149,7 +149,12 @@ public final class NodeRuntime {
     this.observer = newObserver();
     this.refusals = new RefusalCounters(observer.events(), environment::nanoTime);
     this.tracer = new ProposalTracer(setup.tracer(), group, self, environment);
-    this.snapshots = new SnapshotProgress(environment, setup.events(), observer.events()::publish);
+    this.snapshots =
+        new SnapshotProgress(
+            environment,
+            environment.guard().failures(),
+            setup.events(),
+            observer.events()::publish);
     this.membershipPublisher = new MembershipPublisher(group, environment.guard());
 
     // Objects that more than one stage uses. Each synchronizes its own state.

@@ -10,6 +10,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.exec.Actor;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -406,7 +407,8 @@ public final class ApplyPipeline extends Actor {
     }
   }
 
-  private void retryReadLater() {
+  private void retryReadLater(StorageException cause) {
+    environment.guard().failures().record(Work.LOG_READ, cause);
     awaitsReadRetry = true;
     Runnable unused =
         environment.schedule(
@@ -459,7 +461,7 @@ public final class ApplyPipeline extends Actor {
       return next == null ? null : supportedPrefix(next);
     } catch (StorageException e) {
       if (e.retryable()) {
-        retryReadLater();
+        retryReadLater(e);
         return null;
       }
       stop();
@@ -503,10 +505,11 @@ public final class ApplyPipeline extends Actor {
   private boolean deleteMarkerOrHalt(EntryBatch batch) {
     try {
       unapplied.beforeApply(batch.lastIndex());
+      environment.guard().failures().clear(Work.LOG_READ);
       return true;
     } catch (StorageException e) {
       if (e.retryable()) {
-        retryReadLater();
+        retryReadLater(e);
       } else {
         stop();
         node.halt(e.getMessage() + "; see docs/operations/failed-write.md", e);

@@ -30,7 +30,7 @@ public final class FailureTracker {
     PEER_SNAPSHOT,
     /** Checking that a snapshot reads back as the state that was written. */
     SNAPSHOT_CHECK,
-    /** Sending a snapshot to the peer that is the subject. */
+    /** Sending a snapshot to a peer. */
     SNAPSHOT_SEND,
     /** Storing a snapshot from the leader. */
     SNAPSHOT_RECEIVE,

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.observe;
 
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +76,7 @@ public final class NodeMetrics {
     setSnapshotBytes(0);
     countElections(0);
     countFollowerLosses(0);
-    setCorruptFiles(0);
+    setCorruptFiles(0, null);
     setDivergedPeers(0);
     guard.failures().onCountChanged(count -> set("bowline.failing.work", count));
     add(REPAIRS, 0);
@@ -275,7 +276,9 @@ public final class NodeMetrics {
     add(READ_ERRORS, 1);
   }
 
-  public void setCorruptFiles(int files) {
+  /** Counts a repair that is blocked or slow as failing work; {@code obstacle} describes it. */
+  public void setCorruptFiles(int files, @Nullable String obstacle) {
+    guard.failures().update(Work.REPAIR, obstacle);
     set("bowline.scrub.corrupt.files", files);
   }
 

@@ -5,6 +5,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.RaftEvent;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.model.SnapshotWork.Kind;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.util.List;
@@ -39,6 +41,8 @@ public final class SnapshotProgress {
 
     /** Whether the shared timer was already running at the start, and so first fires too early. */
     private volatile boolean skipsNextLog;
+
+    private volatile boolean isStalled;
 
     Operation(Kind kind, @Nullable NodeId peer, long index, long total) {
       this.kind = kind;
@@ -96,11 +100,15 @@ public final class SnapshotProgress {
         return;
       }
       long now = done;
+      isStalled = false;
       String what = "snapshot: " + kind.name().toLowerCase(Locale.ROOT);
       if (now == lastLoggedBytes && peer != null) {
         end(); // Remove the stalled operation from the status. It is listed again if it resumes.
       } else if (now == lastLoggedBytes) {
-        log.warn(null, what + " has made no progress for 10 s", "index", index, "done", now);
+        String stall = what + " has made no progress for 10 s";
+        log.warn(null, stall, "index", index, "done", now);
+        failures.record(Work.SNAPSHOT_PROGRESS, stall);
+        isStalled = true;
       } else {
         log.info(what, "index", index, "peer", peer, "done", now, "total", total);
       }
@@ -109,6 +117,7 @@ public final class SnapshotProgress {
   }
 
   private final NodeEnvironment environment;
+  private final FailureTracker failures;
   private final GuardedLogger log;
   private final NodeEventListener events;
   private final BiConsumer<RaftEvent.Kind, String> feed;
@@ -121,9 +130,11 @@ public final class SnapshotProgress {
 
   public SnapshotProgress(
       NodeEnvironment environment,
+      FailureTracker failures,
       NodeEventListener events,
       BiConsumer<RaftEvent.Kind, String> feed) {
     this.feed = feed;
+    this.failures = failures;
     this.environment = environment;
     this.log = environment.log(SnapshotProgress.class);
     this.events = events;
@@ -153,6 +164,9 @@ public final class SnapshotProgress {
 
   private void logProgress() {
     operations.forEach(Operation::logProgress);
+    if (operations.stream().noneMatch(operation -> operation.isStalled)) {
+      failures.clear(Work.SNAPSHOT_PROGRESS);
+    }
     synchronized (this) {
       logScheduled = false;
     }

@@ -9,6 +9,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotWork.Kind;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
@@ -66,6 +68,7 @@ public final class SnapshotTransfer {
   private SnapshotProgress.@Nullable Operation incomingOperation;
 
   private volatile long storedAt;
+  private volatile long failedAt;
   private Runnable cancelCleanup = () -> {};
   private boolean cleanupScheduled;
   private boolean stopped;
@@ -104,6 +107,7 @@ public final class SnapshotTransfer {
     this.window = window;
     this.raftStage = raftStage;
     this.coreStatus = coreStatus;
+    this.failedAt = environment.nanoTime() - SnapshotSender.IDLE_TIMEOUT_NANOS;
   }
 
   // ---- sending
@@ -142,7 +146,10 @@ public final class SnapshotTransfer {
     try {
       return from.nextChunk(request);
     } catch (IOException | RuntimeException | Error e) { // the core awaits a result in every case
-      guard.reportFailure("failed to read a snapshot for a peer; will retry", e);
+      onFailure(
+          Work.SNAPSHOT_SEND,
+          "failed to read a snapshot for " + request.to().id() + "; will retry",
+          e);
       return null;
     }
   }
@@ -158,7 +165,8 @@ public final class SnapshotTransfer {
   public void store(Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     SnapshotFiles into = files;
     if (into == null) {
-      guard.reportFailure(
+      onFailure(
+          Work.SNAPSHOT_RECEIVE,
           "the leader sent a snapshot, but the state machine cannot be restored: "
               + "implement Snapshottable",
           new IOException("dropped"));
@@ -199,7 +207,8 @@ public final class SnapshotTransfer {
       recordProgress(from, chunk, offset);
     } catch (IOException | RuntimeException | Error e) { // the queue must not stay blocked
       clearQueue();
-      guard.reportFailure("failed to store a snapshot chunk; the leader will resend it", e);
+      onFailure(
+          Work.SNAPSHOT_RECEIVE, "failed to store a snapshot chunk; the leader will resend it", e);
       return;
     }
     boolean isComplete = offset == chunk.size();
@@ -265,7 +274,11 @@ public final class SnapshotTransfer {
       } finally {
         work.end();
       }
-      if (verified != null) {
+      if (verified == null) {
+        recordFailure(
+            Work.SNAPSHOT_RECEIVE, "discarded the leader's snapshot; the log has the cause");
+      } else {
+        guard.failures().clear(Work.SNAPSHOT_RECEIVE);
         raftStage.accept(
             new ReplicationIoResult.CoreInput(
                 new Input.SnapshotReceived(
@@ -275,6 +288,20 @@ public final class SnapshotTransfer {
     } finally {
       isVerifying = false;
     }
+  }
+
+  // ---- failures
+
+  private void onFailure(Work work, String message, Throwable cause) {
+    recordFailure(work, message + ": " + FailureTracker.describe(cause));
+    guard.reportFailure(message, cause);
+  }
+
+  /** Nothing announces that a retry is no longer needed, so the last cleanup clears the failure. */
+  private void recordFailure(Work work, String error) {
+    failedAt = environment.nanoTime();
+    guard.failures().record(work, error);
+    scheduleCleanup();
   }
 
   // ---- cleanup
@@ -319,8 +346,11 @@ public final class SnapshotTransfer {
     synchronized (this) {
       cleanupScheduled = false;
     }
-    if (active) {
+    if (active || environment.nanoTime() - failedAt < SnapshotSender.IDLE_TIMEOUT_NANOS) {
       scheduleCleanup();
+    } else {
+      guard.failures().clear(Work.SNAPSHOT_SEND);
+      guard.failures().clear(Work.SNAPSHOT_RECEIVE);
     }
   }
 
@@ -350,7 +380,8 @@ public final class SnapshotTransfer {
       if (abortedPeer == null) {
         break;
       }
-      guard.reportFailure(
+      onFailure(
+          Work.SNAPSHOT_SEND,
           "a snapshot transfer pinned more than "
               + limit
               + " bytes of log (maxPinnedLogBytes, or twice the snapshot's size) and was aborted; "

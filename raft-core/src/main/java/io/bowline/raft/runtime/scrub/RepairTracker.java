@@ -9,6 +9,7 @@ import io.bowline.raft.storage.StoredFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -179,13 +180,23 @@ final class RepairTracker {
     for (ScrubTarget target : targets) {
       target.replicas().forEach(replica -> counts.put(replica, 0));
     }
+    Map<ReplicaRepairer, String> obstacles = new HashMap<>();
     for (Repair repair : repairs.values()) {
+      if (!repair.state().equals(IN_PROGRESS)) {
+        repair
+            .cursor()
+            .target()
+            .replicas()
+            .forEach(one -> obstacles.putIfAbsent(one, repair.describe()));
+      }
       repair
           .cursor()
           .target()
           .replicas()
           .forEach(replica -> counts.merge(replica, 1, Integer::sum));
     }
-    counts.forEach((replica, count) -> replica.report(metrics -> metrics.setCorruptFiles(count)));
+    counts.forEach(
+        (replica, count) ->
+            replica.report(metrics -> metrics.setCorruptFiles(count, obstacles.get(replica))));
   }
 }

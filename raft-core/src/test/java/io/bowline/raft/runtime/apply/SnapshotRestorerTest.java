@@ -11,6 +11,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.SnapshotCompression;
+import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.ForwardingEnvironment;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -36,7 +37,11 @@ public class SnapshotRestorerTest {
   private final CrashDisk files = new CrashDisk();
   private final CountingDisk disk = new CountingDisk(files);
   private final SnapshotProgress progress =
-      new SnapshotProgress(new ManualEnvironment(), new NoOpListener(), (kind, text) -> {});
+      new SnapshotProgress(
+          new ManualEnvironment(),
+          new FailureTracker(() -> 0),
+          new NoOpListener(),
+          (kind, text) -> {});
   private CompatibilityLevels levels = new CompatibilityLevels(1);
   private int pauses;
   private int pausesUntilDescriptors = Integer.MAX_VALUE;

@@ -7,6 +7,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.model.SnapshotWork.Kind;
 import io.bowline.raft.runtime.apply.SnapshotRestorerTest;
+import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.ForwardingEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ class SnapshotProgressTest {
 
   private final List<Runnable> timers = new ArrayList<>();
   private final List<Long> taken = new ArrayList<>();
+  private final FailureTracker failures = new FailureTracker(() -> 0);
   private final SnapshotProgress progress =
       new SnapshotProgress(
           new ForwardingEnvironment(NodeEnvironment.real("test", Runnable::run, new CrashDisk())) {
@@ -34,6 +36,7 @@ class SnapshotProgressTest {
               return Runnable::run;
             }
           },
+          failures,
           new SnapshotRestorerTest.NoOpListener() {
             @Override
             public void snapshotTaken(long index, long bytes) {
@@ -89,5 +92,20 @@ class SnapshotProgressTest {
 
     tenSecondsPass();
     assertThat(progress.inProgress()).isEmpty();
+  }
+
+  @Test
+  void blockedWriteIsFailingWorkUntilItEnds() {
+    SnapshotProgress.Operation work = progress.begin(Kind.TAKING, null, 7, 0);
+
+    tenSecondsPass();
+    tenSecondsPass();
+    assertThat(failures.current())
+        .extracting(FailureTracker.Failure::name)
+        .containsExactly("snapshot_progress");
+
+    work.end();
+    tenSecondsPass();
+    assertThat(failures.current()).isEmpty();
   }
 }

@@ -9,6 +9,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.runtime.apply.SnapshotRestorerTest;
+import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.ForwardingEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
@@ -47,7 +48,10 @@ class SnapshotSenderTest {
         };
     SnapshotProgress progress =
         new SnapshotProgress(
-            environment, new SnapshotRestorerTest.NoOpListener(), (kind, text) -> {});
+            environment,
+            new FailureTracker(() -> 0),
+            new SnapshotRestorerTest.NoOpListener(),
+            (kind, text) -> {});
     sender =
         new SnapshotSender(NodeId.of("n1"), files, environment, progress, () -> snapshotRequests++);
   }

@@ -62,6 +62,40 @@ class FailingWorkTest {
   void automaticSnapshotFailsUntilOneSucceeds() {
     cluster.groupOptions =
         group -> group.snapshots(SnapshotConfig.defaults().withEveryLogBytes(1 << 20));
+    injectSnapshotFailures();
+    Machine leader = cluster.startAndFill().leader(GROUP);
+
+    failsSnapshots = true;
+    writeOneInterval();
+    assertThat(failingWork(leader)).containsExactly("snapshot");
+
+    failsSnapshots = false;
+    writeOneInterval();
+    assertThat(failingWork(leader)).isEmpty();
+  }
+
+  @Test
+  void snapshotTransferFailsUntilTheFollowerStoresOne() {
+    injectSnapshotFailures();
+    cluster.startAndFill();
+    Machine lagging = follower();
+    lagging.crash();
+    for (int i = 0; i < 3; i++) {
+      writeOneInterval();
+      cluster.get(() -> cluster.leader(GROUP).node(GROUP).snapshot());
+    }
+
+    failsSnapshots = true;
+    lagging.start();
+    cluster.simulation.run(Duration.ofSeconds(90));
+    assertThat(failingWork(lagging)).containsExactly("snapshot_receive");
+
+    failsSnapshots = false;
+    cluster.awaitHealthy();
+    assertThat(failingWork(lagging)).isEmpty();
+  }
+
+  private void injectSnapshotFailures() {
     cluster.diskWrapper =
         disk ->
             new ForwardingDisk(disk) {
@@ -73,15 +107,6 @@ class FailingWorkTest {
                 super.rename(from, to);
               }
             };
-    Machine leader = cluster.startAndFill().leader(GROUP);
-
-    failsSnapshots = true;
-    writeOneInterval();
-    assertThat(failingWork(leader)).containsExactly("snapshot");
-
-    failsSnapshots = false;
-    writeOneInterval();
-    assertThat(failingWork(leader)).isEmpty();
   }
 
   private void writeOneInterval() {

@@ -234,6 +234,8 @@ class RunningNodeRepairTest {
         .singleElement()
         .asString()
         .contains("'g0' blocks the repair", "not running");
+    assertThat(cluster.get(host.node(OTHER_GROUP)::status).service().failures())
+        .anyMatch(one -> one.work().equals("repair") && one.lastError().contains("not running"));
     cluster.write(OTHER_GROUP, "still served");
   }
 
