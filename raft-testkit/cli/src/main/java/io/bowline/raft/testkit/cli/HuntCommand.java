@@ -259,7 +259,7 @@ final class HuntCommand implements Callable<Integer> {
         StandardOpenOption.WRITE);
   }
 
-  private int print(List<SeededBug> bugs, Map<String, BugDetectionResult> known) {
+  private static int print(List<SeededBug> bugs, Map<String, BugDetectionResult> known) {
     System.out.println(BugDetectionResult.HEADER);
     int found = 0;
     int aimed = 0;
@@ -274,12 +274,11 @@ final class HuntCommand implements Callable<Integer> {
     System.out.println(
         String.format(
             Locale.ROOT,
-            "%n%d of %d found: %d by an ordinary campaign, and %d only by their own kind of run, after %d CPU seconds of a campaign had missed them",
+            "%n%d of %d found: %d by an ordinary campaign, and %d only by their own kind of run",
             found,
             bugs.size(),
             found - aimed,
-            aimed,
-            campaignSeconds));
+            aimed));
     return found == bugs.size() ? 0 : 1;
   }
 }
