@@ -24,7 +24,8 @@ public interface ComparableState {
    * everything that is local to a replica, including the library's records of a {@link
    * DurableState}. Called between two calls of {@code apply}, which waits, so it must be quick. The
    * view is written on a background thread, possibly while a snapshot is written too, and is closed
-   * before a restore starts.
+   * before a restore starts. For a {@link DurableState}, the scrubber also writes such a view once
+   * in each pass, so two may be open at once.
    *
    * @return a view of the state after the last applied command
    * @throws Exception if the state cannot be captured; this replica is then left out of the

@@ -36,17 +36,37 @@ import org.jspecify.annotations.Nullable;
  * including the remains of an interrupted restore. Snapshots may include the library's records or
  * omit them. A restore counts as finished only after a transaction of {@code apply} has followed it
  * and survived; until then, each start repeats it.
+ *
+ * <p>Report an error of the database as a {@link io.bowline.raft.disk.StorageException}, from any
+ * method, query or view. It may be anywhere in the cause chain, for example inside an {@link
+ * java.io.UncheckedIOException}. Create it with {@code StorageException.corrupt} after a failed
+ * checksum. The node then blames this replica instead of the command or query, and can heal it: see
+ * docs/operations/damaged-database.md. If the state machine is also a {@link ComparableState}, the
+ * host's scrubber reads the whole state again and again to find such errors early.
  */
 public interface DurableState extends Snapshottable {
   /**
    * Returns all stored library records; a new state has none. This is the first method called when
    * the group is opened, on the opening thread. It is also called before and after each {@link
-   * #restore}. It must return whatever records exist, even after an interrupted restore.
+   * #restore}, and between batches by the scrubber. It must return whatever records exist, even
+   * after an interrupted restore.
    *
    * @return the records that were put and not deleted since, in any order
    * @throws Exception if the records cannot be read; the group then fails to open
    */
   List<StateRecord> stored() throws Exception;
+
+  /**
+   * Replaces a damaged database by an empty one, without relying on anything in it. The node calls
+   * this just before it restores a verified snapshot, while no view is open. After a crash in this
+   * method the database must still open, with any content, because the node repeats the restore.
+   *
+   * <p>The default does nothing, which is enough if {@link #stored}, {@link #store} and {@link
+   * #restore} work on a damaged database.
+   *
+   * @throws Exception if the database cannot be replaced; the node then halts
+   */
+  default void recreate() throws Exception {}
 
   /**
    * Stores records in a separate transaction, which must be durable when this method returns. The

@@ -572,6 +572,7 @@ public final class GroupBuilder<C, R> {
             host.tracer(),
             given,
             listensFirst,
+            host.rebuilder.isEnabled(),
             applicationLevel,
             ReplicaDirectory.neighbourLevel(host.directories, group),
             host.services.receiveBudget,

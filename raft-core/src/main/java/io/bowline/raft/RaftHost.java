@@ -670,6 +670,9 @@ public final class RaftHost implements AutoCloseable {
      * make members. A {@link DurableState} is restored from the leader's snapshot. Groups of one or
      * two voters and empty disks are never rebuilt. See docs/operations/damaged-log.md.
      *
+     * <p>A running replica also replaces the corrupt database of a {@link DurableState} by the
+     * leader's snapshot. See docs/operations/damaged-database.md.
+     *
      * @param maxWait how long the call blocks before it fails with {@link
      *     RaftException.Reason#REBUILD_NOT_AGREED}; zero to one day. The host keeps asking for
      *     another 30 s, so a caller that must not block can pass zero and retry

@@ -62,6 +62,11 @@ record StateMachineAdapter<C, R>(
       }
 
       @Override
+      public void recreate() throws Exception {
+        machine.recreate();
+      }
+
+      @Override
       public Map<String, Long> databaseMetrics() {
         return machine.databaseMetrics();
       }

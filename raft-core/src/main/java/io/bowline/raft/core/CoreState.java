@@ -62,6 +62,7 @@ final class CoreState {
   private final long snapshotTime;
 
   private boolean hasLostState;
+  private Input.DatabaseDamaged damage = new Input.DatabaseDamaged(false, false);
   private long applied;
   private boolean isStateMachineOverloaded;
   private @Nullable Contradiction contradiction;
@@ -233,6 +234,19 @@ final class CoreState {
 
   boolean hasLostState() {
     return hasLostState;
+  }
+
+  void setDatabaseDamage(Input.DatabaseDamaged report) {
+    damage = report;
+  }
+
+  boolean isDatabaseDamaged() {
+    return damage.damaged();
+  }
+
+  /** Returns whether this replica needs a snapshot even if its log matches the leader's. */
+  boolean wantsSnapshot() {
+    return hasLostState || damage.wantsSnapshot();
   }
 
   /**

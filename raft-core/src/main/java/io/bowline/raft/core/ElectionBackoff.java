@@ -53,7 +53,7 @@ final class ElectionBackoff {
   long extraNanos(long since) {
     long deferral =
         since < deferUntil ? DEFERRAL_TIMEOUTS * state.config.electionTimeoutNanos() : 0;
-    if (state.willingness.isDrained()) {
+    if (state.willingness.isLastResort()) {
       // The other voters have seen the same elections, so wait out their longest backoff too.
       long delay = DRAINED_TIMEOUTS * state.config.electionTimeoutNanos();
       return deferral + (since < resetAt ? delay << doublings : delay);

@@ -161,12 +161,12 @@ final class Follower implements Role {
   }
 
   /**
-   * Returns whether this node has lost its state machine's data and could rebuild it from a
-   * snapshot ending at {@code last}. That requires no gap between the snapshot and the local log
+   * Returns whether this node's state is lost or damaged, and could be rebuilt from a snapshot
+   * ending at {@code last}. That requires no gap between the snapshot and the local log
    * (durability.md rule P6).
    */
   private boolean restoresLostState(EntryId last) {
-    return state.hasLostState() && last.index() >= state.log.terms().before().index();
+    return state.wantsSnapshot() && last.index() >= state.log.terms().before().index();
   }
 
   /**
@@ -276,7 +276,7 @@ final class Follower implements Role {
             !state.disk.hasSpace(),
             state.leaseGrant.grant(beat.leaseNanos()),
             state.willingness.reportInHeartbeatReply()));
-    if (state.hasLostState()) {
+    if (state.wantsSnapshot()) {
       state.sendAfterTermAndVote(
           sender,
           new Message.StateLostReply(
@@ -384,7 +384,7 @@ final class Follower implements Role {
           Math.max(state.now(), state.leaseGrant.expiresAt())
               + wait
               + state.members.failoverRank(hint.leader()) * config.failoverStaggerNanos();
-      if (state.willingness.isDrained()) {
+      if (state.willingness.isLastResort()) {
         // The other voters may get no hint, and then campaign only when their timers expire.
         fastFailoverAt += state.backoff.extraNanos(state.now());
       }

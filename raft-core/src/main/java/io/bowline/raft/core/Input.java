@@ -186,6 +186,15 @@ public sealed interface Input {
   /** Asks an idle leader to append a no-op with the current time (protocol.md rule 41). */
   record RecordTime() implements Input {}
 
+  /**
+   * Reports whether parts of the state machine's database are unreadable, and whether the leader
+   * should send a snapshot to replace it (durability.md rule P8).
+   */
+  record DatabaseDamaged(boolean damaged, boolean wantsSnapshot) implements Input {}
+
+  /** Reports that a snapshot for a peer could not be written (protocol.md rule 18). */
+  record PeerSnapshotFailed() implements Input {}
+
   /** Reports whether the host is drained, so that the replica should avoid leading. */
   record Drain(boolean drained) implements Input {}
 

@@ -33,7 +33,9 @@ final class LeadershipTransferDriver {
 
   private static final int MAX_RELIEF_TIMEOUTS = 30;
 
-  /** The election timeouts between a drained leader's attempts, each of which delays proposals. */
+  /**
+   * The election timeouts between a drained or damaged leader's attempts, which delay proposals.
+   */
   private static final int DRAIN_RETRY_TIMEOUTS = 4;
 
   private final CoreState state;
@@ -50,6 +52,7 @@ final class LeadershipTransferDriver {
   private long nextPriorityTransferAt;
   private long nextDrainTransferAt = Long.MIN_VALUE;
   private int drainAttempts;
+  private long nextGiveWayAt = Long.MIN_VALUE;
 
   /**
    * Whether this leader is failing or closing, so that the current transfer may fall back on a
@@ -132,7 +135,9 @@ final class LeadershipTransferDriver {
     String who = to == null ? "every available voter " : "'" + to + "' ";
     return refused(
         Reason.NOT_CAUGHT_UP,
-        who + ServingProblem.DECLINES_LEADERSHIP.description() + ": undrain its host first");
+        who
+            + ServingProblem.DECLINES_LEADERSHIP.description()
+            + ": undrain its host, or run bowline doctor");
   }
 
   private Refused refused(Reason reason, String message) {
@@ -189,6 +194,8 @@ final class LeadershipTransferDriver {
         state.willingness.onFailedAsLeader();
       }
       begin(LeadershipTransfer.NO_TICKET, null, "the leader's state machine is not keeping up");
+    } else if (state.isDatabaseDamaged() && mayGiveWay()) {
+      giveWay("the leader's database is damaged");
     } else if (preferred != null && mayYield && canCommit() && validate(preferred.id()) == null) {
       begin(
           LeadershipTransfer.NO_TICKET,
@@ -197,6 +204,36 @@ final class LeadershipTransferDriver {
     } else if (state.willingness.isDrained() && mayYield && state.now() >= nextDrainTransferAt) {
       maybeTransferForDrain();
     }
+  }
+
+  /**
+   * Gives way because a reachable member waits for a snapshot that this leader failed to write.
+   * Each voter gets one try, because this one then declines for a while. The member repeats its
+   * request, so an attempt that is impossible now is made after the next failure.
+   */
+  void onPeerSnapshotFailed() {
+    boolean isAwaited =
+        replicator.bySlot().stream()
+            .anyMatch(
+                peer ->
+                    peer != null && serving.problem(peer.peer()) == ServingProblem.NEEDS_SNAPSHOT);
+    if (isAwaited && mayGiveWay()) {
+      state.willingness.onFailedAsLeader();
+      giveWay("the leader cannot write a snapshot for a member");
+    }
+  }
+
+  /** A voter that declines leadership is no better than this leader. */
+  private boolean mayGiveWay() {
+    return state.now() >= nextGiveWayAt
+        && hasWillingSuccessor()
+        && canCommit()
+        && validate(null) == null;
+  }
+
+  private void giveWay(String why) {
+    nextGiveWayAt = state.now() + DRAIN_RETRY_TIMEOUTS * state.config.electionTimeoutNanos();
+    begin(LeadershipTransfer.NO_TICKET, null, why);
   }
 
   /**

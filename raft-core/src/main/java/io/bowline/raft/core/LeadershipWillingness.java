@@ -2,9 +2,9 @@ package io.bowline.raft.core;
 
 /**
  * Decides whether this replica declines leadership, which its heartbeat replies tell the leader
- * (protocol.md rule 18). A replica declines while its host is drained, and for a period after it
- * could not replicate or keep up with requests as leader. Other nodes cannot detect either reason,
- * because such a replica is a healthy follower.
+ * (protocol.md rule 18). A replica declines while its host is drained or its database is damaged,
+ * and for a period after it could not replicate, keep up with requests or write a peer's snapshot
+ * as leader. Other nodes cannot detect these reasons, because such a replica follows normally.
  *
  * <p>Declining is a preference. The replica still votes, and it leads if no other voter can.
  */
@@ -40,6 +40,12 @@ final class LeadershipWillingness {
     return isDrained;
   }
 
+  /** Returns whether this replica should let the other voters campaign first. */
+  boolean isLastResort() {
+    // A replica without state cannot lead at all, which it reports in another way.
+    return isDrained || (state.isDatabaseDamaged() && !state.hasLostState());
+  }
+
   /** Returns whether the drain is so recent that the leader may not have heard of it. */
   boolean wasJustDrained() {
     return isDrained && state.now() - drainedAt < state.config.electionTimeoutNanos();
@@ -56,7 +62,7 @@ final class LeadershipWillingness {
 
   /** Returns whether this replica declines leadership, and records that the leader was told. */
   boolean reportInHeartbeatReply() {
-    declinedInLastReply = isDrained || state.now() < penaltyEndsAt;
+    declinedInLastReply = isLastResort() || state.now() < penaltyEndsAt;
     return declinedInLastReply;
   }
 

@@ -104,7 +104,8 @@ final class Quiescence {
         && state.disk.durableIndex() == last
         && state.isTermAndVoteDurable()
         && state.disk.hasSpace()
-        && !state.hasLostState();
+        && !state.hasLostState()
+        && !state.isDatabaseDamaged();
   }
 
   boolean isQuiescent() {

@@ -141,6 +141,12 @@ public final class RaftCore {
         // a node that has lost its state machine's data cannot lead
         become(new Follower(state, null));
       }
+    } else if (input instanceof Input.DatabaseDamaged in) {
+      state.setDatabaseDamage(in);
+    } else if (input instanceof Input.PeerSnapshotFailed) {
+      if (role instanceof Leader leader) {
+        leader.transfers.onPeerSnapshotFailed();
+      }
     } else if (input instanceof Input.Connected in) {
       state.connections.connected(in.peer());
       role.onConnected(in.peer());
@@ -200,7 +206,7 @@ public final class RaftCore {
         && state.config.checkQuorum()
         && role instanceof Follower follower
         && follower.leader() == null
-        && !state.willingness.isDrained()
+        && !state.willingness.isLastResort()
         && state.members.isStartupCandidate(groupHash)) {
       follower.expireElectionTimer();
     }

@@ -115,7 +115,7 @@ final class HealthMonitor {
     awaitsApply = true;
     health.recordWriteProgress(writer.isWriting(), writer.lastCallSequence(), nowNanos);
     recordApplyProgress(nowNanos);
-    health.setCaughtUp(apply.lastApplied() >= core.startupCatchUpIndex());
+    health.setCaughtUp(apply.lastApplied() >= core.startupCatchUpIndex() && !apply.isRecovering());
     health.setCommitStalled(core.isCommitStalled());
     HealthState.Problem problem = health.problem(nowNanos);
     awaitsApply =

@@ -22,6 +22,7 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.apply.ApplyMonitor;
 import io.bowline.raft.runtime.apply.ApplyPipeline;
 import io.bowline.raft.runtime.apply.CompatibilityLevels;
+import io.bowline.raft.runtime.apply.DatabaseDamage;
 import io.bowline.raft.runtime.apply.ReplicatedState;
 import io.bowline.raft.runtime.apply.SnapshotPurpose;
 import io.bowline.raft.runtime.apply.StateHasher;
@@ -261,6 +262,12 @@ public final class NodeRuntime {
         levels,
         snapshotThrottle,
         snapshots,
+        new DatabaseDamage(
+            setup.applier().durable() != null,
+            setup.rebuildsFromPeers(),
+            peers::membership,
+            environment.guard(),
+            (damaged, wants) -> mailbox.post(new Input.DatabaseDamaged(damaged, wants))),
         metrics,
         observer::setSessionCount,
         this::compactLog);
@@ -279,7 +286,7 @@ public final class NodeRuntime {
         metrics,
         new ApplyMonitor(metrics, environment, setup.tracer() != null),
         this::onApplied,
-        lost -> stateLoss.onStateLost(lost),
+        lost -> stateLoss.onStateLost(lost, damage().isDamaged()),
         this::halt);
   }
 
@@ -374,7 +381,7 @@ public final class NodeRuntime {
         setup.config(),
         snapshotThrottle,
         snapshots,
-        () -> apply.requestSnapshot(SnapshotPurpose.PEER, outcome -> {}),
+        () -> apply.requestSnapshot(SnapshotPurpose.PEER, this::onPeerSnapshot),
         apply::onSnapshotReceived,
         mailbox::snapshotWindow,
         mailbox::postResult,
@@ -646,6 +653,14 @@ public final class NodeRuntime {
     }
   }
 
+  private void onPeerSnapshot(SnapshotOutcome outcome) {
+    if (outcome instanceof SnapshotOutcome.NotTaken failed
+        && (failed.reason() == SnapshotOutcome.Reason.FAILED
+            || failed.reason() == SnapshotOutcome.Reason.DISK_FULL)) {
+      mailbox.post(new Input.PeerSnapshotFailed());
+    }
+  }
+
   private void publishRequestMetrics() {
     admission.publishMetrics(metrics);
     refusals.publishMetrics(metrics);
@@ -772,6 +787,11 @@ public final class NodeRuntime {
   /** Compares this replica with the other members. */
   public ReplicaComparator comparator() {
     return comparator;
+  }
+
+  /** Receives the errors of the state machine's database. */
+  public DatabaseDamage damage() {
+    return state.damage();
   }
 
   StateHasher stateHasher() {

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param hints a membership with alternative addresses for the members, or null
  * @param listensFirst whether a sole initial member waits for contact from an existing group before
  *     it bootstraps a new one (identity.md rule 10)
+ * @param rebuildsFromPeers whether a corrupt database may be replaced without an operator
  * @param applicationLevel the highest application level that the user's code supports
  * @param neighbourLevel gives the lowest feature level of the other groups in the same directory
  * @param hostResources null if quiescence is disabled
@@ -43,6 +44,7 @@ public record NodeSetup(
     @Nullable Tracer tracer,
     @Nullable Membership hints,
     boolean listensFirst,
+    boolean rebuildsFromPeers,
     int applicationLevel,
     IntSupplier neighbourLevel,
     ReceiveBudget receiveBudget,

@@ -56,16 +56,26 @@ final class StateLossHandler {
     this.haltHandler = haltHandler;
   }
 
-  /** Called with true when the state is lost, and with false once it is restored. */
-  void onStateLost(boolean lost) {
+  /**
+   * Called with true when the state is lost, and with false once it is restored.
+   *
+   * @param isDamaged whether the cause is a damaged database, which has been reported already
+   */
+  void onStateLost(boolean lost, boolean isDamaged) {
     mailbox.post(new Input.StateLost(lost));
     if (lost) {
-      mailbox.execute(this::haltOrAwaitSnapshot);
+      mailbox.execute(() -> haltOrAwaitSnapshot(isDamaged));
     }
   }
 
-  private void haltOrAwaitSnapshot() {
-    if (isSoleVoter(coreStatus.get())) {
+  private void haltOrAwaitSnapshot(boolean isDamaged) {
+    boolean isAlone = isSoleVoter(coreStatus.get());
+    if (isAlone && isDamaged) {
+      String reason =
+          "the database is corrupt, and the group has no other voter to restore from: see"
+              + " docs/operations/damaged-database.md";
+      haltHandler.halt(reason, new StorageException(reason));
+    } else if (isAlone) {
       String reason =
           "no snapshot is intact that reaches the start of the log (the state is at index "
               + lastApplied.getAsLong()
@@ -75,7 +85,7 @@ final class StateLossHandler {
               + " a database, check that this is the right one: see"
               + " docs/operations/recover.md#a-survivor-with-a-database";
       haltHandler.halt(reason, new StorageException(reason));
-    } else {
+    } else if (!isDamaged) {
       observer.onStateLost();
     }
   }

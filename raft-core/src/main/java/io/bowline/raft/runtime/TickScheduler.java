@@ -109,7 +109,9 @@ public final class TickScheduler implements LeaderServices.Service {
       failures.clear(Work.TICK, NEXT_DEADLINE);
       return next.isEmpty() ? NONE : Math.max(0, Math.min(UNREACHABLE, next.getAsLong()));
     } catch (Exception | Error e) {
-      runtime.guard().reportException("the state machine's nextDeadline", e);
+      if (!runtime.damage().onReadFailed(e)) {
+        runtime.guard().reportException("the state machine's nextDeadline", e);
+      }
       failures.record(Work.TICK, NEXT_DEADLINE, FailureTracker.describe(e));
       reportedTerm = 0; // the Raft stage must clear the failure if the node no longer leads
       return UNREACHABLE; // the periodic no-op then causes another call

@@ -142,6 +142,7 @@ public final class ManuallySteppedNode {
             null,
             null,
             false,
+            false,
             1,
             () -> Integer.MAX_VALUE,
             new ReceiveBudget(1 << 20),

@@ -6,6 +6,7 @@ import io.bowline.raft.disk.FileDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -51,6 +52,24 @@ final class DatabaseOwnership {
   /** Removes the marker. Call it after RocksDB has created the column families, which it syncs. */
   static void onOpened(Path directory) throws IOException {
     Files.deleteIfExists(directory.resolve(MARKER));
+  }
+
+  /**
+   * Deletes the data of a closed database, and claims the directory for a new one. After a crash,
+   * the directory opens either as the old database or as an empty one. RocksDB's own log stays.
+   */
+  static void discard(Path directory) throws IOException {
+    FileDisk disk = new FileDisk();
+    Files.write(directory.resolve(MARKER), new byte[0]);
+    // The write-ahead logs are empty, but RocksDB creates no database next to one.
+    for (String pattern : List.of(".*\\.log", "CURRENT", "MANIFEST-.*|.*\\.sst")) {
+      for (String name : disk.list(directory)) {
+        if (name.matches(pattern)) {
+          Files.delete(directory.resolve(name));
+        }
+      }
+      disk.syncDirectory(directory);
+    }
   }
 
   private static boolean hasBowlineFamily(Path directory) throws IOException {

@@ -67,6 +67,9 @@ interface Engine extends AutoCloseable {
   /** Replaces all tables, durably but not atomically. */
   void replaceTables(EntrySource entries) throws IOException;
 
+  /** Replaces the tables and the records by empty ones, without reading them. Closes all views. */
+  void recreate();
+
   /** Estimates the total length of the tables' keys and values. */
   long estimatedBytes();
 

@@ -121,6 +121,14 @@ final class MemoryEngine implements Engine {
   }
 
   @Override
+  public synchronized void recreate() {
+    requireOpen();
+    unsynced.clear();
+    tables.clear();
+    records.clear();
+  }
+
+  @Override
   public synchronized long estimatedBytes() {
     requireOpen();
     return tables.entrySet().stream()

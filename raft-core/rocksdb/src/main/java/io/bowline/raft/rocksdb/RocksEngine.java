@@ -98,8 +98,6 @@ final class RocksEngine implements Engine {
   private final Set<SnapshotView> views = ConcurrentHashMap.newKeySet();
   private final EngineOptions engineOptions;
   private final WriteOptions unlogged;
-  private final RocksDB database;
-  private final ColumnFamilyHandle records;
   private final Reader latest;
 
   /**
@@ -113,7 +111,9 @@ final class RocksEngine implements Engine {
   /** Newer than everything in RocksDB. Replaced under the cache's monitor. */
   private volatile DeferredWrites deferred = DeferredWrites.NONE;
 
-  /** Replaced under the exclusive lock. */
+  // Replaced under the exclusive lock.
+  private RocksDB database;
+  private ColumnFamilyHandle records;
   private ColumnFamilyHandle tables;
 
   /** Set before {@link #close} waits for the lock, so that a long restore gives up. */
@@ -128,26 +128,29 @@ final class RocksEngine implements Engine {
     this.directory = directory;
     NativeLibrary.load();
     DatabaseOwnership.claim(directory);
-    Path realPath = directory.toRealPath();
     engineOptions = new EngineOptions(config);
     volume = new DatabaseVolume(disk, directory, engineOptions.bufferBytes);
     unlogged = own(new WriteOptions()).setDisableWAL(true);
     latest = new CachingReader(own(new ReadOptions()));
+    open();
+  }
+
+  /** Opens or creates the database. A failure closes the engine. */
+  private void open() throws IOException {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
       database =
           RocksDB.open(
               engineOptions.database,
               // Within a process, RocksDB's lock compares only the spelling of the path.
-              realPath.toString(),
+              directory.toRealPath().toString(),
               List.of(
                   new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, engineOptions.records),
                   new ColumnFamilyDescriptor(RECORDS, engineOptions.records),
                   new ColumnFamilyDescriptor(TABLES, engineOptions.tables)),
               handles);
     } catch (RocksDBException e) {
-      owned.forEach(AbstractNativeReference::close);
-      engineOptions.close();
+      free();
       throw RocksErrors.translate(
           "cannot open the database in "
               + directory
@@ -164,6 +167,14 @@ final class RocksEngine implements Engine {
       close();
       throw e;
     }
+  }
+
+  /** Frees the native objects, after the database was closed or has failed to open. */
+  private void free() {
+    closed = true;
+    owned.forEach(AbstractNativeReference::close);
+    engineOptions.close();
+    owned.clear();
   }
 
   private <T extends AbstractNativeReference> T own(T object) {
@@ -196,7 +207,9 @@ final class RocksEngine implements Engine {
         () -> {
           NavigableMap<byte[], StateRecord> all = KeySpan.newMap();
           all.putAll(deferred.records());
-          try (RocksIterator iterator = database.newIterator(records)) {
+          // A cached block would hide its corruption from the next scrub.
+          try (ReadOptions options = new ReadOptions();
+              RocksIterator iterator = database.newIterator(records, options.setFillCache(false))) {
             for (iterator.seekToFirst(); iterator.isValid(); iterator.next()) {
               all.putIfAbsent(iterator.key(), StateRecord.put(iterator.key(), iterator.value()));
             }
@@ -364,6 +377,26 @@ final class RocksEngine implements Engine {
     run(lock.readLock(), () -> ingest(entries));
   }
 
+  @Override
+  public void recreate() {
+    // Only a new instance forgets a background error, and the files that caused it.
+    run(
+        lock.writeLock(),
+        () -> {
+          views.forEach(SnapshotView::release);
+          clearCache();
+          deferred = DeferredWrites.NONE;
+          database.close();
+          try {
+            DatabaseOwnership.discard(directory);
+            open();
+          } catch (IOException | RuntimeException | Error e) {
+            free();
+            throw e;
+          }
+        });
+  }
+
   private void clearCache() {
     synchronized (cache) {
       cache.clear();
@@ -484,9 +517,7 @@ final class RocksEngine implements Engine {
       flush();
     } finally {
       database.close(); // also frees the column family handles
-      owned.forEach(AbstractNativeReference::close);
-      engineOptions.close();
-      owned.clear();
+      free();
     }
   }
 

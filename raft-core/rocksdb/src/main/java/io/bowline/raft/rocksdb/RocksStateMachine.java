@@ -209,6 +209,11 @@ public sealed class RocksStateMachine<C, R>
   }
 
   @Override
+  public void recreate() {
+    engine.recreate();
+  }
+
+  @Override
   public Callable<Void> beginSync() {
     Runnable sync = engine.beginSync();
     return () -> {

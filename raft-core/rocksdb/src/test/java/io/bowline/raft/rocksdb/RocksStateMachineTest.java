@@ -124,6 +124,45 @@ class RocksStateMachineTest {
     }
   }
 
+  @Test
+  void recreatedDatabaseIsEmptyAndAcceptsARestore() throws Exception {
+    try (var state = Scripts.open(directory)) {
+      Scripts.apply(state, fill(3));
+      state.beginSync().call();
+      Scripts.apply(state, fill(5));
+
+      state.recreate();
+
+      assertThat(names(state)).isEmpty();
+      assertThat(state.stored()).isEmpty();
+      state.restore(new ByteArrayInputStream(snapshotOf(fill(1))));
+    }
+    try (var state = Scripts.open(directory)) {
+      assertThat(names(state)).containsExactly("name0");
+    }
+  }
+
+  @Test
+  void databaseOpensAfterACrashInEachStepOfRecreating() throws Exception {
+    for (String deleted : List.of(".*\\.log", ".*\\.log|CURRENT", ".*\\.log|CURRENT|.*\\.sst")) {
+      try (var state = Scripts.open(directory)) {
+        Scripts.apply(state, fill(3));
+      }
+      Files.createFile(directory.resolve("bowline.creating"));
+      try (Stream<Path> files = Files.list(directory)) {
+        for (Path file : files.toList()) {
+          if (file.getFileName().toString().matches(deleted)) {
+            Files.delete(file);
+          }
+        }
+      }
+
+      try (var state = Scripts.open(directory)) {
+        assertThat(names(state)).hasSize(deleted.contains("CURRENT") ? 0 : 3);
+      }
+    }
+  }
+
   private static byte[] snapshotOf(Scripts.Script script) throws Exception {
     var source = RocksStateMachine.inMemory(Scripts.APPLICATION);
     Scripts.apply(source, script);

@@ -313,7 +313,12 @@ public final class ClientRequestBatch {
         byte[] reply = view == null ? decoder.answerEncoded(query) : view.call();
         return answer(Payload.of(reply), lastApplied);
       } catch (Exception | Error e) {
-        return refusal(UserCodeRefusals.queryFailure(e));
+        Refusal why = UserCodeRefusals.queryFailure(runtime, e);
+        // After Unconfirmed, a client goes to the leader, which may be this damaged replica.
+        return refusal(
+            !mode.needsLeader() && why instanceof Refusal.Unconfirmed unreadable
+                ? new Refusal.NotServed(unreadable.detail())
+                : why);
       }
     }
 

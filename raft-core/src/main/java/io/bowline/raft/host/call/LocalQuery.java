@@ -33,7 +33,7 @@ public final class LocalQuery<R> extends Query {
       return new Answer(
           () -> outcome.complete(LocalOutcomeFactory.committed(runtime, lastApplied, answer)), 0);
     } catch (Exception | Error e) {
-      Refusal why = UserCodeRefusals.queryFailure(e);
+      Refusal why = UserCodeRefusals.queryFailure(runtime, e);
       return new Answer(() -> refused(why), 0);
     }
   }

@@ -60,7 +60,7 @@ public final class LocalWatch<A> {
       topic = findTopic.call();
       refusal = runtime.watches().admitLocal(wake);
     } catch (Exception e) {
-      refusal = UserCodeRefusals.queryFailure(e);
+      refusal = UserCodeRefusals.queryFailure(runtime, e);
     }
     if (refusal != null) {
       return CompletableFuture.completedFuture(LocalOutcomeFactory.refused(runtime, refusal));

@@ -1,6 +1,7 @@
 package io.bowline.raft.host.call;
 
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 
 /** Turns an exception from the application's code into a refusal. Fatal JVM errors are rethrown. */
@@ -17,9 +18,14 @@ public final class UserCodeRefusals {
     return failure("the codec cannot decode the command: ", thrown);
   }
 
-  /** Returns the refusal for a query that threw. The failure affects only that read. */
-  static Refusal queryFailure(Throwable thrown) {
-    return failure("the query threw ", thrown);
+  /**
+   * Returns the refusal for a query that threw. The failure affects only that read. A storage error
+   * is this replica's fault, so the caller should ask another member.
+   */
+  static Refusal queryFailure(NodeRuntime runtime, Throwable thrown) {
+    return runtime.damage().onReadFailed(thrown)
+        ? new Refusal.Unconfirmed("this replica cannot read its database: " + thrown)
+        : failure("the query threw ", thrown);
   }
 
   static Refusal failure(String prefix, Throwable thrown) {

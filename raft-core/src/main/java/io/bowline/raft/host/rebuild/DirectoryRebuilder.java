@@ -106,6 +106,11 @@ public final class DirectoryRebuilder {
     this.maxWait = maxWait;
   }
 
+  /** Whether the host may replace corrupt data from its peers without an operator. */
+  public boolean isEnabled() {
+    return maxWait != null;
+  }
+
   /** Whether the group's replica on this host is in a directory that is being rebuilt. */
   public boolean isRebuilding(GroupId group) {
     return rebuilds.values().stream().anyMatch(rebuild -> rebuild.groups().contains(group));

@@ -104,6 +104,9 @@ public interface Applier {
 
     /** Stores the changes durably, in a separate transaction. */
     void store(List<StateRecord> changes) throws Exception;
+
+    /** Replaces a damaged database by an empty one, just before a restore. */
+    default void recreate() throws Exception {}
   }
 
   /** Returns the sync operations of a durable state machine, or null if it has none. */

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 
 /** Builds the halt reasons for failures on the apply stage. Each includes a remedy. */
@@ -18,6 +19,25 @@ final class ApplyFailureMessages {
             + " recover --stop-before "
             + command
             + "; see docs/operations/failing-command.md";
+  }
+
+  /** Describes a storage error during a batch, which is no fault of the command. */
+  static String databaseFailure(ApplyCursor cursor, DatabaseDamage damage, Throwable thrown) {
+    return "the database failed while applying the entry at index "
+        + cursor.failedAt()
+        + ": "
+        + FailureTracker.describe(thrown)
+        + databaseRemedy(damage, thrown);
+  }
+
+  /** Returns the end of a halt reason if the exception is a storage error, and otherwise "". */
+  static String databaseRemedy(DatabaseDamage damage, Throwable thrown) {
+    if (damage.storageError(thrown) == null) {
+      return "";
+    }
+    return damage.isCorruption(thrown)
+        ? ". This replica's database is corrupt; see " + DatabaseDamage.RUNBOOK
+        : ". Check the database's disk and restart; see docs/operations/failed-write.md";
   }
 
   private static String reasonAndFix(ApplyCursor cursor, Throwable thrown) {

@@ -78,6 +78,15 @@ public final class ApplyPipeline extends Actor {
   private volatile long lastApplied;
   private volatile boolean stopped;
 
+  /**
+   * The applied index before the latest healing, whose snapshot may be older. No read is answered
+   * below it, so that this replica's reads never go back in time.
+   */
+  private volatile long replayIndex;
+
+  /** The end of the last batch that failed on corruption. Confined to the apply stage. */
+  private long corruptBatchEnd;
+
   /** Set while applying pauses, because a log file could not be opened for lack of descriptors. */
   private volatile boolean awaitsReadRetry;
 
@@ -184,6 +193,23 @@ public final class ApplyPipeline extends Actor {
   public void requestSnapshot(SnapshotPurpose purpose, Consumer<SnapshotOutcome> receiver) {
     state.requestSnapshot(purpose, receiver);
     wakeIfNeeded();
+  }
+
+  /** Whether {@link #scanDatabase} is supported. Thread-safe. */
+  public boolean isScannable() {
+    return state.isScannable();
+  }
+
+  /** Starts a scan of the database, or returns null if it must be skipped. For the scrubber. */
+  public @Nullable DatabaseScan scanDatabase(long bytesPerSecond) {
+    DatabaseScan scan = state.requestScan(bytesPerSecond);
+    wakeIfNeeded();
+    return scan;
+  }
+
+  /** Whether the state is invalid, or older than it has been before. Thread-safe. */
+  public boolean isRecovering() {
+    return (state.isRestoreIncomplete() && state.damage().isDamaged()) || lastApplied < replayIndex;
   }
 
   /**
@@ -329,7 +355,9 @@ public final class ApplyPipeline extends Actor {
         && (state.mustRestore()
             || lastApplied < target
             || reads.hasWork()
-            || state.isSnapshotRequested());
+            || state.isSnapshotRequested()
+            || state.isScanRequested()
+            || state.mayStartHealing());
   }
 
   @Override
@@ -342,6 +370,12 @@ public final class ApplyPipeline extends Actor {
       return;
     }
     UserCodeGuard.clearInterrupt("a task that shares the apply stage's thread");
+    if (state.mayStartHealing() && state.takeHealingDecision(this::logReaches)) {
+      replayIndex = Math.max(replayIndex, lastApplied);
+      state.invalidate(this::wake);
+      onStateLost.accept(true);
+      return; // the restore runs on its own executor
+    }
     boolean restores = state.mustRestore();
     if (restores && views.openViews() > 0) {
       views.cancelAll(new Refusal.Unconfirmed("the node is restoring a snapshot"), this::wake);
@@ -375,7 +409,7 @@ public final class ApplyPipeline extends Actor {
     boolean isLost = false;
     boolean repeats = false;
     try {
-      SnapshotMeta restored = state.restore(lastApplied);
+      SnapshotMeta restored = state.restore(lastApplied, this::logReaches);
       if (restored != null) {
         onRestored(restored);
       }
@@ -387,12 +421,26 @@ public final class ApplyPipeline extends Actor {
       repeats = !stopped && state.isRestoreIncomplete() && space.onRestoreFailed(e);
       if (!stopped && !repeats) {
         stop();
-        node.halt("the state cannot be restored from a snapshot: " + e, e);
+        String remedy =
+            state.isRestoreIncomplete()
+                ? ApplyFailureMessages.databaseRemedy(state.damage(), e)
+                : "";
+        node.halt("the state cannot be restored from a snapshot: " + e + remedy, e);
       }
     } finally {
       if (!repeats && state.finishRestore(lastApplied, isLost)) {
         onStateLost.accept(isLost);
       }
+    }
+  }
+
+  /** Whether applying could continue after a snapshot at this index. */
+  private boolean logReaches(long index) {
+    try {
+      return index >= state.initialCompactedIndex()
+          && (index >= Math.max(target, lastApplied) || !isMissingFromLog(index + 1));
+    } catch (StorageException e) {
+      return false; // the scrubber repairs the log
     }
   }
 
@@ -446,8 +494,9 @@ public final class ApplyPipeline extends Actor {
         return; // never query a state machine that has failed
       }
     }
-    reads.answer(lastApplied);
+    reads.answer(lastApplied < replayIndex ? -1 : lastApplied);
     state.snapshotIfDue();
+    state.scanIfRequested();
   }
 
   private @Nullable EntryBatch fetch(long first, long last) {
@@ -531,14 +580,8 @@ public final class ApplyPipeline extends Actor {
     try {
       state.apply(cursor);
     } catch (Exception | Error e) {
-      // Skipping the entry could make the replicas diverge permanently, so halt instead.
-      stop();
       completeAsUnknown(proposals);
-      EntryId command = cursor.unansweredCommand();
-      if (command != null) {
-        unapplied.record(command.index(), command.index()); // before the halt closes the storage
-      }
-      node.halt(ApplyFailureMessages.reason(cursor, e), e);
+      healOrHalt(batch, cursor, e);
       return false;
     }
     monitor.onBatchApplied(batch, cursor, proposals, environment.nanoTime());
@@ -556,6 +599,26 @@ public final class ApplyPipeline extends Actor {
     }
     onApplied.run();
     return true;
+  }
+
+  /** Handles a failed batch. Skipping an entry could make the replicas diverge permanently. */
+  private void healOrHalt(EntryBatch batch, ApplyCursor cursor, Throwable thrown) {
+    DatabaseDamage damage = state.damage();
+    // If the same entries fail in a new database, another healing would not help either.
+    if (state.canRestore() && lastApplied >= corruptBatchEnd && damage.tryHeal(thrown)) {
+      corruptBatchEnd = batch.lastIndex();
+      return;
+    }
+    stop();
+    if (damage.storageError(thrown) != null) {
+      node.halt(ApplyFailureMessages.databaseFailure(cursor, damage, thrown), thrown);
+      return;
+    }
+    EntryId command = cursor.unansweredCommand();
+    if (command != null) {
+      unapplied.record(command.index(), command.index()); // before the halt closes the storage
+    }
+    node.halt(ApplyFailureMessages.reason(cursor, thrown), thrown);
   }
 
   private void publishMetrics() {

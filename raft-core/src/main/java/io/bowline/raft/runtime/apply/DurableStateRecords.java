@@ -89,13 +89,15 @@ final class DurableStateRecords {
    * Loads and validates the state machine's records, without modifying them.
    *
    * @param initial the membership that precedes the first entry
+   * @param isUnreadable whether to start without records, because the database is corrupt
    * @throws StorageException if the records are unreadable or do not match the log
    */
-  DurableStateRecords(Applier.Durable machine, RaftStorage storage, Membership initial)
+  DurableStateRecords(
+      Applier.Durable machine, RaftStorage storage, Membership initial, boolean isUnreadable)
       throws StorageException {
     this.machine = machine;
     this.storage = storage;
-    List<StateRecord> stored = load();
+    List<StateRecord> stored = isUnreadable ? List.of() : load();
     this.membership = new MembershipAt(EntryId.ZERO, initial);
     SnapshotFiles files = storage.snapshots();
     boolean marked = files != null && files.isRestoring();

@@ -32,6 +32,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,9 +68,20 @@ public final class ReplicatedState {
   private final ReplyHashes replyHashes = new ReplyHashes();
   private final StateHasher stateHasher;
   private final Applier.@Nullable Syncable syncable;
+  private final Applier.@Nullable Durable durable;
+  private final DatabaseDamage damage;
 
-  /** Whether a restore started but did not finish. No entry may be applied to a partial state. */
-  private boolean restoreIncomplete;
+  /** The scrubber's latest scan of the database, which may have ended. */
+  private volatile @Nullable DatabaseScan scan;
+
+  /** Whether a snapshot has arrived for a damaged database, and no restore has tried it yet. */
+  private volatile boolean hasReplacement;
+
+  /**
+   * Whether a restore started but did not finish, or the state was {@linkplain #invalidate given
+   * up}. No entry may be applied to such a state.
+   */
+  private volatile boolean restoreIncomplete;
 
   private final long initialCompactedIndex;
   private SessionTable sessions;
@@ -90,6 +102,7 @@ public final class ReplicatedState {
       CompatibilityLevels levels,
       SnapshotThrottle throttle,
       SnapshotProgress progress,
+      DatabaseDamage damage,
       NodeMetrics metrics,
       IntConsumer sessionCount,
       LongConsumer compact)
@@ -98,10 +111,11 @@ public final class ReplicatedState {
     this.applier = applier;
     this.levels = levels;
     this.sessionCount = sessionCount;
-    this.stateHasher = new StateHasher(applier, environment, throttle);
+    this.stateHasher = new StateHasher(applier, environment, throttle, damage);
+    this.damage = damage;
     this.syncable = applier.syncable();
-    Applier.Durable durable = applier.durable();
-    this.stored = durable == null ? null : new DurableStateRecords(durable, storage, initial);
+    this.durable = applier.durable();
+    this.stored = durable == null ? null : loadRecords(durable, storage, initial, damage);
     this.sessions = stored == null ? new SessionTable(initial.settings()) : stored.sessions();
     this.initialCompactedIndex = storage.log().before().index();
     SnapshotFiles files = storage.snapshots();
@@ -110,7 +124,8 @@ public final class ReplicatedState {
     }
     Applier.Snapshots machine = applier.snapshots();
     Applier.Snapshots source = machine == null ? null : new RestoreTrackingSnapshots(machine);
-    this.restoreIncomplete = stored != null && stored.isRestoreIncomplete();
+    this.restoreIncomplete =
+        (stored != null && stored.isRestoreIncomplete()) || damage.isUnusable();
     if (files == null || source == null) {
       this.snapshotCreator = null;
       this.restorer = null;
@@ -123,13 +138,41 @@ public final class ReplicatedState {
               storage,
               levels,
               environment,
-              config.snapshotLogBytes(),
+              config,
+              damage,
               progress,
               new SnapshotPublisher(
-                  files, environment, config.compression(), throttle, progress, compact, metrics));
+                  files,
+                  environment,
+                  config.compression(),
+                  throttle,
+                  progress,
+                  damage,
+                  compact,
+                  metrics));
       this.restorer =
           new SnapshotRestorer(
               files, source, environment, throttle, progress, config.compression(), levels);
+    }
+  }
+
+  private static DurableStateRecords loadRecords(
+      Applier.Durable durable, RaftStorage storage, Membership initial, DatabaseDamage damage)
+      throws StorageException {
+    try {
+      return new DurableStateRecords(durable, storage, initial, /* isUnreadable= */ false);
+    } catch (StorageException e) {
+      SnapshotFiles files = storage.snapshots();
+      Throwable thrown = e.getCause();
+      if (files == null || thrown == null || !damage.isCorruption(thrown)) {
+        throw e;
+      }
+      // With the marker, the records are void anyway, and the replacement was already decided.
+      if (files.isRestoring() ? damage.markUnusable(thrown) : damage.tryHealAtStartup(thrown)) {
+        return new DurableStateRecords(durable, storage, initial, /* isUnreadable= */ true);
+      }
+      throw new StorageException(
+          e.getMessage() + ApplyFailureMessages.databaseRemedy(damage, thrown), thrown);
     }
   }
 
@@ -317,6 +360,11 @@ public final class ReplicatedState {
       restoreIncomplete = true;
       if (stored != null) {
         requireNonNull(restorer).setMarker(true);
+        if (damage.isDamaged()) {
+          // Only now is the replacement verified, and certain to be restored after a crash
+          // (durability.md rule P8).
+          requireNonNull(durable).recreate();
+        }
         stored.markIncomplete();
       }
       machine.restore(state);
@@ -355,21 +403,37 @@ public final class ReplicatedState {
    * Thread-safe.
    */
   boolean onSnapshotReceived() {
+    hasReplacement = damage.wantsSnapshot() || damage.isUnusable();
     boolean waited = isLost();
     if (waited) {
       prerequisite = Prerequisite.RESTORE;
     }
-    return waited;
+    return waited || hasReplacement;
   }
 
   /**
-   * Restores the newest intact snapshot beyond {@code applied}.
+   * Restores the newest intact snapshot beyond {@code applied}. A damaged database accepts an older
+   * one too, if the log holds the entries after it.
    *
    * @return its metadata, or null if there is no such snapshot
    * @throws Exception if the state machine or the storage fails
    */
-  @Nullable SnapshotMeta restore(long applied) throws Exception {
-    SnapshotRestorer.Restored restored = restorer == null ? null : restorer.restore(applied);
+  @Nullable SnapshotMeta restore(long applied, LongPredicate logReaches) throws Exception {
+    hasReplacement = false;
+    if (!damage.isDamaged()) {
+      try {
+        return restoreNewest(index -> index > applied);
+      } catch (Exception e) {
+        if (!restoreIncomplete || !damage.markUnusable(e)) {
+          throw e;
+        }
+      }
+    }
+    return restoreNewest(logReaches);
+  }
+
+  private @Nullable SnapshotMeta restoreNewest(LongPredicate isRecentEnough) throws Exception {
+    SnapshotRestorer.Restored restored = restorer == null ? null : restorer.restore(isRecentEnough);
     if (restored == null) {
       return null;
     }
@@ -390,6 +454,7 @@ public final class ReplicatedState {
       requireNonNull(restorer).setMarker(false);
     }
     restoreIncomplete = false;
+    damage.onRecreated();
     if (snapshotCreator != null) {
       snapshotCreator.onRestored(restored.meta());
     }
@@ -406,7 +471,9 @@ public final class ReplicatedState {
     boolean changed = isLost != wasLost;
     wasLost = isLost;
     prerequisite = isLost ? Prerequisite.WAIT : Prerequisite.NOTHING;
-    if (isLost && restorer != null && restorer.hasSnapshotAfter(applied)) {
+    if (isLost
+        && restorer != null
+        && (damage.isDamaged() ? hasReplacement : restorer.hasSnapshotAfter(applied))) {
       prerequisite = Prerequisite.RESTORE; // a leader's snapshot arrived during the attempt
     }
     refuseSnapshotsIfLost();
@@ -416,6 +483,69 @@ public final class ReplicatedState {
   /** The index just before the first log entry at startup. */
   long initialCompactedIndex() {
     return initialCompactedIndex;
+  }
+
+  // ---- finding and healing damage
+
+  /** Thread-safe. */
+  public DatabaseDamage damage() {
+    return damage;
+  }
+
+  /** Whether {@link #takeHealingDecision} has something to decide. Thread-safe. */
+  boolean mayStartHealing() {
+    return restorer != null && !restoreIncomplete && (hasReplacement || damage.isUnusable());
+  }
+
+  /**
+   * Returns whether to give up the damaged state now. A usable one keeps serving until a snapshot
+   * that can replace it is on disk.
+   */
+  boolean takeHealingDecision(LongPredicate logReaches) {
+    hasReplacement = false;
+    return damage.isUnusable()
+        || (damage.isDamaged() && requireNonNull(restorer).hasSnapshot(logReaches));
+  }
+
+  /** Stops using the state until a snapshot has replaced it. Nothing changes on disk. */
+  void invalidate(Runnable onUnblocked) {
+    restoreIncomplete = true;
+    wasLost = true;
+    requestRestore(onUnblocked);
+  }
+
+  /**
+   * Prepares a scan, which begins when the apply stage next runs. Returns null if the state is not
+   * a database that can be scanned now. Called by the scrubber.
+   */
+  @Nullable DatabaseScan requestScan(long bytesPerSecond) {
+    damage.reconsiderHealing();
+    DatabaseScan previous = scan;
+    if (restoreIncomplete || damage.isDamaged() || (previous != null && !previous.hasEnded())) {
+      return null;
+    }
+    DatabaseScan next = new DatabaseScan(environment, damage, bytesPerSecond);
+    scan = next;
+    return next;
+  }
+
+  /** Whether the state is in a database that can list its whole content. Thread-safe. */
+  boolean isScannable() {
+    return durable != null && applier.isComparable();
+  }
+
+  /** Thread-safe. */
+  boolean isScanRequested() {
+    DatabaseScan latest = scan;
+    return latest != null && latest.isWaiting();
+  }
+
+  /** Called between batches. */
+  void scanIfRequested() {
+    DatabaseScan latest = scan;
+    if (latest != null) {
+      latest.begin(applier, requireNonNull(durable));
+    }
   }
 
   // ---- taking snapshots
@@ -473,11 +603,16 @@ public final class ReplicatedState {
 
   /** Whether no view of the state is open. Thread-safe. */
   boolean isIdle() {
-    return (snapshotCreator == null || snapshotCreator.isIdle()) && stateHasher.isIdle();
+    DatabaseScan latest = scan;
+    return (snapshotCreator == null || snapshotCreator.isIdle())
+        && stateHasher.isIdle()
+        && (latest == null || !latest.hasOpenView());
   }
 
-  /** Abandons any snapshot write or state hash, and runs the action once the views are closed. */
-  public void afterSnapshotWrite(Runnable action) {
+  /** Abandons any snapshot write, state hash or scan, and runs the action once the views close. */
+  public void afterSnapshotWrite(Runnable then) {
+    DatabaseScan latest = scan;
+    Runnable action = latest == null ? then : () -> latest.abandon(then);
     if (snapshotCreator == null) {
       stateHasher.abandon(action);
     } else {

@@ -18,6 +18,7 @@ import io.bowline.raft.runtime.apply.SnapshotPublisher.Contents;
 import io.bowline.raft.runtime.apply.SnapshotPublisher.Job;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
 import io.bowline.raft.runtime.session.SessionTable;
@@ -65,6 +66,8 @@ final class SnapshotCreator {
   private final SnapshotProgress progress;
   private final SnapshotPolicy policy;
   private final SnapshotPublisher publisher;
+  private final DatabaseDamage damage;
+  private final long maxPinnedLogBytes;
   private final Queue<Request> requests = new LinkedBlockingQueue<>(MAX_REQUESTS);
   private volatile Runnable wake = () -> {};
 
@@ -81,6 +84,7 @@ final class SnapshotCreator {
   private EntryId last = EntryId.ZERO;
   private long lastTime;
   private boolean hasAdvisedRaise;
+  private boolean awaitsPeerSnapshot;
 
   /** Whether the applied membership allows metadata snapshots, but the directory does not yet. */
   private boolean awaitsNeighbours;
@@ -94,7 +98,8 @@ final class SnapshotCreator {
       RaftStorage storage,
       CompatibilityLevels levels,
       NodeEnvironment environment,
-      long minIntervalBytes,
+      RuntimeConfig config,
+      DatabaseDamage damage,
       SnapshotProgress progress,
       SnapshotPublisher publisher) {
     this.files = files;
@@ -107,8 +112,11 @@ final class SnapshotCreator {
     this.random = environment.random("snapshots");
     this.progress = progress;
     this.publisher = publisher;
+    this.damage = damage;
+    this.maxPinnedLogBytes = config.maxPinnedLogBytes();
     this.policy =
-        new SnapshotPolicy(minIntervalBytes, random, files.newestBytes(), environment.nanoTime());
+        new SnapshotPolicy(
+            config.snapshotLogBytes(), random, files.newestBytes(), environment.nanoTime());
     if (syncable != null) {
       progress.setDatabaseBytes(0);
     }
@@ -258,6 +266,7 @@ final class SnapshotCreator {
   /** Takes a snapshot if one is due or requested. Called between batches. */
   void takeIfDue(SessionTable sessions) {
     collectResult();
+    followDamage();
     Job running = job;
     if (running != null) {
       if (running.plan().kind().isFull()) {
@@ -269,6 +278,18 @@ final class SnapshotCreator {
       List<Request> served = acceptRequests();
       if (!served.isEmpty() || policy.isDue()) {
         take(sessions, served);
+      }
+    }
+  }
+
+  private void followDamage() {
+    if (damage.wantsSnapshot() != awaitsPeerSnapshot) {
+      awaitsPeerSnapshot = !awaitsPeerSnapshot;
+      if (awaitsPeerSnapshot) {
+        policy.awaitPeerSnapshot(
+            maxPinnedLogBytes, progress.databaseBytes().orElse(0), files.freeBytes());
+      } else {
+        policy.stopAwaitingPeerSnapshot();
       }
     }
   }
@@ -314,6 +335,9 @@ final class SnapshotCreator {
         contents = new Contents(sessions.capture(), source.capture());
       }
     } catch (Exception | Error e) {
+      if (isSyncStarted) {
+        damage.onReadFailed(e);
+      }
       policy.onFailed(plan, files.newestBytes(), now, environment.nanoTime());
       notifyReceivers(
           served, isSyncStarted ? publisher.onFailure(e, false) : publisher.onSyncFailure(e));
@@ -346,7 +370,7 @@ final class SnapshotCreator {
       restartExpiry();
     }
     notifyReceivers(served, outcome);
-    if (!plan.kind().isFull() && isRequested()) {
+    if ((!plan.kind().isFull() && isRequested()) || damage.isUnusable()) {
       wake.run();
     }
   }

@@ -88,6 +88,9 @@ final class SnapshotPolicy {
   /** The position at which the next snapshot is due. */
   private long dueAt;
 
+  /** The bytes of entries by which a due snapshot is postponed. */
+  private long postponedBytes;
+
   // The latest copy, and the time until which the log is kept for it.
   private long copyIndex;
   private long copyOpenByNanos;
@@ -155,8 +158,23 @@ final class SnapshotPolicy {
     dueAt = position + (logBytes < 0 ? 0 : next - logBytes);
   }
 
+  /**
+   * Postpones due snapshots while a damaged database waits for a peer's snapshot, which is useless
+   * once the log is compacted beyond it. The wait may never end, so it is bounded like the log that
+   * a leader pins for a transfer, and by the free space. The log spans two intervals, and the
+   * peer's snapshot needs room too.
+   */
+  void awaitPeerSnapshot(long maxPinnedBytes, long databaseBytes, long freeBytes) {
+    long room = Math.max(0, freeBytes - databaseBytes) / 4;
+    postponedBytes = Math.min(Math.max(maxPinnedBytes, 2 * databaseBytes), room);
+  }
+
+  void stopAwaitingPeerSnapshot() {
+    postponedBytes = 0;
+  }
+
   boolean isDue() {
-    return position >= dueAt;
+    return position - postponedBytes >= dueAt;
   }
 
   /** Whether to serve a request. A peer repeats its request, so it must wait after a failure. */

@@ -77,6 +77,7 @@ final class SnapshotPublisher {
   private final SnapshotCompression compression;
   private final SnapshotThrottle throttle;
   private final SnapshotProgress progress;
+  private final DatabaseDamage damage;
   private final LongConsumer compact;
   private final NodeMetrics metrics;
   private volatile HaltHandler halt = (reason, cause) -> {};
@@ -91,6 +92,7 @@ final class SnapshotPublisher {
       SnapshotCompression compression,
       SnapshotThrottle throttle,
       SnapshotProgress progress,
+      DatabaseDamage damage,
       LongConsumer compact,
       NodeMetrics metrics) {
     this.files = files;
@@ -99,6 +101,7 @@ final class SnapshotPublisher {
     this.compression = compression;
     this.throttle = throttle;
     this.progress = progress;
+    this.damage = damage;
     this.compact = compact;
     this.metrics = metrics;
   }
@@ -122,10 +125,15 @@ final class SnapshotPublisher {
     }
   }
 
-  /** Halts, because a later sync could succeed without the lost writes (durability.md rule D-e). */
+  /**
+   * Heals or halts, because a later sync could succeed without the lost writes (durability.md rule
+   * D-e).
+   */
   NotTaken onSyncFailure(Throwable e) {
     String reason = "the state machine failed to sync its database: " + e;
-    halt.halt(reason, e);
+    if (!damage.tryHeal(e)) {
+      halt.halt(reason + ApplyFailureMessages.databaseRemedy(damage, e), e);
+    }
     return new NotTaken(Reason.FAILED, reason);
   }
 
@@ -248,6 +256,9 @@ final class SnapshotPublisher {
       Callable<?> task = capture.sync();
       if (task != null) {
         requireWanted();
+        if (damage.isUnusable()) {
+          throw new IOException("the database awaits its replacement");
+        }
         try {
           task.call();
         } catch (Exception | Error e) {
@@ -284,11 +295,23 @@ final class SnapshotPublisher {
       try (SnapshotWriter writer = files.create(meta, expectedBytes(), work.tracking(pace))) {
         contents.sessions().writeTo(writer.sessions());
         try (OutputStream out = compression.compress(writer.state(compression.code()))) {
-          contents.state().writeTo(new AbandonableStream(out));
+          writeState(contents.state(), new AbandonableStream(out));
         }
         work.restart(writer.bytes());
         writer.publish();
         return writer.bytes();
+      }
+    }
+
+    private void writeState(Applier.Captured state, AbandonableStream out) throws Exception {
+      try {
+        state.writeTo(out);
+      } catch (Exception e) {
+        // A storage error of the snapshot's own file passes through the state machine too.
+        if (!out.hasFailed) {
+          damage.onReadFailed(e);
+        }
+        throw e;
       }
     }
 
@@ -311,20 +334,53 @@ final class SnapshotPublisher {
 
     /** Fails the first write after the snapshot is abandoned, even if no chunk is full yet. */
     private final class AbandonableStream extends FilterOutputStream {
+      boolean hasFailed;
+
       AbandonableStream(OutputStream out) {
         super(out);
       }
 
       @Override
       public void write(int value) throws IOException {
-        requireWanted();
-        out.write(value);
+        try {
+          requireWanted();
+          out.write(value);
+        } catch (IOException e) {
+          throw noteFailure(e);
+        }
       }
 
       @Override
       public void write(byte[] bytes, int offset, int length) throws IOException {
-        requireWanted();
-        out.write(bytes, offset, length);
+        try {
+          requireWanted();
+          out.write(bytes, offset, length);
+        } catch (IOException e) {
+          throw noteFailure(e);
+        }
+      }
+
+      @Override
+      public void flush() throws IOException {
+        try {
+          out.flush();
+        } catch (IOException e) {
+          throw noteFailure(e);
+        }
+      }
+
+      @Override
+      public void close() throws IOException {
+        try {
+          super.close();
+        } catch (IOException e) {
+          throw noteFailure(e);
+        }
+      }
+
+      private IOException noteFailure(IOException e) {
+        hasFailed = true;
+        return e;
       }
     }
   }

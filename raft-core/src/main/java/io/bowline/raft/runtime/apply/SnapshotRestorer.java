@@ -18,6 +18,7 @@ import io.bowline.raft.storage.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,17 +68,22 @@ final class SnapshotRestorer {
 
   /** Whether a full snapshot exists beyond the applied index. */
   boolean hasSnapshotAfter(long applied) {
-    return files.keptFull().stream().anyMatch(last -> last.index() > applied);
+    return hasSnapshot(index -> index > applied);
+  }
+
+  boolean hasSnapshot(LongPredicate isRecentEnough) {
+    return files.keptFull().stream().anyMatch(last -> isRecentEnough.test(last.index()));
   }
 
   /**
-   * Restores the newest intact snapshot beyond {@code applied}, or returns null if there is none.
+   * Restores the newest intact snapshot whose index passes the test, or returns null if there is
+   * none.
    *
    * @throws Exception if the state machine fails or a snapshot cannot be opened
    */
-  @Nullable Restored restore(long applied) throws Exception {
+  @Nullable Restored restore(LongPredicate isRecentEnough) throws Exception {
     for (EntryId last : files.keptFull()) {
-      if (last.index() <= applied) {
+      if (!isRecentEnough.test(last.index())) {
         return null;
       }
       Restored restored = isIntact(last) ? restore(last) : null;

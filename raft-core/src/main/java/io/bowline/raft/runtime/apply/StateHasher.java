@@ -59,6 +59,7 @@ public final class StateHasher {
   private final Applier applier;
   private final GuardedEnvironment environment;
   private final SnapshotThrottle throttle;
+  private final DatabaseDamage damage;
 
   /** The latest request, which may have ended. Written under the lock. */
   private volatile @Nullable Request latest;
@@ -77,10 +78,15 @@ public final class StateHasher {
   private volatile CompletableFuture<@Nullable Void> viewClosed =
       CompletableFuture.completedFuture(null);
 
-  StateHasher(Applier applier, GuardedEnvironment environment, SnapshotThrottle throttle) {
+  StateHasher(
+      Applier applier,
+      GuardedEnvironment environment,
+      SnapshotThrottle throttle,
+      DatabaseDamage damage) {
     this.applier = applier;
     this.environment = environment;
     this.throttle = throttle;
+    this.damage = damage;
   }
 
   /** Starts to wait for the request's no-op, or returns why it cannot. Thread-safe. */
@@ -177,8 +183,10 @@ public final class StateHasher {
     if (throttle.isStopped()) {
       request.refuse(new Refusal.Closed("the node is closed or has halted"));
     } else if (!request.outcome().isDone()) {
+      if (!damage.onReadFailed(cause)) {
+        environment.guard().reportException("the state's canonical form", cause);
+      }
       request.refuse(new Refusal.Invalid("the state's canonical form threw " + cause));
-      environment.guard().reportException("the state's canonical form", cause);
     }
   }
 

@@ -189,6 +189,7 @@ public final class PendingProposals {
       while (head != null && isSettledBy(head, last)) {
         boolean partlyApplied = head.first.term() == last.term() && head.last() > last.index();
         int to = partlyApplied ? (int) (last.index() - head.first.index() + 1) : head.count;
+        to = Math.max(to, head.settled); // a healed replica applies entries a second time
         if (!head.isDiscarded()) {
           finished.add(head.proposals.subList(head.settled, to));
         } else if (!partlyApplied) {

@@ -41,6 +41,7 @@ public final class ReplicaRepairer implements ScrubTarget {
   private final EventFeed events;
 
   private volatile Runnable verifySoon = () -> {};
+  private volatile long scrubBytesPerSecond;
   private volatile boolean stopped;
   private volatile boolean snapshotPending;
   private volatile @Nullable String snapshotFailure;
@@ -76,6 +77,7 @@ public final class ReplicaRepairer implements ScrubTarget {
 
   /** Sets the scrubber that investigates this replica's failed reads. */
   public void attachTo(Scrubber scrubber) {
+    scrubBytesPerSecond = scrubber.bytesPerSecond();
     verifySoon = () -> storage.storedFiles().forEach(file -> scrubber.verifySoon(this, file));
   }
 
@@ -96,6 +98,9 @@ public final class ReplicaRepairer implements ScrubTarget {
           .forEach(last -> files.add(new SnapshotCheck(group, snapshots, last, generation)));
     }
     files.addAll(storage.storedFiles());
+    if (apply.isScannable() && scrubBytesPerSecond > 0) {
+      files.add(new DatabaseCheck(group, apply, environment, scrubBytesPerSecond));
+    }
     return files;
   }
 

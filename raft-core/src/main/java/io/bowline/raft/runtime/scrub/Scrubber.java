@@ -107,6 +107,10 @@ public final class Scrubber extends Actor {
     cancelTimer.run();
   }
 
+  long bytesPerSecond() {
+    return bytesPerSecond;
+  }
+
   public ScrubStatus status() {
     return status;
   }

@@ -312,6 +312,17 @@ public final class SnapshotFiles {
     databaseReserve = bytes;
   }
 
+  /** Returns the free space that snapshots may use, or 0 if it cannot be determined. */
+  public long freeBytes() {
+    try {
+      disk.createDirectories(directory);
+      return Math.max(
+          0, disk.usableBytes(directory) - reserveBytes - databaseReserve.applyAsLong(directory));
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+
   /**
    * Checks that a snapshot can write {@code bytes} more without using the disk space that is
    * reserved for the log and the database.

@@ -78,7 +78,7 @@ class DurableStateRecordsTest {
   }
 
   private DurableStateRecords open() throws StorageException {
-    return new DurableStateRecords(store, storage, StorageFixture.bootstrapRecord(storage));
+    return new DurableStateRecords(store, storage, StorageFixture.bootstrapRecord(storage), false);
   }
 
   private SnapshotMeta persistedPrefix() throws StorageException {

@@ -64,6 +64,7 @@ class RestoreDuringSnapshotTest {
             levels,
             new SnapshotThrottle(setup.environment(), 1 << 30),
             node.runtime.snapshots(),
+            node.runtime.damage(),
             setup.metrics(),
             count -> {},
             index -> {});

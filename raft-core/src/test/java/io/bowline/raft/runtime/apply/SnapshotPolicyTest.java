@@ -100,6 +100,21 @@ class SnapshotPolicyTest {
     assertThat(policy.accepts(purpose, seconds * SECOND)).isEqualTo(accepted);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    // pinned limit, database bytes, free bytes, log bytes until the next snapshot
+    "1000, 100,  99999, 1800",
+    "1000, 3000, 99999, 6800",
+    "1000, 100,  500,   900",
+    "1000, 100,  50,    800",
+  })
+  void damagedDatabaseKeepsABoundedLogForThePeersSnapshot(
+      long pinned, long database, long free, long expected) {
+    policy.awaitPeerSnapshot(pinned, database, free);
+
+    assertThat(bytesUntilDue()).isEqualTo(expected);
+  }
+
   @Test
   void planMeasuresTheLogSinceEachRetainedSnapshot() {
     policy.onSnapshotFound(2, 30);

@@ -58,7 +58,7 @@ public class SnapshotRestorerTest {
     disk.limitTo(0);
     pausesUntilDescriptors = 3;
 
-    assertThat(restore(snapshots).restore(0)).isNotNull();
+    assertThat(restore(snapshots).restore(index -> true)).isNotNull();
 
     assertThat(pauses).isEqualTo(3);
     assertThat(restored).isEqualTo(Snapshots.content(-LAST.index(), STATE_BYTES));
@@ -71,7 +71,7 @@ public class SnapshotRestorerTest {
     disk.limitTo(0);
     pausesUntilDescriptors = 3;
 
-    assertThat(restore(snapshots).restore(0)).isNotNull();
+    assertThat(restore(snapshots).restore(index -> true)).isNotNull();
     assertThat(pauses).isEqualTo(3);
   }
 
@@ -80,9 +80,9 @@ public class SnapshotRestorerTest {
     SnapshotRestorer restorer = restore(Snapshots.on(disk));
 
     assertThat(restorer.hasSnapshotAfter(LAST.index())).isFalse();
-    assertThat(restorer.restore(LAST.index())).isNull();
+    assertThat(restorer.restore(index -> index > LAST.index())).isNull();
     assertThat(restored).isEmpty();
-    assertThat(restorer.restore(LAST.index() - 1)).isNotNull();
+    assertThat(restorer.restore(index -> index >= LAST.index())).isNotNull();
   }
 
   @Test
@@ -90,7 +90,7 @@ public class SnapshotRestorerTest {
     SnapshotFiles snapshots = Snapshots.on(disk);
     disk.limitTo(0);
 
-    assertThatThrownBy(() -> restore(snapshots).restore(0))
+    assertThatThrownBy(() -> restore(snapshots).restore(index -> true))
         .hasMessageContaining("out of file descriptors");
     assertThatThrownBy(snapshots::newest)
         .isInstanceOfSatisfying(
@@ -106,13 +106,13 @@ public class SnapshotRestorerTest {
     SnapshotFiles snapshots = Snapshots.on(disk);
     snapshots.verify(LAST, Snapshots.FREE);
     disk.limitTo(0);
-    assertThatThrownBy(() -> restore(snapshots).restore(0))
+    assertThatThrownBy(() -> restore(snapshots).restore(index -> true))
         .hasMessageContaining("out of file descriptors");
     assertThat(progress.inProgress()).isEmpty();
 
     disk.limitTo(10);
     files.delete(Snapshots.file(LAST.index()));
-    assertThat(restore(snapshots).restore(0)).isNull();
+    assertThat(restore(snapshots).restore(index -> true)).isNull();
     assertThat(snapshots.kept()).isEmpty();
   }
 
@@ -122,7 +122,7 @@ public class SnapshotRestorerTest {
     SnapshotFiles snapshots = Snapshots.on(disk);
     levels = new CompatibilityLevels(0);
 
-    assertThatThrownBy(() -> restore(snapshots).restore(0))
+    assertThatThrownBy(() -> restore(snapshots).restore(index -> true))
         .hasMessageContaining("needs application level 1, and this application has level 0");
 
     assertThat(restored).isEmpty();

@@ -6,6 +6,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
 import io.bowline.raft.testkit.checks.coverage.LeadershipTransferCoverage;
 import io.bowline.raft.testkit.checks.leader.LeadershipTransferChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
@@ -161,7 +162,10 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
 
   private boolean hasTransferReason(int slot) {
     SimulatedNode machine = cluster.node(slot);
+    SimulatedDatabase<?, ?> database = cluster.service().database(slot);
     return machine.isShuttingDown()
+        || machine.checks().hasFailedWork()
+        || (database != null && database.isOutOfDiskSpace())
         || isDelayedByFault(machine)
         || open.stream().anyMatch(transfer -> transfer.machine == machine && !transfer.isEnded());
   }

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
@@ -287,6 +288,55 @@ sealed interface SnapshotFault extends Fault {
       cluster.protocol().corruptionBudget().lostState(slot);
       cluster.simulation().marks().hit(SnapshotCoverage.DATABASE_LOST);
       return () -> cluster.restart(slot);
+    }
+  }
+
+  /** Corrupts a simulated database under its node, which must heal without an operator. */
+  record CorruptDatabase(NodeId node, SimulatedDatabase.Corruption part) implements SnapshotFault {
+    @Override
+    public FaultArea area() {
+      return FaultArea.DISK;
+    }
+
+    @Override
+    public Runnable strike(Cluster cluster) {
+      int slot = cluster.slot(node);
+      SimulatedDatabase<?, ?> database = cluster.service().database(slot);
+      if (database == null
+          || !cluster.hosts().rebuilds()
+          || cluster.size() <= 2
+          || !cluster.mayCorruptDisk(slot)) {
+        return () -> {};
+      }
+      var budget = cluster.protocol().corruptionBudget();
+      database.corrupt(
+          part,
+          () -> {
+            cluster.node(slot).checks().syncedPosition().checkRecreate();
+            budget.lostState(slot);
+          });
+      budget.lacksStateWhile(
+          slot, () -> database.isCorrupt() && database.equals(cluster.service().database(slot)));
+      cluster.node(slot).disk().counts().snapshotsCorrupted++;
+      return () -> {};
+    }
+  }
+
+  /** Fills the disk of a simulated database, but not that of the log. */
+  record FullDatabase(NodeId node) implements SnapshotFault {
+    @Override
+    public FaultArea area() {
+      return FaultArea.DISK;
+    }
+
+    @Override
+    public Runnable strike(Cluster cluster) {
+      SimulatedDatabase<?, ?> database = cluster.service().database(cluster.slot(node));
+      if (database == null) {
+        return () -> {};
+      }
+      database.setFull(true);
+      return () -> database.setFull(false);
     }
   }
 

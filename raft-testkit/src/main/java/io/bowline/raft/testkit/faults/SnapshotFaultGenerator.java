@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.calls.SimulatedDatabase.Corruption;
 import io.bowline.raft.testkit.cluster.MembershipChangeKind;
 import io.bowline.raft.testkit.disk.SnapshotStep;
 import io.bowline.raft.testkit.faults.SnapshotFault.StaysBehind.Absence;
@@ -29,11 +30,23 @@ final class SnapshotFaultGenerator {
     if (usesDatabase) {
       generator.injectRepeatedly(oneIn(2), randomNanos(5, 30), this::lostDatabase, 0.1, 5);
       generator.injectOnce(true, randomNanos(3, 15), this::raise, 1, 6);
+      generator.injectRepeatedly(true, randomNanos(3, 15), this::corruptDatabase, 0.1, 1);
+      generator.injectRepeatedly(oneIn(3), randomNanos(10, 60), this::fullDatabase, 1, 15);
     }
   }
 
   private Fault lostDatabase() {
     return new SnapshotFault.LostDatabase(generator.pickTarget());
+  }
+
+  private Fault fullDatabase() {
+    return new SnapshotFault.FullDatabase(generator.pickTarget());
+  }
+
+  private Fault corruptDatabase() {
+    Corruption[] all = Corruption.values();
+    return new SnapshotFault.CorruptDatabase(
+        generator.pickTarget(), all[random.nextInt(all.length)]);
   }
 
   /** Raises the feature level, so that a group starts to take metadata snapshots during faults. */

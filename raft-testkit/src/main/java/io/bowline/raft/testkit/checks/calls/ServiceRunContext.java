@@ -215,6 +215,11 @@ public final class ServiceRunContext<C, R> {
     return usesSimulatedDatabase;
   }
 
+  /** Returns the node's simulated database, or null if it has none. */
+  public @Nullable SimulatedDatabase<C, R> database(int slot) {
+    return databases.get(slot);
+  }
+
   /** Whether the node has started with a state machine that can sync, and still has its state. */
   public boolean hasSyncableState(int slot) {
     return replicas.get(slot) instanceof SyncableState;

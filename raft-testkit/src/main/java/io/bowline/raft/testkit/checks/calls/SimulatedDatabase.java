@@ -1,10 +1,12 @@
 package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.ComparableState;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.SyncableState;
 import io.bowline.raft.TimedStateMachine;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.testkit.proxy.StateMachineProxy;
 import io.bowline.raft.testkit.service.Replica;
@@ -12,6 +14,7 @@ import io.bowline.raft.testkit.simulation.Prng;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -33,7 +36,18 @@ import org.jspecify.annotations.Nullable;
  * <p>A transaction holds a view from {@link Snapshottable#snapshot}, so the state machine's views
  * must be cheap and need no closing.
  */
-public final class SimulatedDatabase<C, R> implements Replica<C, R>, SyncableState {
+public final class SimulatedDatabase<C, R>
+    implements Replica<C, R>, SyncableState, ComparableState {
+  /** Which calls fail in a corrupt database. Corruption lasts until {@link #recreate}. */
+  public enum Corruption {
+    /** A cold block: queries, snapshots and scans fail, but no command reads it. */
+    TABLE,
+    /** A block of the node's records, which only {@link #stored} reads. */
+    RECORDS,
+    /** A merge has read a corrupt block, so every write and sync fails too. */
+    MERGE
+  }
+
   /** A committed transaction. {@code state} is null if it changed only records. */
   private record Transaction(
       long number, @Nullable StateSnapshot state, List<StateRecord> records) {}
@@ -48,6 +62,10 @@ public final class SimulatedDatabase<C, R> implements Replica<C, R>, SyncableSta
   /** The transaction of a restore that has not been synced yet, or 0. */
   private long unsyncedRestore;
 
+  private @Nullable Corruption corruption;
+  private Runnable beforeRecreate = () -> {};
+  private boolean isFull;
+
   /** Creates an empty database. The supplier's state machines must be {@link Snapshottable}. */
   public SimulatedDatabase(Supplier<? extends Replica<C, R>> emptyMachine) {
     this.emptyMachine = emptyMachine;
@@ -59,18 +77,63 @@ public final class SimulatedDatabase<C, R> implements Replica<C, R>, SyncableSta
     return StateMachineProxy.<Replica<C, R>>of(this, machine);
   }
 
+  /** Corrupts the database. {@code check} runs just before the node discards it. */
+  public void corrupt(Corruption kind, Runnable check) {
+    corruption = kind;
+    beforeRecreate = check;
+  }
+
+  public boolean isCorrupt() {
+    return corruption != null;
+  }
+
+  /** Fills or frees the database's disk. Batches still fit, but syncs fail. */
+  public void setFull(boolean full) {
+    isFull = full;
+  }
+
+  @Override
+  public boolean isOutOfDiskSpace() {
+    return isFull;
+  }
+
+  private void requireSpace() throws StorageException {
+    if (isFull) {
+      throw StorageException.full("injected: the database has no space left");
+    }
+  }
+
+  private void failOn(Corruption... kinds) {
+    if (Arrays.asList(kinds).contains(corruption)) {
+      throw new UncheckedIOException(
+          StorageException.corrupt("injected corruption: " + corruption));
+    }
+  }
+
+  /** The state in memory stays, because the restore that follows replaces it. */
+  @Override
+  public void recreate() {
+    beforeRecreate.run();
+    corruption = null;
+    unsynced.clear();
+    durableRecords.clear();
+    durableState = null;
+  }
+
   @Override
   public void apply(CommittedBatch<C, R> batch) throws Exception {
     machine.apply(batch);
-    commit(snapshot(), batch.records());
+    commit(((Snapshottable) machine).snapshot(), batch.records());
   }
 
   private void commit(@Nullable StateSnapshot state, List<StateRecord> records) {
+    failOn(Corruption.MERGE);
     unsynced.add(new Transaction(++lastTransaction, state, List.copyOf(records)));
   }
 
   @Override
   public R query(C query) throws Exception {
+    failOn(Corruption.TABLE, Corruption.MERGE);
     return machine.query(query);
   }
 
@@ -91,18 +154,36 @@ public final class SimulatedDatabase<C, R> implements Replica<C, R>, SyncableSta
 
   @Override
   public StateSnapshot snapshot() throws Exception {
-    return ((Snapshottable) machine).snapshot();
+    return checked(((Snapshottable) machine).snapshot());
+  }
+
+  @Override
+  public StateSnapshot canonicalForm() throws Exception {
+    return machine instanceof ComparableState own ? checked(own.canonicalForm()) : snapshot();
+  }
+
+  @Override
+  public int canonicalVersion() {
+    return machine instanceof ComparableState own ? own.canonicalVersion() : 0;
+  }
+
+  private StateSnapshot checked(StateSnapshot view) {
+    return out -> {
+      failOn(Corruption.TABLE, Corruption.MERGE);
+      view.writeTo(out);
+    };
   }
 
   @Override
   public void restore(InputStream state) throws Exception {
     ((Snapshottable) machine).restore(state);
-    commit(snapshot(), List.of());
+    commit(((Snapshottable) machine).snapshot(), List.of());
     unsyncedRestore = lastTransaction;
   }
 
   @Override
   public List<StateRecord> stored() {
+    failOn(Corruption.RECORDS);
     Map<byte[], StateRecord> all = new TreeMap<>(Arrays::compare);
     all.putAll(durableRecords);
     unsynced.forEach(transaction -> update(all, transaction.records()));
@@ -129,6 +210,8 @@ public final class SimulatedDatabase<C, R> implements Replica<C, R>, SyncableSta
   public Callable<Void> beginSync() {
     long upTo = lastTransaction;
     return () -> {
+      failOn(Corruption.MERGE);
+      requireSpace();
       persistUpTo(upTo);
       unsyncedRestore = unsyncedRestore <= upTo ? 0 : unsyncedRestore;
       return null;

@@ -52,6 +52,8 @@ public enum SnapshotCoverage implements Mark {
   STATES_COMPARED(),
   /** A node lost its whole database. */
   DATABASE_LOST(FaultArea.DISK),
+  /** A node replaced its corrupt database by a snapshot. */
+  DATABASE_RECREATED(FaultArea.DISK),
   /** The executor that writes and restores snapshots was blocked by an injected fault. */
   STATE_STOOD(FaultArea.FOREIGN);
 

@@ -26,8 +26,9 @@ import java.util.function.Predicate;
  * its promise not to vote for another node.
  *
  * <p>Valid reasons are a request, shutdown, a stalled leader, a long apply backlog, a slow or full
- * disk, and a target with a higher configured priority. Transfers because of priority must be ten
- * election timeouts apart, and their target must not have restarted in that time.
+ * disk, a failed snapshot or database, and a target with a higher configured priority. Transfers
+ * because of priority must be ten election timeouts apart, and their target must not have restarted
+ * in that time.
  */
 public final class LeadershipTransferChecks implements SimulatedNetwork.Observer {
   /**

@@ -8,6 +8,9 @@ import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -23,6 +26,8 @@ public final class DiskCorruptionBudget {
 
   /** Per node, whether all of its snapshots have been corrupted at some point. */
   private final boolean[] stateless;
+
+  private final Map<Integer, BooleanSupplier> corruptDatabases = new TreeMap<>();
 
   /** Memberships that pending operator requests may still produce. */
   private Supplier<List<Membership>> planned = List::of;
@@ -57,9 +62,15 @@ public final class DiskCorruptionBudget {
     protocol.node(slot).hints().applied(0);
   }
 
+  /** Counts the node as having no state for as long as its database is corrupt. */
+  public void lacksStateWhile(int slot, BooleanSupplier isCorrupt) {
+    corruptDatabases.put(slot, isCorrupt);
+  }
+
   private boolean lacksState(Member member) {
     int slot = Names.slot(member.id());
-    return stateless[slot] && protocol.node(slot).hints().applied() == 0;
+    return (stateless[slot] && protocol.node(slot).hints().applied() == 0)
+        || corruptDatabases.getOrDefault(slot, () -> false).getAsBoolean();
   }
 
   boolean isCorrupted(int slot) {

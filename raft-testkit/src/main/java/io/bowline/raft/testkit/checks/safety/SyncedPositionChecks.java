@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code SYNCED_FIRST}: a metadata snapshot is published only after a sync that covers it.
  *   <li>{@code COMPACTED_IS_DURABLE}: each compacted entry is in a full snapshot or in the synced
  *       database.
+ *   <li>{@code REPLACEMENT_FIRST}: a corrupt database is discarded only after a full snapshot that
+ *       the log reaches is on disk, and the restore marker is set (durability.md rule P8).
  * </ul>
  */
 public final class SyncedPositionChecks {
@@ -42,6 +44,26 @@ public final class SyncedPositionChecks {
     requireSyncedFirst();
     synced = index;
     highestSynced = Math.max(highestSynced, index);
+  }
+
+  /** Called just before the node discards its corrupt database. */
+  public void checkRecreate() {
+    protocol.marks().hit(SnapshotCoverage.DATABASE_RECREATED);
+    List<EntryId> full = files == null ? List.of() : files.keptFull();
+    long compacted = protocol.retainedLogs().compactedIndex(slot);
+    if (files == null
+        || !files.isRestoring()
+        || full.isEmpty()
+        || full.get(0).index() < compacted) {
+      throw protocol.fail(
+          "REPLACEMENT_FIRST",
+          slot,
+          "discards its database without a restore marker and a full snapshot at or after index "
+              + compacted
+              + "; it has "
+              + full);
+    }
+    synced = 0;
   }
 
   /** Returns the highest index that the node could rebuild its state at after a power cut. */

@@ -54,6 +54,7 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
   private final Map<byte[], Long> records = new TreeMap<>(Arrays::compare);
 
   private long checksum;
+  private List<StateRecord> lastFound = List.of();
   private boolean opened;
   private boolean restoring;
 
@@ -97,7 +98,24 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
   @Override
   public void store(List<StateRecord> changes) throws Exception {
     service.count(StatePersistenceCoverage.SERVICE_STORE);
+    // A node stores records only around a restore, in order to replace those that it has just read.
+    // The restore may have changed them.
+    restoring = true;
+    records.clear();
+    checksum = 0;
+    lastFound.forEach(this::track);
     state.store(recordsToStore(changes));
+  }
+
+  @Override
+  public boolean isOutOfDiskSpace() {
+    return state.isOutOfDiskSpace();
+  }
+
+  @Override
+  public void recreate() throws Exception {
+    service.restoreStarted(slot);
+    state.recreate();
   }
 
   @Override
@@ -111,14 +129,8 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
         found.add(record);
       }
     }
-    if (opened) {
-      // After startup, a node reads the records only around a restore, in order to replace them.
-      // The restore may have changed them.
-      restoring = true;
-      records.clear();
-      checksum = 0;
-      found.forEach(this::track);
-    } else if (!service.isInRestore(slot) && (checkpoint != null || !found.isEmpty())) {
+    lastFound = found;
+    if (!opened && !service.isInRestore(slot) && (checkpoint != null || !found.isEmpty())) {
       verifyRecovery(found, checkpoint);
     }
     opened = true;

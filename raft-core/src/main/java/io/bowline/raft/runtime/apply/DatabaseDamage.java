@@ -1,0 +1,179 @@
+package io.bowline.raft.runtime.apply;
+
+import io.bowline.raft.disk.CorruptFileException;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Classifies the storage errors of a durable state machine, and remembers the damage that they
+ * reveal (durability.md rule P8). A storage error is a {@link StorageException} anywhere in the
+ * cause chain. It is a fault of this replica, never of the command or the query.
+ *
+ * <ul>
+ *   <li>After a failed read, the database is <em>damaged</em>. The replica keeps applying, avoids
+ *       leading, and asks for a snapshot if it may heal.
+ *   <li>After corruption has failed a batch or a sync, the database is also <em>unusable</em>. The
+ *       replica stops applying until it has healed, and halts if it may not heal.
+ * </ul>
+ *
+ * <p>A restore ends both states. Neither is stored, because a restarted node finds the same errors
+ * again. Thread-safe.
+ */
+public final class DatabaseDamage {
+  static final String RUNBOOK = "docs/operations/damaged-database.md";
+
+  /** Bounds the search, because a cause chain can be cyclic. */
+  private static final int MAX_CAUSES = 32;
+
+  /** Receives each change, under this object's lock. It must not block. */
+  public interface Listener {
+    void onChanged(boolean damaged, boolean wantsSnapshot);
+  }
+
+  private final boolean hasDatabase;
+  private final boolean rebuildsFromPeers;
+  private final Supplier<Membership> membership;
+  private final UserCodeGuard guard;
+  private final Listener listener;
+
+  // Written under the lock. Invariant: each of the last two implies the first.
+  private volatile boolean damaged;
+  private volatile boolean wantsSnapshot;
+  private volatile boolean unusable;
+
+  public DatabaseDamage(
+      boolean hasDatabase,
+      boolean rebuildsFromPeers,
+      Supplier<Membership> membership,
+      UserCodeGuard guard,
+      Listener listener) {
+    this.hasDatabase = hasDatabase;
+    this.rebuildsFromPeers = rebuildsFromPeers;
+    this.membership = membership;
+    this.guard = guard;
+    this.listener = listener;
+  }
+
+  /** Returns the storage error behind an exception of the state machine, or null. */
+  @Nullable StorageException storageError(Throwable thrown) {
+    Throwable at = hasDatabase ? thrown : null;
+    for (int i = 0; at != null && i < MAX_CAUSES; i++, at = at.getCause()) {
+      if (at instanceof StorageException error) {
+        return error;
+      }
+    }
+    return null;
+  }
+
+  boolean isCorruption(Throwable thrown) {
+    StorageException error = storageError(thrown);
+    return error != null && CorruptFileException.caused(error);
+  }
+
+  /**
+   * Handles an exception from a call that only reads the state. A shortage of space or descriptors
+   * passes, so it is no damage.
+   *
+   * @return whether it was a storage error
+   */
+  public boolean onReadFailed(Throwable thrown) {
+    StorageException error = storageError(thrown);
+    if (error != null && !error.retryable()) {
+      update(true, mayHeal());
+      report(error);
+    }
+    return error != null;
+  }
+
+  /**
+   * Handles an exception from a call that may have changed the state. Errors other than corruption
+   * would recur in a new database on the same disk.
+   *
+   * @return whether the replica will heal; if not, the caller must halt the node
+   */
+  boolean tryHeal(Throwable thrown) {
+    return mayHeal() && markUnusable(thrown);
+  }
+
+  /**
+   * Like {@link #tryHeal}, for the records that a node loads before it knows its voters. The node
+   * then proceeds as if its database had been lost.
+   */
+  boolean tryHealAtStartup(Throwable thrown) {
+    return rebuildsFromPeers && markUnusable(thrown);
+  }
+
+  /** Marks the database as unusable if the exception reports corruption, and returns whether. */
+  boolean markUnusable(Throwable thrown) {
+    boolean isCorrupt = isCorruption(thrown);
+    if (isCorrupt) {
+      synchronized (this) {
+        damaged = true;
+        unusable = true;
+      }
+      report(thrown);
+    }
+    return isCorrupt;
+  }
+
+  /** Starts or stops asking for a snapshot, because the number of voters may have changed. */
+  synchronized void reconsiderHealing() {
+    if (damaged && !unusable) {
+      update(true, mayHeal());
+    }
+  }
+
+  /** Records that a snapshot has replaced the whole database. */
+  void onRecreated() {
+    if (!damaged) {
+      return;
+    }
+    synchronized (this) {
+      unusable = false;
+      update(false, false);
+    }
+    guard.failures().clear(Work.DATABASE_READ);
+    guard.failures().clear(Work.SNAPSHOT); // an idle replica would not try another
+  }
+
+  private boolean mayHeal() {
+    return rebuildsFromPeers && SnapshotPolicy.hasEnoughVoters(membership.get());
+  }
+
+  private synchronized void update(boolean isDamaged, boolean wants) {
+    if (isDamaged != damaged || wants != wantsSnapshot) {
+      damaged = isDamaged;
+      wantsSnapshot = wants;
+      listener.onChanged(isDamaged, wants);
+    }
+  }
+
+  private void report(Throwable error) {
+    String text =
+        "the database is "
+            + (isCorruption(error) ? "corrupt" : "unreadable")
+            + (unusable || wantsSnapshot
+                ? ", and will be replaced by a snapshot; see "
+                : ", and needs an operator; see ")
+            + RUNBOOK;
+    guard.failures().record(Work.DATABASE_READ, text + ": " + FailureTracker.describe(error));
+    guard.reportFailure(text, error);
+  }
+
+  public boolean isDamaged() {
+    return damaged;
+  }
+
+  boolean wantsSnapshot() {
+    return wantsSnapshot;
+  }
+
+  boolean isUnusable() {
+    return unusable;
+  }
+}

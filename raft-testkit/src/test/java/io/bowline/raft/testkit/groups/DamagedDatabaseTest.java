@@ -1,0 +1,321 @@
+package io.bowline.raft.testkit.groups;
+
+import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.NodeStatus;
+import io.bowline.raft.RaftListener;
+import io.bowline.raft.ServiceStatus;
+import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.Snapshottable;
+import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
+import io.bowline.raft.testkit.checks.calls.SimulatedDatabase.Corruption;
+import io.bowline.raft.testkit.groups.DamageCluster.Layout;
+import io.bowline.raft.testkit.groups.DamageCluster.Machine;
+import io.bowline.raft.testkit.service.Replica;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how replicas find, survive and heal errors of their databases. */
+@Tag("slow")
+class DamagedDatabaseTest {
+  private static final int INTERVAL_BYTES = 30_000;
+  private static final String POISON = "fails on every disk";
+
+  private final Map<Integer, SimulatedDatabase<String, Long>> databases = new TreeMap<>();
+  private final List<Long> restoredIndexes = new ArrayList<>();
+  private final Set<Integer> failsToCopy = new HashSet<>();
+  private DamageCluster cluster;
+  private boolean heals = true;
+  private int voters = 3;
+  private long scrubBytesPerSecond = 4 << 20;
+  private long snapshotBytesPerSecond = 64 << 20;
+  private int recreations;
+
+  /** The count at which {@code apply} reports corruption, whatever the database. */
+  private long poisonedCount = -1;
+
+  /** A state whose snapshots take a while to write and to send. */
+  private final class PaddedState implements Replica<String, Long>, Snapshottable {
+    private final HashingStateMachine state;
+    private final int slot;
+
+    PaddedState(ReferenceGroup group, int slot) {
+      this.state = new HashingStateMachine(group, slot);
+      this.slot = slot;
+    }
+
+    @Override
+    public void apply(CommittedBatch<String, Long> batch) throws StorageException {
+      state.apply(batch);
+      if (state.count() == poisonedCount) {
+        throw StorageException.corrupt(POISON);
+      }
+    }
+
+    @Override
+    public Long query(String any) {
+      return state.count();
+    }
+
+    @Override
+    public StateSnapshot snapshot() {
+      StateSnapshot view = state.snapshot();
+      return out -> {
+        if (failsToCopy.contains(slot)) {
+          throw new IOException("no copy");
+        }
+        view.writeTo(out);
+        out.write(new byte[1 << 20]);
+      };
+    }
+
+    @Override
+    public void restore(InputStream from) throws IOException {
+      state.restore(from);
+    }
+  }
+
+  private void start(Layout layout) {
+    cluster = new DamageCluster(1, layout, voters, 1);
+    cluster.initialMembers = members -> members.withFeatureLevel(3);
+    cluster.hostOptions =
+        host -> {
+          host.scrubBytesPerSecond(scrubBytesPerSecond);
+          if (heals) {
+            host.rebuildFromPeers(Duration.ZERO);
+          }
+        };
+    cluster.stateMachines =
+        (group, slot) ->
+            databases
+                .computeIfAbsent(
+                    slot, any -> new SimulatedDatabase<>(() -> new PaddedState(group, slot)))
+                .recoverAfterCrash();
+    RaftListener listener =
+        new RaftListener() {
+          @Override
+          public void stateRestored(long index) {
+            restoredIndexes.add(index);
+          }
+        };
+    SnapshotConfig snapshots =
+        SnapshotConfig.defaults()
+            .withEveryLogBytes(INTERVAL_BYTES)
+            .withBytesPerSecond(snapshotBytesPerSecond);
+    cluster.groupOptions = group -> group.snapshots(snapshots).listener(listener);
+    cluster.machines.forEach(Machine::start);
+    cluster.awaitHealthy();
+    for (int i = 0; i < 24; i++) {
+      writeHalfAnInterval();
+    }
+    cluster.awaitHealthy();
+  }
+
+  private void writeHalfAnInterval() {
+    cluster.write(GROUP, "x".repeat(INTERVAL_BYTES / 2));
+  }
+
+  private Machine follower() {
+    return cluster.machines.get((cluster.leader(GROUP).slot + 1) % voters);
+  }
+
+  private void corrupt(Machine machine, Corruption kind) {
+    requireNonNull(databases.get(machine.slot)).corrupt(kind, () -> recreations++);
+  }
+
+  private NodeStatus status(Machine machine) {
+    return cluster.get(machine.node(GROUP)::status);
+  }
+
+  private List<String> errors(Machine machine) {
+    return status(machine).service().failures().stream()
+        .filter(failure -> failure.work().equals("database_read"))
+        .map(ServiceStatus.Failure::lastError)
+        .toList();
+  }
+
+  private boolean isHealed() {
+    return databases.values().stream().noneMatch(SimulatedDatabase::isCorrupt)
+        && cluster.machines.stream().allMatch(machine -> errors(machine).isEmpty());
+  }
+
+  private void awaitHealed() {
+    cluster.await("every database is healed", this::isHealed);
+    cluster.awaitHealthy();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "GROUP_DIRECTORY, TABLE, true", "GROUP_DIRECTORY, RECORDS, false",
+        "GROUP_DIRECTORY, MERGE, true",
+    "HOST_DIRECTORY, TABLE, false", "HOST_DIRECTORY, RECORDS, true", "HOST_DIRECTORY, MERGE, false"
+  })
+  void idleGroupFindsAndHealsCorruption(Layout layout, Corruption kind, boolean onLeader) {
+    start(layout);
+    cluster.simulation.run(Duration.ofSeconds(60)); // a host directory's group quiesces
+
+    corrupt(onLeader ? cluster.leader(GROUP) : follower(), kind);
+
+    awaitHealed();
+    assertThat(recreations).isOne();
+  }
+
+  @Test
+  void failedQueryIsRetryableAndMovesTheLeadership() {
+    heals = false;
+    scrubBytesPerSecond = 0;
+    start(Layout.GROUP_DIRECTORY);
+    Machine damaged = cluster.leader(GROUP);
+    corrupt(damaged, Corruption.TABLE);
+
+    Outcome<Long> read = cluster.get(() -> damaged.node(GROUP).read("count"));
+
+    assertThat(((Outcome.NotCommitted<Long>) read).refusal())
+        .isInstanceOf(Refusal.Unconfirmed.class);
+    cluster.await("another voter leads", () -> !cluster.leader(GROUP).equals(damaged));
+    cluster.simulation.run(Duration.ofSeconds(60));
+    cluster.awaitHealthy(); // the damaged replica still applies
+    assertThat(errors(damaged))
+        .singleElement()
+        .asString()
+        .contains("corrupt", "needs an operator", "damaged-database.md");
+    assertThat(recreations).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void groupWithoutAnIntactPeerKeepsCommittingAndDiscardsNothing(int size) {
+    voters = size;
+    start(Layout.GROUP_DIRECTORY);
+    long term = status(cluster.leader(GROUP)).term();
+    cluster.machines.forEach(machine -> corrupt(machine, Corruption.TABLE));
+
+    cluster.simulation.run(Duration.ofMinutes(3));
+
+    cluster.awaitHealthy();
+    cluster.machines.forEach(machine -> assertThat(errors(machine)).hasSize(1));
+    assertThat(recreations).isZero();
+    assertThat(status(cluster.leader(GROUP)).term()).isLessThan(term + size);
+  }
+
+  @Test
+  void healsUnderLoadFromASnapshotBelowItsAppliedIndex() {
+    snapshotBytesPerSecond = 1 << 20;
+    start(Layout.GROUP_DIRECTORY);
+    Machine damaged = follower();
+    corrupt(damaged, Corruption.TABLE);
+
+    long[] applied = {0};
+    cluster.await(
+        "the follower restores a snapshot",
+        () -> {
+          writeHalfAnInterval();
+          applied[0] = Math.max(applied[0], status(damaged).lastApplied());
+          return !restoredIndexes.isEmpty();
+        });
+
+    assertThat(restoredIndexes.get(0)).isLessThan(applied[0] - 10);
+    awaitHealed();
+  }
+
+  @Test
+  void damagedFollowersHealOneAtATime() {
+    snapshotBytesPerSecond = 1 << 20;
+    start(Layout.GROUP_DIRECTORY);
+    Machine leader = cluster.leader(GROUP);
+    List<Machine> followers = cluster.machines.stream().filter(one -> !one.equals(leader)).toList();
+    followers.forEach(machine -> corrupt(machine, Corruption.TABLE));
+
+    cluster.await(
+        "both followers are healed",
+        () -> {
+          assertThat(followers)
+              .filteredOn(machine -> !status(machine).snapshots().underWay().isEmpty())
+              .hasSizeLessThan(2);
+          return isHealed();
+        });
+
+    assertThat(recreations).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void healsAfterARestartWithTheCorruptDatabase(Corruption kind) {
+    start(Layout.GROUP_DIRECTORY);
+    Machine damaged = follower();
+    damaged.crash();
+    corrupt(damaged, kind);
+    writeHalfAnInterval();
+
+    damaged.start();
+
+    assertThat(damaged.refusal).isNull();
+    awaitHealed();
+  }
+
+  @Test
+  void failedWriteWithoutHealingHaltsAndBlamesTheDatabase() {
+    heals = false;
+    start(Layout.GROUP_DIRECTORY);
+    Machine damaged = follower();
+    corrupt(damaged, Corruption.MERGE);
+
+    cluster.write(GROUP, "one more");
+
+    cluster.await("the node halts", () -> status(damaged).haltedBecause() != null);
+    assertThat(status(damaged).haltedBecause())
+        .contains("database is corrupt", "damaged-database.md")
+        .doesNotContain("fix the state machine", "--stop-before");
+  }
+
+  @Test
+  void commandThatAlsoFailsInANewDatabaseHaltsInsteadOfHealingAgain() {
+    start(Layout.GROUP_DIRECTORY);
+    Machine leader = cluster.leader(GROUP);
+    cluster.get(leader.node(GROUP)::snapshot);
+    poisonedCount = cluster.acknowledged(GROUP) + 1;
+
+    cluster.get(() -> leader.node(GROUP).propose("poison"));
+
+    cluster.await("the node halts", () -> status(leader).haltedBecause() != null);
+    assertThat(status(leader).haltedBecause()).contains(POISON);
+    assertThat(restoredIndexes).hasSize(1);
+  }
+
+  @Test
+  void leaderThatCannotWriteASnapshotGivesWayToAVoterThatCan() {
+    scrubBytesPerSecond = 0;
+    start(Layout.GROUP_DIRECTORY);
+    Machine leader = cluster.leader(GROUP);
+    failsToCopy.add(leader.slot);
+    Machine empty = follower();
+    empty.crash();
+    databases.remove(empty.slot);
+
+    empty.start();
+
+    cluster.await("the member has a snapshot", () -> !restoredIndexes.isEmpty());
+    cluster.awaitHealthy();
+    assertThat(cluster.leader(GROUP)).isNotIn(leader, empty);
+  }
+}
