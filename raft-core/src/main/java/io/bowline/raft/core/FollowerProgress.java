@@ -47,6 +47,9 @@ final class FollowerProgress {
   /** A large batch that is sent more often than this is being lost, not delayed. */
   private static final int MAX_LARGE_BATCH_SENDS = 2;
 
+  /** A shorter pause between batches would cost more in timers than it saves. */
+  private static final long MIN_PACING_NANOS = 250_000;
+
   /** How long the status shows that a follower has lost entries: one day. */
   private static final long LOSS_REPORT_NANOS = 86_400_000_000_000L;
 
@@ -127,6 +130,9 @@ final class FollowerProgress {
    * and has not yet reported on, or 0 if there are none.
    */
   private long requestedIndex;
+
+  /** The earliest time for the next pipelined batch. See {@link #pace}. */
+  private long pacedUntil = Long.MIN_VALUE;
 
   /**
    * The earliest time for the next append after a failed send, or {@code Long.MIN_VALUE} if no send
@@ -246,10 +252,29 @@ final class FollowerProgress {
     }
     return state == State.REPLICATE
         ? nextIndex <= lastIndex
+            && now >= pacedUntil
             && inflight.bytes() < window.bytes()
             && inflight.size() < config.maxInflightMessages()
             && inflight.bytes() < config.maxInflightBytes()
         : inflight.isEmpty();
+  }
+
+  long pacedUntil() {
+    return pacedUntil;
+  }
+
+  /**
+   * Delays the next batch once small batches have used half of {@code maxInflightMessages}, so that
+   * the other half lasts for a round trip. Otherwise a steady stream of writes would use up the
+   * limit early in each round trip, and the later writes would wait for the next one. Batches that
+   * are at least half full are not delayed, because they could hardly grow.
+   */
+  void pace(long now, CoreConfig config) {
+    int limit = config.maxInflightMessages();
+    long pause = window.roundTripNanos() / limit * 2;
+    boolean isScarce = 2 * inflight.size() > limit;
+    boolean areSmall = 2 * inflight.bytes() < inflight.size() * config.maxBatchBytes();
+    pacedUntil = isScarce && areSmall && pause >= MIN_PACING_NANOS ? now + pause : Long.MIN_VALUE;
   }
 
   /** Returns the byte limit for the next message. */

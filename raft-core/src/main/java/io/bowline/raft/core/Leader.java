@@ -436,9 +436,8 @@ final class Leader implements Role {
     if (quiescence.isQuiescent()) {
       return NEVER;
     }
-    return state.config.checkQuorum()
-        ? Math.min(nextHeartbeatAt, quorumDeadline())
-        : nextHeartbeatAt;
+    long nextSendAt = Math.min(nextHeartbeatAt, replicator.wakeAtNanos());
+    return state.config.checkQuorum() ? Math.min(nextSendAt, quorumDeadline()) : nextSendAt;
   }
 
   @Override
@@ -457,7 +456,7 @@ final class Leader implements Role {
       return new Follower(state, null);
     }
     if (state.now() < nextHeartbeatAt) {
-      return this;
+      replicator.sendToAll(); // a paced batch may be due
     } else if (quiescence.tryOffer(
         round,
         changes.isIdle()

@@ -144,6 +144,19 @@ final class Replicator {
     }
   }
 
+  /** Returns when the next batch is due that only pacing holds back, or {@link Role#NEVER}. */
+  long wakeAtNanos() {
+    long earliest = Role.NEVER;
+    for (FollowerProgress peer : slots) {
+      if (peer != null
+          && peer.pacedUntil() > state.now()
+          && peer.maySend(state.log.lastIndex(), state.config, peer.pacedUntil())) {
+        earliest = Math.min(earliest, peer.pacedUntil());
+      }
+    }
+    return earliest;
+  }
+
   void sendToAll() {
     for (FollowerProgress peer : slots) {
       if (peer != null) {
@@ -226,6 +239,7 @@ final class Replicator {
     long last = state.log.lastIndex();
     Invariant.SENT_WITHIN_LOG.require(sent.lastIndex() <= last, sent.lastIndex(), last);
     peer.onSent(sent.lastIndex(), sent.bytes(), state.now());
+    peer.pace(state.now(), state.config);
     sendTo(peer);
   }
 

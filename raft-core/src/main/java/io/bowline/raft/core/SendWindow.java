@@ -40,6 +40,11 @@ final class SendWindow {
     return isDraining ? 0 : bytes;
   }
 
+  /** Returns the round-trip time of the idle link, or 0 before the first heartbeat reply. */
+  long roundTripNanos() {
+    return minRoundTripNanos == Long.MAX_VALUE ? 0 : minRoundTripNanos;
+  }
+
   /**
    * Returns the byte limit for the next message. It is at most half the window, so that the link
    * stays busy while an acknowledgement returns.

@@ -3,7 +3,6 @@ package io.bowline.raft.grpc;
 import io.bowline.raft.grpc.internal.admin.RestoreBackupUploader;
 import io.bowline.raft.grpc.internal.net.DependencyCheck;
 import io.bowline.raft.grpc.internal.net.HostPort;
-import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
@@ -146,9 +145,7 @@ public final class GrpcAdmin implements AutoCloseable {
     String target = withoutConnectionNumber(address);
     HostPort.parse("address", target);
     ManagedChannel channel =
-        channels.computeIfAbsent(
-            address,
-            any -> GrpcChannels.open(target, NetworkInputChecks.MAX_INBOUND_BYTES, accessControl));
+        channels.computeIfAbsent(address, any -> GrpcChannels.forOperator(target, accessControl));
     if (rootContext.isCancelled()) {
       close();
     }

@@ -93,6 +93,7 @@ public final class SimulatedNetwork {
   private final Prng random;
   private final int[][] blocked;
   private final int[][] slowness;
+  private final long[][] latencyNanos;
   private final long[][] bandwidth;
   private final int[][] maxMessageBytes;
   private final int[][] silent;
@@ -129,6 +130,7 @@ public final class SimulatedNetwork {
     this.invalidNumbers = new InvalidNumberInjector(machines);
     this.blocked = new int[machines][machines];
     this.slowness = new int[machines][machines];
+    this.latencyNanos = new long[machines][machines];
     this.bandwidth = new long[machines][machines];
     this.maxMessageBytes = new int[machines][machines];
     this.silent = new int[machines][machines];
@@ -266,6 +268,14 @@ public final class SimulatedNetwork {
   /** Multiplies the one-way delay of a path. A factor of 0 or 1 restores the normal delay. */
   public void slow(int from, int to, int factor) {
     slowness[from][to] = factor;
+  }
+
+  /**
+   * Adds a constant one-way delay to a path, as between regions. It is a property of the route, not
+   * a fault, so healing keeps it.
+   */
+  public void setLatency(int from, int to, long nanos) {
+    latencyNanos[from][to] = nanos;
   }
 
   /**
@@ -441,7 +451,7 @@ public final class SimulatedNetwork {
   /** Draws the delay of one message on a path, in nanoseconds. */
   long delay(int from, int to) {
     long delay = settings.minDelayNanos() + random.exponential(settings.meanDelayNanos());
-    return delay * Math.max(1, slowness[from][to]);
+    return latencyNanos[from][to] + delay * Math.max(1, slowness[from][to]);
   }
 
   // Methods used by the transports.

@@ -160,6 +160,7 @@ final class LaneDemultiplexer {
     private final AcceptedStream inbound;
     private final ClientService service;
     private final LaneWindow window = new LaneWindow();
+    private final LaneCredit credits = new LaneCredit(context.nanoTime());
     private final Queue<EncodedBatch> waiting = new ArrayDeque<>(1);
 
     /** The cost of the batches that were delivered since the last credit. */
@@ -192,8 +193,11 @@ final class LaneDemultiplexer {
     @Override
     public void requestNext() {
       if (deliveredBytes >= LaneWindow.CREDIT_BYTES) {
-        window.release(deliveredBytes);
-        sendControl(id, LaneControl.newBuilder().setCredit(deliveredBytes));
+        long share = context.admission.clients.windowShare();
+        int credit = credits.onDelivered(deliveredBytes, share, context.nanoTime());
+        window.release(credit);
+        sendControl(id, LaneControl.newBuilder().setCredit(credit));
+        stream.widenWindow(2 * LaneCredit.MAX_WINDOW_BYTES);
         deliveredBytes = 0;
       }
       requested = true;

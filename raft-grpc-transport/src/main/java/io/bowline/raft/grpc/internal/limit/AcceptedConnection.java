@@ -53,6 +53,9 @@ public final class AcceptedConnection {
 
     void setReading(boolean on);
 
+    /** Raises the HTTP/2 receive window of a stream, and that of the connection, to this size. */
+    void widenWindow(int streamId, int bytes);
+
     void close();
   }
 

@@ -24,6 +24,7 @@ public final class AcceptedStream {
   private long received;
   private long retainedBytes;
   private boolean released;
+  private boolean isWidened;
 
   AcceptedStream(AcceptedConnection connection, int id, Caller caller) {
     this.connection = connection;
@@ -66,6 +67,18 @@ public final class AcceptedStream {
    */
   public boolean onHello() {
     return connection.onHello(this);
+  }
+
+  /**
+   * Raises the stream's HTTP/2 receive window, once. gRPC's own tuning would take 80 round trips to
+   * reach its limit of 8 MiB. gRPC refills a window when half is used, so the caller can keep at
+   * least half of it in flight. Received bytes count against the pool whatever the window.
+   */
+  public void widenWindow(int bytes) {
+    if (!isWidened) {
+      isWidened = true;
+      connection.socket.widenWindow(id, bytes);
+    }
   }
 
   /** Charges received bytes to the connection's memory budget. A negative count releases them. */

@@ -116,6 +116,14 @@ public final class ConnectionResourcePool {
     return Math.max(MIN_REQUEST_SHARE, budget.requests() / Math.max(1, busyStreams()));
   }
 
+  /**
+   * Returns how far one lane's flow-control window may grow. The widened windows together stay at
+   * half of what {@link #checkWaitingShare} allows, so they do not cause refusals.
+   */
+  public long windowShare() {
+    return budget.bytes() / 4 / Math.max(1, busyStreams());
+  }
+
   public void addReceived(long delta) {
     received.addAndGet(delta);
   }

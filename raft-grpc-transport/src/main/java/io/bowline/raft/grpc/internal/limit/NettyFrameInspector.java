@@ -11,10 +11,15 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2LocalFlowController;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -283,6 +288,28 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   public void setReading(boolean on) {
     paused = !on;
     channel.config().setAutoRead(on && !throttled);
+  }
+
+  @Override
+  public void widenWindow(int streamId, int bytes) {
+    // The caller may be inside gRPC's handling of a frame, which also updates the windows.
+    execute(
+        () -> {
+          Http2ConnectionHandler grpc = channel.pipeline().get(Http2ConnectionHandler.class);
+          Http2Stream stream = grpc == null ? null : grpc.connection().stream(streamId);
+          if (grpc == null || stream == null) {
+            return; // already closed
+          }
+          Http2LocalFlowController windows = grpc.decoder().flowController();
+          try {
+            for (Http2Stream one : List.of(grpc.connection().connectionStream(), stream)) {
+              windows.incrementWindowSize(one, Math.max(0, bytes - windows.initialWindowSize(one)));
+            }
+            channel.flush();
+          } catch (Http2Exception e) {
+            connection.close("cannot widen the flow-control window: " + e.getMessage());
+          }
+        });
   }
 
   /**

@@ -75,6 +75,12 @@ public final class NettyEventLoops {
         .channelType(EPOLL ? EpollSocketChannel.class : NioSocketChannel.class);
   }
 
+  /** Returns a builder for a channel on gRPC's own threads, with a fixed HTTP/2 receive window. */
+  public static ManagedChannelBuilder<?> newChannelBuilder(
+      String target, ChannelCredentials credentials, int windowBytes) {
+    return NettyChannelBuilder.forTarget(target, credentials).flowControlWindow(windowBytes);
+  }
+
   /**
    * Starts shutdown without waiting. The workers get a quiet period so that closing channels can
    * finish.

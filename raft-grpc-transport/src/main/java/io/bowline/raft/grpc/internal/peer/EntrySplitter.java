@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * encodes its message, and releases it in parts as a {@link PartWindow} allows. The peer's {@link
  * EntryAssembler} joins them.
  *
+ * <p>A leader sends the entries that follow only if the large one fits into its send window. That
+ * window then paces the link, so the remaining parts leave at once.
+ *
  * <p>Later packets of the same group wait for the entry, because the follower would reject them.
  * Packets of other groups pass between the parts. Thread-safe.
  */
@@ -86,8 +89,29 @@ final class EntrySplitter {
         && append.entries().byteLength() > TransportLimits.BATCH_BYTES;
   }
 
+  private boolean mustPause(Packet.Raft first) {
+    return isLarge(first) && window.isFull() && !hasSuccessor(first);
+  }
+
+  /** Returns whether the group's next waiting packet continues the log after the first one. */
+  private boolean hasSuccessor(Packet.Raft first) {
+    Message next =
+        waiting.stream()
+            .skip(1)
+            .filter(packet -> packet.group() == first.group())
+            .map(Packet.Raft::message)
+            .findFirst()
+            .orElse(null);
+    return first.message() instanceof Message.AppendEntries large
+        && next instanceof Message.AppendEntries later
+        && !later.entries().isEmpty()
+        && later.term() == large.term()
+        && later.replication() == large.replication()
+        && later.prev().index() == large.entries().lastIndex();
+  }
+
   private void fillWindow() {
-    while (!waiting.isEmpty() && !(isLarge(waiting.element()) && window.isFull())) {
+    while (!waiting.isEmpty() && !mustPause(waiting.element())) {
       Packet.Raft first = waiting.element();
       if (rest == null) {
         waitingBytes -= PeerBatchCodec.byteLength(first);

@@ -38,6 +38,9 @@ public final class GrpcChannels {
   public static final DecompressorRegistry NO_DECOMPRESSORS =
       DecompressorRegistry.emptyInstance().with(io.grpc.Codec.Identity.NONE, false);
 
+  /** Keeps at least 16 MiB of a backup in flight, and bounds what a slow reader buffers. */
+  private static final int DOWNLOAD_WINDOW_BYTES = 32 << 20;
+
   private GrpcChannels() {}
 
   /** Opens a channel with its own connection. Callbacks run on that connection's event loop. */
@@ -48,6 +51,16 @@ public final class GrpcChannels {
             AddressResolverProvider.target(address, accessControl.isLoopbackOnly()),
             accessControl.channelCredentials()),
         maxMessageBytes);
+  }
+
+  /** Opens an operator's channel, whose receive window suits downloads over a long distance. */
+  public static ManagedChannel forOperator(String address, AccessControl accessControl) {
+    return open(
+        NettyEventLoops.newChannelBuilder(
+            AddressResolverProvider.target(address, accessControl.isLoopbackOnly()),
+            accessControl.channelCredentials(),
+            DOWNLOAD_WINDOW_BYTES),
+        NetworkInputChecks.MAX_INBOUND_BYTES);
   }
 
   /** Opens a channel to a peer, using the host's event loops. */

@@ -42,6 +42,12 @@ public final class InboundPeerStream extends PeerStream {
   /** One acknowledgement covers the messages that arrive within this time. */
   private static final long ACK_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+  /**
+   * The HTTP/2 window for a member's entries and snapshots. It is meant never to bind, because the
+   * leaders' send windows pace the link. It costs no memory, because reading never pauses.
+   */
+  private static final int MEMBER_WINDOW_BYTES = 256 << 20;
+
   private final ServerCall<byte[], OutgoingMessage> call;
   private final AcceptedStream inbound;
 
@@ -190,6 +196,13 @@ public final class InboundPeerStream extends PeerStream {
           "unexpected "
               + message.getClass().getSimpleName()
               + " from the connecting side, which may send only requests");
+    }
+  }
+
+  @Override
+  void onMemberMessage() {
+    if (kind != ConnectionKind.CONTROL) {
+      inbound.widenWindow(MEMBER_WINDOW_BYTES);
     }
   }
 

@@ -233,9 +233,13 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     GroupStreamBinding binding = bindingsByRemoteNumber.get(raft.group());
     Peer from = binding == null ? null : binding.admitted();
     if (binding != null && from != null) {
+      onMemberMessage();
       context.handler.received(binding.group(), from, message);
     }
   }
+
+  /** Called for each Raft message from a replica that its group has admitted. */
+  void onMemberMessage() {}
 
   /** Queues a Raft message. Returns false if the send queue is full. */
   boolean send(Packet.Raft packet) {

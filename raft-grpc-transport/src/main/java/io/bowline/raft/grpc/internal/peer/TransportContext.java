@@ -132,7 +132,7 @@ public final class TransportContext {
     timer.after(nanos, task);
   }
 
-  long nanoTime() {
+  public long nanoTime() {
     return timer.nanoTime();
   }
 

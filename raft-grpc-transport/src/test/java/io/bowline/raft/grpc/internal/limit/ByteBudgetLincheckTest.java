@@ -62,6 +62,9 @@ class ByteBudgetLincheckTest {
     }
 
     @Override
+    public void widenWindow(int streamId, int bytes) {}
+
+    @Override
     public void setReading(boolean on) {
       reading = on;
     }

@@ -75,6 +75,9 @@ class ConnectionResourcePoolTest {
     }
 
     @Override
+    public void widenWindow(int streamId, int bytes) {}
+
+    @Override
     public void setReading(boolean on) {
       isRead = on;
     }
