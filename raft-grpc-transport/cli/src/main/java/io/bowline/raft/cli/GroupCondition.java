@@ -110,7 +110,7 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     List<Survey.Seen> healthy =
         reports.stream()
             .filter(seen -> !seen.host().getNode().equals(node))
-            .filter(seen -> seen.group().getTrouble().isEmpty())
+            .filter(seen -> seen.group().getTrouble().isEmpty() && !isDamaged(seen.group()))
             .toList();
     long serving =
         voters.stream()
@@ -120,6 +120,11 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
         && !reports.get(0).host().getNode().equals(node)
         && voters.stream().allMatch(voter -> voter.getRole().equals("VOTER")) // not joint
         && serving > voters.size() / 2;
+  }
+
+  /** A replica with a corrupt database keeps serving, but it lacks some of the state. */
+  private static boolean isDamaged(GroupView view) {
+    return view.getFailuresList().stream().anyMatch(one -> one.getWork().equals("database_read"));
   }
 
   /** Returns whether too few voters remain to elect a leader or to change the membership. */

@@ -82,8 +82,8 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
           (confirmed == null
                   ? "no other host leads this replica's group with a healthy majority that excludes "
                       + id
-                      + ", so the replica may be needed. Transfer leadership, start the other"
-                      + " voters or add them to --nodes"
+                      + ", so the replica may be needed. Run doctor, transfer leadership, or add the"
+                      + " other voters to --nodes"
                   : "the replica does not have bootstrap ID " + confirmed)
               + ". To destroy it anyway, give --confirm "
               + (own.isEmpty() ? "with its bootstrap ID" : own));

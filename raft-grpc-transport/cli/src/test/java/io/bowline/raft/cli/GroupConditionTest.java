@@ -50,6 +50,22 @@ class GroupConditionTest {
   }
 
   @Test
+  void voterWithACorruptDatabaseCannotStandInForAnother() {
+    GroupCondition group =
+        condition(
+            (id, view) -> {
+              if (id.equals("n1")) {
+                view.setMayFail(1).addFailuresBuilder().setWork("backup");
+              } else if (id.equals("n2")) {
+                view.addFailuresBuilder().setWork("database_read");
+              }
+            });
+
+    assertThat(group.servesWithout("n3")).isFalse();
+    assertThat(group.servesWithout("n2")).isTrue();
+  }
+
+  @Test
   void missingLeaderIsExplainedByLostDatabasesOnlyIfTheyAreLost() {
     GroupCondition intact = condition((id, view) -> view.setDatabaseBytes(1));
     GroupCondition lost =
