@@ -24,10 +24,8 @@ public final class FailureTracker {
 
   /** The kinds of work. Operators see the names in lower case, and the manual lists them. */
   public enum Work {
-    /** Writing a snapshot to compact the log. */
+    /** Writing a snapshot, for the log or for a peer. */
     SNAPSHOT,
-    /** Writing a full snapshot that a peer needs. */
-    PEER_SNAPSHOT,
     /** Checking that a snapshot reads back as the state that was written. */
     SNAPSHOT_CHECK,
     /** Sending a snapshot to a peer. */
@@ -59,9 +57,7 @@ public final class FailureTracker {
     /** Reading the state machine's database, which is corrupt. */
     DATABASE_READ,
     /** Flushing or merging the database's files in time, so that it need not delay writes. */
-    DATABASE_MERGE,
-    /** Writing or syncing the state machine's database. */
-    DATABASE_WRITE
+    DATABASE_MERGE
   }
 
   /**

@@ -31,14 +31,14 @@ class FailureTrackerTest {
   @Test
   void successClearsOnlyItsOwnWorkAndSubject() {
     tracker.record(Work.SNAPSHOT, "n2", "failed");
-    tracker.record(Work.PEER_SNAPSHOT, "n2", "failed");
-    tracker.record(Work.PEER_SNAPSHOT, "n3", "failed");
+    tracker.record(Work.SNAPSHOT_SEND, "n2", "failed");
+    tracker.record(Work.SNAPSHOT_SEND, "n3", "failed");
 
-    tracker.clear(Work.PEER_SNAPSHOT, "n2");
+    tracker.clear(Work.SNAPSHOT_SEND, "n2");
 
     assertThat(tracker.current())
         .extracting(Failure::name)
-        .containsExactly("snapshot n2", "peer_snapshot n3");
+        .containsExactly("snapshot n2", "snapshot_send n3");
   }
 
   @Test
