@@ -64,9 +64,10 @@ public interface DurableState extends Snapshottable {
    * <p>The default does nothing, which is enough if {@link #stored}, {@link #store} and {@link
    * #restore} work on a damaged database.
    *
-   * @throws Exception if the database cannot be replaced; the node then halts
+   * @throws Exception if the database cannot be replaced; the node then halts, unless it is a
+   *     {@linkplain #isOutOfDiskSpace shortage}
    */
-  default void recreate() throws Exception {}
+  default void replaceDamagedDatabase() throws Exception {}
 
   /**
    * Stores records in a separate transaction, which must be durable when this method returns. The

@@ -63,7 +63,7 @@ record StateMachineAdapter<C, R>(
 
       @Override
       public void recreate() throws Exception {
-        machine.recreate();
+        machine.replaceDamagedDatabase();
       }
 
       @Override

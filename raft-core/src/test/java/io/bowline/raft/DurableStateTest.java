@@ -17,6 +17,7 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.storage.StorageOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,6 +49,14 @@ class DurableStateTest {
       host.close();
       machine.close();
     }
+  }
+
+  /** Optional methods were added to the interface after applications had implemented it. */
+  @Test
+  void interfaceDoesNotClaimTheUsualNamesOfAnApplicationsOwnMethods() {
+    assertThat(DurableState.class.getMethods())
+        .extracting(Method::getName)
+        .doesNotContain("recreate", "reset", "clear", "reopen", "metrics");
   }
 
   private RunningNode open(Path directory, boolean isNew, Runnable crashPoint) throws Exception {

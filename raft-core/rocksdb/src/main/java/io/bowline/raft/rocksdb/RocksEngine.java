@@ -338,6 +338,9 @@ final class RocksEngine implements Engine {
   }
 
   private void flush() throws RocksDBException, StorageException {
+    if (measureSpace() == Space.EXHAUSTED && isFlushed()) {
+      return;
+    }
     requireSpace();
     try (FlushOptions options = new FlushOptions()) {
       // By default, a flush first waits for merges to end a stall, and they may have no space.
@@ -348,15 +351,26 @@ final class RocksEngine implements Engine {
     }
   }
 
+  /** Looks at each place in the order in which writes pass through, so that it misses none. */
+  private boolean isFlushed() throws RocksDBException {
+    return deferred.isEmpty()
+        && database.getAggregatedLongProperty("rocksdb.num-entries-active-mem-table") == 0
+        && database.getAggregatedLongProperty("rocksdb.num-entries-imm-mem-tables") == 0;
+  }
+
   private List<ColumnFamilyHandle> families() {
     return List.of(records, tables);
   }
 
   private void requireSpace() throws RocksDBException, StorageException {
     if (measureSpace() == Space.EXHAUSTED || !writeDeferred()) {
-      throw StorageException.full(
-          "the database in " + directory + " has no space left, or too many open files");
+      throw noSpace();
     }
+  }
+
+  private StorageException noSpace() {
+    return StorageException.full(
+        "the database in " + directory + " has no space left, or too many open files");
   }
 
   @Override
@@ -383,6 +397,9 @@ final class RocksEngine implements Engine {
     run(
         lock.writeLock(),
         () -> {
+          if (volume.measure() == Space.EXHAUSTED) {
+            throw noSpace(); // The node can repeat this call, but not after a failure to open.
+          }
           views.forEach(SnapshotView::release);
           clearCache();
           deferred = DeferredWrites.NONE;

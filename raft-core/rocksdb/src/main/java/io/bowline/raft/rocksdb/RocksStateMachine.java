@@ -209,7 +209,7 @@ public sealed class RocksStateMachine<C, R>
   }
 
   @Override
-  public void recreate() {
+  public void replaceDamagedDatabase() {
     engine.recreate();
   }
 

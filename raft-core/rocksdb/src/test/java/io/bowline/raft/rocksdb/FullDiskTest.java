@@ -110,6 +110,44 @@ class FullDiskTest {
   }
 
   @Test
+  void syncedDatabaseNeedsNoSpaceForASnapshotOrToClose() throws Exception {
+    ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+    try (var state = open()) {
+      Scripts.apply(state, tx -> tx.put(NAMES, 1L, "stored"));
+      freeBytes = () -> 0L;
+      assertThatThrownBy(() -> state.beginSync().call()).hasMessageContaining("no space");
+      freeBytes = () -> Long.MAX_VALUE;
+      state.beginSync().call();
+
+      freeBytes = () -> 0L;
+      try (StateSnapshot view = state.snapshot()) {
+        view.writeTo(snapshot);
+      }
+    }
+
+    var restored = RocksStateMachine.inMemory(Scripts.APPLICATION);
+    restored.restore(new ByteArrayInputStream(snapshot.toByteArray()));
+    assertThat(keys(restored)).containsExactly(1L);
+  }
+
+  @Test
+  void damagedDatabaseIsKeptUntilAnotherCanBeOpened() throws Exception {
+    try (var state = open()) {
+      Scripts.apply(state, tx -> tx.put(NAMES, 1L, "stored"));
+      freeBytes = FullDiskTest::noDescriptors;
+
+      assertThatThrownBy(state::replaceDamagedDatabase)
+          .cause()
+          .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.retryable()).isTrue());
+      assertThat(keys(state)).containsExactly(1L);
+
+      freeBytes = () -> Long.MAX_VALUE;
+      state.replaceDamagedDatabase();
+      assertThat(keys(state)).isEmpty();
+    }
+  }
+
+  @Test
   void closeEndsAWriteThatWaitsForSpace() throws Exception {
     var state = open();
     CountDownLatch retried = new CountDownLatch(2);

@@ -131,7 +131,7 @@ class RocksStateMachineTest {
       state.beginSync().call();
       Scripts.apply(state, fill(5));
 
-      state.recreate();
+      state.replaceDamagedDatabase();
 
       assertThat(names(state)).isEmpty();
       assertThat(state.stored()).isEmpty();

@@ -38,7 +38,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimulatedDatabase<C, R>
     implements Replica<C, R>, SyncableState, ComparableState {
-  /** Which calls fail in a corrupt database. Corruption lasts until {@link #recreate}. */
+  /**
+   * Which calls fail in a corrupt database. Corruption lasts until {@link #replaceDamagedDatabase}.
+   */
   public enum Corruption {
     /** A cold block: queries, snapshots and scans fail, but no command reads it. */
     TABLE,
@@ -112,7 +114,7 @@ public final class SimulatedDatabase<C, R>
 
   /** The state in memory stays, because the restore that follows replaces it. */
   @Override
-  public void recreate() {
+  public void replaceDamagedDatabase() {
     beforeRecreate.run();
     corruption = null;
     unsynced.clear();

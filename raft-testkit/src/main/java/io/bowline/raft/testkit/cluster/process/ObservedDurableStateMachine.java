@@ -113,9 +113,9 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
   }
 
   @Override
-  public void recreate() throws Exception {
+  public void replaceDamagedDatabase() throws Exception {
     service.restoreStarted(slot);
-    state.recreate();
+    state.replaceDamagedDatabase();
   }
 
   @Override
