@@ -50,8 +50,9 @@ class CorruptDatabaseTest {
     List<String> options = List.of("scrub=" + scrubRate, "-Djava.io.tmpdir=" + nativeLibraries);
     cluster =
         new ChaosCluster(name, DatabaseHost.class, "real", new ProxyNetwork(size), node -> options);
-    cluster.startAll();
     client = openClient(TIMEOUT);
+    cluster.nodes.startAll();
+    cluster.nodes.awaitLeader(TIMEOUT);
     putDocuments();
     for (int i = 0; i < 80; i++) {
       visit(); // compacts the log
