@@ -53,7 +53,7 @@ class SyncableStateTest {
   private volatile long bytesToKeepFree;
   private SnapshotConfig snapshots = SnapshotConfig.defaults().withEveryLogBytes(INTERVAL_BYTES);
 
-  /** No test restarts a node, so nothing needs to be stored. */
+  /** Stores nothing, so a restarted node restores its snapshot. */
   private final class Database implements StateMachine<String, Long>, SyncableState {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
@@ -82,7 +82,11 @@ class SyncableStateTest {
     }
 
     @Override
-    public void restore(InputStream state) {}
+    public void restore(InputStream state) throws StorageException {
+      if (outOfSpace) {
+        throw StorageException.full("no space");
+      }
+    }
 
     @Override
     public Callable<Void> beginSync() throws Exception {
@@ -114,26 +118,28 @@ class SyncableStateTest {
   private RaftNode<String, Long> start(int level) throws RaftException {
     Membership initial = RestartableClusterFixture.INITIAL_MEMBERS.withFeatureLevel(level);
     for (Member member : initial.members()) {
-      RaftHost host =
-          RaftHost.builder()
-              .cluster(ClusterId.of("test"))
-              .node(member.id())
-              .transport(network.transport(member.address()))
-              .open();
-      hosts.add(host);
-      nodes.add(
-          host.group(GroupId.of("g"), new Database())
-              .commands(Codec.utf8())
-              .replies(Codec.int64())
-              .config(RestartableClusterFixture.CONFIG)
-              .directory(root.resolve(member.id().value()))
-              .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
-              .snapshots(snapshots)
-              .bootstrap(initial));
+      nodes.add(describe(member).bootstrap(initial));
     }
     commit("first");
     await().until(() -> nodes.stream().allMatch(node -> node.status().join().lastApplied() > 1));
     return nodes.get(0);
+  }
+
+  private GroupBuilder<String, Long> describe(Member member) throws RaftException {
+    RaftHost host =
+        RaftHost.builder()
+            .cluster(ClusterId.of("test"))
+            .node(member.id())
+            .transport(network.transport(member.address()))
+            .open();
+    hosts.add(host);
+    return host.group(GroupId.of("g"), new Database())
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .config(RestartableClusterFixture.CONFIG)
+        .directory(root.resolve(member.id().value()))
+        .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
+        .snapshots(snapshots);
   }
 
   private void commit(String command) {
@@ -199,6 +205,22 @@ class SyncableStateTest {
 
     gauges = Map.of("stalled", 0L);
     await().until(() -> node.status().join().service().failures().isEmpty());
+  }
+
+  @Test
+  @Tag("slow")
+  void restoreWithoutSpaceIsRepeatedWhenSpaceReturns() throws RaftException {
+    long index = ((SnapshotOutcome.Taken) start(2).snapshot().join()).index();
+    hosts.get(0).close();
+    outOfSpace = true;
+
+    RaftNode<String, Long> node =
+        describe(RestartableClusterFixture.INITIAL_MEMBERS.members().get(0)).resume();
+    await().until(() -> node.status().join().service().trouble().orElse("").contains("no space"));
+    outOfSpace = false;
+
+    await().until(() -> node.status().join().lastApplied() >= index);
+    assertThat(node.status().join().haltedBecause()).isNull();
   }
 
   @Test
