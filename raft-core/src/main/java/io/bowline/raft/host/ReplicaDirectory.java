@@ -45,6 +45,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaDirectory {
   /**
+   * Starts the answer to a destroy request that changed nothing; see {@code GroupAdmin.destroy}.
+   */
+  static final String DESTROY_REFUSED = "refused: ";
+
+  /**
    * Opens replicas in this directory as the application's {@code GroupFactory} describes them. The
    * calls block. With {@code quiet}, a replica logs its start at DEBUG.
    */
@@ -388,7 +393,7 @@ public final class ReplicaDirectory {
         other == null ? openGroups.replica(group) : null,
         () -> {
           if (other != null) {
-            throw new HostException(other);
+            throw new HostException(DESTROY_REFUSED + other);
           }
           if (incarnation != null && incarnation.equals(incarnation(group))) {
             log.runWithReserve(() -> journal.begin(group, incarnation));

@@ -133,8 +133,11 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
       return CompletableFuture.completedFuture(
           answer(
               request,
-              "the host has no host directory in which to store replicas: open one with"
-                  + " RaftHost.directory"));
+              request instanceof HostMessage.DestroyReplica
+                  ? ReplicaDirectory.DESTROY_REFUSED
+                      + "the host has no host directory, and destroys replicas only in one"
+                  : "the host has no host directory in which to store replicas: open one with"
+                      + " RaftHost.directory"));
     }
     String running = directory.describeOperation(group);
     if (running != null) {

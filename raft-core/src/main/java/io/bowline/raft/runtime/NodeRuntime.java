@@ -28,6 +28,7 @@ import io.bowline.raft.runtime.apply.SnapshotPurpose;
 import io.bowline.raft.runtime.apply.StateHasher;
 import io.bowline.raft.runtime.compare.ReplicaComparator;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
@@ -654,7 +655,9 @@ public final class NodeRuntime {
   }
 
   private void onPeerSnapshot(SnapshotOutcome outcome) {
-    if (outcome instanceof SnapshotOutcome.NotTaken failed
+    if (view().role() != NodeRole.LEADER) {
+      guard().failures().clear(Work.PEER_SNAPSHOT); // the attempt outlasted the leadership
+    } else if (outcome instanceof SnapshotOutcome.NotTaken failed
         && (failed.reason() == SnapshotOutcome.Reason.FAILED
             || failed.reason() == SnapshotOutcome.Reason.DISK_FULL)) {
       mailbox.post(new Input.PeerSnapshotFailed());

@@ -418,8 +418,10 @@ public final class ApplyPipeline extends Actor {
           state.isRestoreIncomplete()
               || (lastApplied < needed && isMissingFromLog(lastApplied + 1));
     } catch (Exception | Error e) {
-      repeats = !stopped && state.isRestoreIncomplete() && space.onRestoreFailed(e);
-      if (!stopped && !repeats) {
+      repeats = !stopped && state.isRestoreIncomplete() && state.damage().shortage(e) != null;
+      if (repeats) {
+        space.onRestoreFailed(e);
+      } else if (!stopped) {
         stop();
         String remedy =
             state.isRestoreIncomplete()
@@ -615,7 +617,8 @@ public final class ApplyPipeline extends Actor {
       return;
     }
     EntryId command = cursor.unansweredCommand();
-    if (command != null) {
+    // A command that is replayed after a healing was applied before, and may be acknowledged.
+    if (command != null && command.index() > replayIndex) {
       unapplied.record(command.index(), command.index()); // before the halt closes the storage
     }
     node.halt(ApplyFailureMessages.reason(cursor, thrown), thrown);

@@ -6,6 +6,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +69,12 @@ public final class DatabaseDamage {
       }
     }
     return null;
+  }
+
+  /** Like {@link #storageError}, but only for a shortage of space or file descriptors. */
+  @Nullable StorageException shortage(Throwable thrown) {
+    StorageException error = storageError(thrown);
+    return error != null && error.retryable() ? error : null;
   }
 
   boolean isCorruption(Throwable thrown) {
@@ -137,8 +144,9 @@ public final class DatabaseDamage {
       unusable = false;
       update(false, false);
     }
-    guard.failures().clear(Work.DATABASE_READ);
-    guard.failures().clear(Work.SNAPSHOT); // an idle replica would not try another
+    // These read the old database, and no later attempt may come to clear them.
+    List.of(Work.DATABASE_READ, Work.SNAPSHOT, Work.BACKUP, Work.COMPARISON)
+        .forEach(guard.failures()::clear);
   }
 
   private boolean mayHeal() {

@@ -1,10 +1,8 @@
 package io.bowline.raft.runtime.apply;
 
-import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.WakeupTimer;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +18,6 @@ final class DatabaseSpaceMonitor {
   /** A failed restore frees space, so the disk can seem to have room right afterwards. */
   private static final int POLLS_AFTER_FAILED_RESTORE = 25;
 
-  private static final int MAX_CAUSES = 32;
-
   private final Applier.@Nullable Durable database;
   private final GuardedEnvironment environment;
   private final WakeupTimer timer;
@@ -34,16 +30,6 @@ final class DatabaseSpaceMonitor {
     this.database = database;
     this.environment = environment;
     this.timer = new WakeupTimer(environment, POLL_NANOS, wake);
-  }
-
-  /** Returns the retryable storage error behind an exception of the state machine, or null. */
-  static @Nullable StorageException shortage(Throwable thrown) {
-    return Stream.iterate(thrown, cause -> cause != null, Throwable::getCause)
-        .limit(MAX_CAUSES)
-        .flatMap(cause -> cause instanceof StorageException error ? Stream.of(error) : null)
-        .findFirst()
-        .filter(StorageException::retryable)
-        .orElse(null);
   }
 
   void setListener(Consumer<Boolean> onSpaceChanged) {
@@ -72,15 +58,11 @@ final class DatabaseSpaceMonitor {
     update(pollsToSkip > 0 || isOutOfSpace());
   }
 
-  /** Returns whether the restore failed for lack of space, and should be repeated later. */
-  boolean onRestoreFailed(Throwable thrown) {
-    if (database == null || shortage(thrown) == null) {
-      return false;
-    }
+  /** Treats the disk as full for a while, after a restore has failed for lack of space. */
+  void onRestoreFailed(Throwable thrown) {
     environment.guard().reportFailure("no space to restore a snapshot; will retry", thrown);
     pollsToSkip = POLLS_AFTER_FAILED_RESTORE;
     update(true);
-    return true;
   }
 
   private boolean isOutOfSpace() {

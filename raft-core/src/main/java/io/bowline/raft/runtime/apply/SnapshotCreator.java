@@ -16,6 +16,7 @@ import io.bowline.raft.runtime.apply.SnapshotPolicy.Plan;
 import io.bowline.raft.runtime.apply.SnapshotPublisher.Capture;
 import io.bowline.raft.runtime.apply.SnapshotPublisher.Contents;
 import io.bowline.raft.runtime.apply.SnapshotPublisher.Job;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
@@ -321,6 +322,9 @@ final class SnapshotCreator {
     served.forEach(request -> purposes.add(request.purpose()));
     long now = environment.nanoTime();
     Plan plan = policy.plan(last.index(), purposes, files.kept(), now);
+    boolean isPeerCopy =
+        plan.kind() == SnapshotPolicy.Kind.COPY && purposes.contains(SnapshotPurpose.PEER);
+    Work work = isPeerCopy ? Work.PEER_SNAPSHOT : Work.SNAPSHOT;
     SnapshotMeta meta = meta();
     Callable<?> sync = null;
     Contents contents = null;
@@ -340,12 +344,12 @@ final class SnapshotCreator {
       }
       policy.onFailed(plan, files.newestBytes(), now, environment.nanoTime());
       notifyReceivers(
-          served, isSyncStarted ? publisher.onFailure(e, false) : publisher.onSyncFailure(e));
+          served, isSyncStarted ? publisher.onFailure(work, e, false) : publisher.onSyncFailure(e));
       return;
     } finally {
       UserCodeGuard.clearInterrupt("the state machine's snapshot");
     }
-    Job started = publisher.new Job(plan);
+    Job started = publisher.new Job(plan, work);
     job = started;
     started.start(new Capture(meta, sync, contents), outcome -> onDone(plan, served, outcome));
   }

@@ -138,13 +138,13 @@ final class SnapshotPublisher {
   }
 
   /** Reports a failed capture or write, which leaves the state and the log unchanged. */
-  NotTaken onFailure(Throwable e, boolean wasAbandoned) {
+  NotTaken onFailure(Work failed, Throwable e, boolean wasAbandoned) {
     if (throttle.isStopped()) {
       return new NotTaken(Reason.CLOSED, "the node is stopping");
     } else if (wasAbandoned) {
       return new NotTaken(Reason.IN_PROGRESS, "the node is restoring the leader's newer snapshot");
     }
-    environment.guard().failures().record(Work.SNAPSHOT, e);
+    environment.guard().failures().record(failed, e);
     environment.guard().reportFailure("failed to write a snapshot; will retry later", e);
     boolean isFull = e instanceof StorageException error && error.retryable();
     return new NotTaken(isFull ? Reason.DISK_FULL : Reason.FAILED, String.valueOf(e));
@@ -163,6 +163,9 @@ final class SnapshotPublisher {
   final class Job {
     private final Plan plan;
 
+    /** The name under which a failure appears in the node's status. */
+    private final Work reportedAs;
+
     /** The write, until a thread takes it. A finished job thus retains no captured state. */
     private final AtomicReference<@Nullable Runnable> queuedWrite = new AtomicReference<>();
 
@@ -171,8 +174,9 @@ final class SnapshotPublisher {
 
     private volatile boolean abandoned;
 
-    Job(Plan plan) {
+    Job(Plan plan, Work reportedAs) {
       this.plan = plan;
+      this.reportedAs = reportedAs;
     }
 
     Plan plan() {
@@ -235,7 +239,7 @@ final class SnapshotPublisher {
         outcome = onSyncFailure(requireNonNull(e.getCause()));
       } catch (Throwable e) {
         bytes = Math.max(work.size(), files.newestBytes());
-        outcome = onFailure(e, abandoned);
+        outcome = onFailure(reportedAs, e, abandoned);
       } finally {
         if (contents != null) {
           closeQuietly(contents.state());
@@ -263,7 +267,7 @@ final class SnapshotPublisher {
           task.call();
         } catch (Exception | Error e) {
           // Only StorageException.full has no cause. An I/O error could be a failed fsync.
-          StorageException shortage = DatabaseSpaceMonitor.shortage(e);
+          StorageException shortage = damage.shortage(e);
           if (shortage != null && shortage.getCause() == null) {
             throw shortage;
           }
@@ -324,6 +328,9 @@ final class SnapshotPublisher {
 
     private void onTaken(EntryId at, long bytes, long nanos) {
       environment.guard().failures().clear(Work.SNAPSHOT);
+      if (plan.kind().isFull()) {
+        environment.guard().failures().clear(Work.PEER_SNAPSHOT);
+      }
       progress.onTaken(at.index(), bytes, nanos);
       metrics.recordSnapshot(nanos);
       String what =

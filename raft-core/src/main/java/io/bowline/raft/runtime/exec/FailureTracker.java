@@ -24,8 +24,10 @@ public final class FailureTracker {
 
   /** The kinds of work. Operators see the names in lower case, and the manual lists them. */
   public enum Work {
-    /** Writing a snapshot, for the log or for a peer. */
+    /** Writing a snapshot. */
     SNAPSHOT,
+    /** Copying the database for a peer, which can keep failing while metadata snapshots succeed. */
+    PEER_SNAPSHOT,
     /** Checking that a snapshot reads back as the state that was written. */
     SNAPSHOT_CHECK,
     /** Sending a snapshot to a peer. */

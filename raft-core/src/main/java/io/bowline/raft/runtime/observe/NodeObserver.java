@@ -202,6 +202,8 @@ public final class NodeObserver {
     // A quiet start ends with the first leader, and only that node logs the election.
     if (change.role() == NodeRole.LEADER) {
       guard.logContext().setQuietStart(false);
+    } else {
+      guard.failures().clear(Work.PEER_SNAPSHOT); // only a leader retries it
     }
     log.routine("role changed", "role", change.role(), "leader", change.leader());
     if (change.leader() != null) {

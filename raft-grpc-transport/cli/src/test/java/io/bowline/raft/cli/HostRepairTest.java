@@ -113,7 +113,7 @@ class HostRepairTest {
     HostDirectory first = start(0, "n0");
     String wrong = " --confirm " + "1".repeat(32);
     assertThat(run("admin destroy n1 --group b" + wrong, 1)).contains("does not have");
-    assertThat(run("admin destroy n0 --group b" + wrong, 3)).contains(bootstrapId);
+    assertThat(run("admin destroy n0 --group b" + wrong, 1)).contains("NOT_DESTROYED", bootstrapId);
     assertThat(first.groups()).containsExactlyElementsOf(GROUPS);
 
     await().atMost(TIMEOUT).untilAsserted(() -> run("admin destroy n0 --group a", 0));

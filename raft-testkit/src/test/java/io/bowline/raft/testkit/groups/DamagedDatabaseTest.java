@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.NodeStatus;
+import io.bowline.raft.RaftAdmin;
 import io.bowline.raft.RaftListener;
 import io.bowline.raft.ServiceStatus;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
@@ -21,6 +23,7 @@ import io.bowline.raft.testkit.groups.DamageCluster.Machine;
 import io.bowline.raft.testkit.service.Replica;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -54,6 +57,9 @@ class DamagedDatabaseTest {
   /** The count at which {@code apply} reports corruption, whatever the database. */
   private long poisonedCount = -1;
 
+  /** The slot whose {@code apply} throws at the first command after its database is recreated. */
+  private int failsToReplay = -1;
+
   /** A state whose snapshots take a while to write and to send. */
   private final class PaddedState implements Replica<String, Long>, Snapshottable {
     private final HashingStateMachine state;
@@ -66,6 +72,9 @@ class DamagedDatabaseTest {
 
     @Override
     public void apply(CommittedBatch<String, Long> batch) throws StorageException {
+      if (slot == failsToReplay && recreations > 0 && batch.next()) {
+        throw new IllegalStateException("fails only in the replay");
+      }
       state.apply(batch);
       if (state.count() == poisonedCount) {
         throw StorageException.corrupt(POISON);
@@ -145,6 +154,10 @@ class DamagedDatabaseTest {
 
   private NodeStatus status(Machine machine) {
     return cluster.get(machine.node(GROUP)::status);
+  }
+
+  private List<String> failingWork(Machine machine) {
+    return status(machine).service().failures().stream().map(ServiceStatus.Failure::work).toList();
   }
 
   private List<String> errors(Machine machine) {
@@ -317,5 +330,77 @@ class DamagedDatabaseTest {
     cluster.await("the member has a snapshot", () -> !restoredIndexes.isEmpty());
     cluster.awaitHealthy();
     assertThat(cluster.leader(GROUP)).isNotIn(leader, empty);
+    assertThat(failingWork(leader)).isEmpty();
+  }
+
+  @Test
+  void failedCopyForAPeerStaysVisibleWhileMetadataSnapshotsSucceed() {
+    scrubBytesPerSecond = 0;
+    start(Layout.GROUP_DIRECTORY);
+    cluster.machines.forEach(machine -> failsToCopy.add(machine.slot));
+    Machine first = cluster.leader(GROUP);
+    Machine empty = follower();
+    empty.crash();
+    databases.remove(empty.slot);
+    empty.start();
+    cluster.await("the leader gives way", () -> status(first).role() != NodeRole.LEADER);
+    cluster.simulation.run(Duration.ofSeconds(2));
+    Machine leader = cluster.leader(GROUP);
+    cluster.await("the next leader fails too", () -> !failingWork(leader).isEmpty());
+
+    for (int i = 0; i < 6; i++) {
+      writeHalfAnInterval();
+    }
+
+    assertThat(failingWork(leader)).containsExactly("peer_snapshot");
+    failsToCopy.clear();
+    cluster.get(leader.node(GROUP)::snapshot);
+    assertThat(failingWork(leader)).isEmpty();
+  }
+
+  @Test
+  void healingClearsTheFailuresThatTheCorruptionCaused() {
+    scrubBytesPerSecond = 0;
+    snapshotBytesPerSecond = 1 << 20;
+    start(Layout.GROUP_DIRECTORY);
+    Machine damaged = follower();
+    corrupt(damaged, Corruption.TABLE);
+    RaftAdmin admin = damaged.node(GROUP).admin();
+    long applied = status(damaged).lastApplied();
+
+    cluster.get(
+        () -> {
+          var hash = admin.hashState(applied, bytes -> {});
+          var unused = cluster.leader(GROUP).node(GROUP).admin().hashState(applied, bytes -> {});
+          return hash;
+        });
+    cluster.get(() -> admin.backup(OutputStream.nullOutputStream()));
+    assertThat(failingWork(damaged)).contains("backup", "comparison");
+
+    awaitHealed();
+    assertThat(failingWork(damaged)).isEmpty();
+  }
+
+  @Test
+  void commandThatFailsInTheReplayIsNotMarkedAsNeverApplied() throws IOException {
+    scrubBytesPerSecond = 0;
+    start(Layout.GROUP_DIRECTORY);
+    Machine damaged = follower();
+    cluster.get(damaged.node(GROUP)::snapshot);
+    cluster.write(GROUP, "acknowledged");
+    failsToReplay = damaged.slot;
+    cluster.simulation.run(Duration.ofSeconds(1));
+    long index = status(damaged).lastApplied();
+    corrupt(damaged, Corruption.MERGE);
+
+    cluster.write(GROUP, "meets the corruption");
+
+    cluster.await("the node halts", () -> status(damaged).haltedBecause() != null);
+    assertThat(status(damaged).haltedBecause()).contains("fails only in the replay");
+    cluster.simulation.run(Duration.ofSeconds(1));
+    damaged.crash();
+    assertThat(damaged.disk.mount().list(cluster.directory(GROUP).resolve("snapshots")))
+        .isNotEmpty()
+        .noneMatch(name -> name.startsWith("unapplied-" + index + "-"));
   }
 }

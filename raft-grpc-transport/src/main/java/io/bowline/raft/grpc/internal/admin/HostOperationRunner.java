@@ -63,10 +63,15 @@ final class HostOperationRunner {
                     stream.finish(
                         result.isDone()
                             ? AdminCodec.done(host.node() + " has no replica of group " + group)
-                            // A timeout or a failed cleanup may follow the deletion.
-                            : AdminOutcome.newBuilder()
-                                .setKind(AdminOutcome.Kind.UNKNOWN)
-                                .setMessage(String.join("; ", result.problems().values()))));
+                            : notDestroyed(String.join("; ", result.problems().values()))));
+  }
+
+  private static AdminOutcome.Builder notDestroyed(String problem) {
+    if (problem.startsWith("refused") || problem.startsWith("stale request")) {
+      return AdminCodec.refused("NOT_DESTROYED", problem.replaceFirst("^refused: ", ""));
+    }
+    // A timeout or a failed cleanup may follow the deletion.
+    return AdminOutcome.newBuilder().setKind(AdminOutcome.Kind.UNKNOWN).setMessage(problem);
   }
 
   private static Duration timeout(AdminRequest request) {
