@@ -31,14 +31,13 @@ final class Candidate implements Role {
   /** Nanoseconds before an unanswered vote or pre-vote request is resent. */
   private long retryInterval;
 
-  /**
-   * Whether this candidate may still pause its election so that a rival can win without a split
-   * vote. It pauses by briefly ignoring pre-vote replies, at most once, and only in an election
-   * that started early because the leader's process seemed to have exited.
-   */
-  private boolean mayYield;
+  private final long startedAt;
 
-  private long yieldUntil = Long.MIN_VALUE;
+  /**
+   * Whether this candidate has given up its election so that a rival can win without a split vote.
+   * It then ignores pre-vote replies until its deadline starts an ordinary election.
+   */
+  private boolean hasYielded;
 
   private long deadline;
   private boolean inVotePhase;
@@ -72,7 +71,7 @@ final class Candidate implements Role {
   private Candidate(CoreState state, boolean isTransferTarget, boolean isFastFailover) {
     this.state = state;
     this.isTransferTarget = isTransferTarget;
-    this.mayYield = isFastFailover;
+    this.startedAt = state.now();
     this.isFastFailover = isFastFailover;
     this.electionTimeout = state.randomElectionTimeout() / (isFastFailover ? 4 : 1);
     this.deadline = nextElectionDeadline();
@@ -200,18 +199,21 @@ final class Candidate implements Role {
   }
 
   /**
-   * Pauses this election if the rival that was just granted a pre-vote is listed before this node
-   * in the membership. After the leader's process exits, two nodes can start early elections
+   * Gives up an early election if the rival that was just granted a pre-vote is listed before this
+   * node in the membership. After the leader's process exits, two nodes can start early elections
    * together and grant each other's pre-vote. If both continued, the vote would split (protocol.md
    * rule 30).
+   *
+   * <p>The rival's vote request is a round trip and an fsync away, so the wait must suit distant
+   * members. It costs nearby members nothing, because that request ends it.
    */
   @Override
   public void onPreVoteGranted(Peer candidate) {
     boolean comesFirst = state.members.slot(candidate) < state.members.slot(state.selfPeer());
-    if (mayYield && !inVotePhase && comesFirst) {
-      mayYield = false;
-      yieldUntil = state.now() + 4 * state.config.failoverStaggerNanos();
-      retryAt = yieldUntil;
+    if (isFastFailover && !hasYielded && !inVotePhase && comesFirst) {
+      hasYielded = true;
+      deadline = state.now() + state.config.electionTimeoutNanos() / 2;
+      retryAt = NEVER;
     }
   }
 
@@ -224,7 +226,7 @@ final class Candidate implements Role {
       return tallyVotes();
     }
     if (message instanceof Message.PreVoteReply reply
-        && state.now() >= yieldUntil
+        && !hasYielded
         && !inVotePhase
         && (!reply.granted() || reply.term() == state.term() + 1)) {
       recordVote(sender, reply.granted());
@@ -237,7 +239,8 @@ final class Candidate implements Role {
    * Counts the candidate's own vote once it is durable, which is also when its requests are sent
    * (durability.md rule O4). The election timer starts now and is extended by the duration of that
    * write, because the voters must fsync too. Otherwise, on slow disks, every election would time
-   * out before the votes arrived.
+   * out before the votes arrived. The short timeout of an early election is also extended by the
+   * duration of the pre-vote, because the votes need the same round trip.
    */
   @Override
   public Role onDurable() {
@@ -247,7 +250,8 @@ final class Candidate implements Role {
     ownVoteIsDurable = true;
     recordVote(state.selfPeer(), true);
     long voteWriteNanos = Math.min(state.now() - votedAt, 2 * state.config.electionTimeoutNanos());
-    deadline = nextElectionDeadline() + voteWriteNanos;
+    long preVoteNanos = isFastFailover ? votedAt - startedAt : 0;
+    deadline = nextElectionDeadline() + voteWriteNanos + preVoteNanos;
     retryAt = state.now() + state.config.heartbeatNanos();
     return tallyVotes();
   }

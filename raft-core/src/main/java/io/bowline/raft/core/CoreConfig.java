@@ -54,8 +54,8 @@ public record CoreConfig(
 
   /**
    * Returns the delay between one voter's election and the next voter's, when they take turns after
-   * detecting that the leader's process has exited. The delay is long enough for one election among
-   * healthy nodes (protocol.md rule 30).
+   * detecting that the leader's process has exited. The delay is long enough for one election on a
+   * local network. Distant voters collide, and the later one yields (protocol.md rule 30).
    */
   long failoverStaggerNanos() {
     return electionTimeoutNanos / 40;
