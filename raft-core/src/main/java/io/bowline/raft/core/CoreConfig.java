@@ -60,4 +60,13 @@ public record CoreConfig(
   long failoverStaggerNanos() {
     return electionTimeoutNanos / 40;
   }
+
+  /**
+   * Returns how long new reads wait for an unanswered heartbeat round or ReadIndex request before
+   * they get one of their own. On a local network the answer comes first, so reads form batches. On
+   * a long link, waiting for it would cost each read up to a second round trip.
+   */
+  long readRoundSpacingNanos() {
+    return heartbeatNanos / 10;
+  }
 }

@@ -35,6 +35,7 @@ final class ReadIndexRequests {
   private long lastRequestId = -1;
 
   private long lastRequestTerm;
+  private long lastRequestAt;
   private long retryAt = Long.MIN_VALUE;
 
   ReadIndexRequests(CoreState state) {
@@ -87,13 +88,23 @@ final class ReadIndexRequests {
       state.refuse(remove().ticket(), unconfirmed(role.leader()));
     }
     Peer leader = requestTarget(role);
-    if (leader != null && (state.now() >= retryAt || lastRequestTerm != state.term())) {
+    if (leader != null && (state.now() >= nextRequestAt() || lastRequestTerm != state.term())) {
       lastRequestId++;
       lastRequestTerm = state.term();
+      lastRequestAt = state.now();
       retryAt = state.now() + state.config.heartbeatNanos();
       state.sendAfterTermAndVote(
           leader, new Message.ReadIndex(state.self(), lastRequestTerm, lastRequestId));
     }
+  }
+
+  /** Returns when to send the next request. Some read must be waiting. */
+  private long nextRequestAt() {
+    boolean hasNewReads = waiting.getLast().minRequestId() > lastRequestId;
+    long unanswered = lastRequestId - waiting.element().minRequestId() + 1;
+    return hasNewReads && unanswered < ReadQueue.MAX_OVERLAPPING_ROUNDS
+        ? Math.min(retryAt, lastRequestAt + state.config.readRoundSpacingNanos())
+        : retryAt;
   }
 
   private @Nullable Peer requestTarget(Role role) {
@@ -116,6 +127,8 @@ final class ReadIndexRequests {
     if (waiting.isEmpty()) {
       return Role.NEVER;
     }
-    return requestTarget(role) == null ? oldestDeadline() : Math.min(oldestDeadline(), retryAt);
+    return requestTarget(role) == null
+        ? oldestDeadline()
+        : Math.min(oldestDeadline(), nextRequestAt());
   }
 }

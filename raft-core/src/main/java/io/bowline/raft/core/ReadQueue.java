@@ -23,6 +23,9 @@ final class ReadQueue {
   /** ReadIndex requests beyond this limit are dropped, and their senders retry. */
   private static final int MAX_FOLLOWER_REQUESTS = 1024;
 
+  /** Limits the rounds or ReadIndex requests that reads add to a congested or dead link. */
+  static final int MAX_OVERLAPPING_ROUNDS = 16;
+
   private final CoreState state;
   private final ArrayDeque<Waiting> awaitingQuorum = new ArrayDeque<>();
   private final ArrayDeque<Input.Read> awaitingRound = new ArrayDeque<>();
@@ -36,6 +39,7 @@ final class ReadQueue {
   private long lastFollowerTicket;
   private int count;
   private long newestRound;
+  private long newestRoundAt;
 
   ReadQueue(CoreState state) {
     this.state = state;
@@ -78,11 +82,17 @@ final class ReadQueue {
 
   /**
    * Returns whether the leader should send a round of heartbeats to confirm its leadership for
-   * waiting reads. While such a round is unanswered, newer reads wait so that they can share the
+   * waiting reads. While a recent round is unanswered, newer reads wait so that they can share the
    * next one.
    */
   boolean needsRound() {
-    return awaitingQuorum.isEmpty() && !awaitingRound.isEmpty();
+    if (awaitingRound.isEmpty()) {
+      return false;
+    }
+    Waiting oldest = awaitingQuorum.peek();
+    return oldest == null
+        || (state.now() - newestRoundAt >= state.config.readRoundSpacingNanos()
+            && newestRound - oldest.round() + 1 < MAX_OVERLAPPING_ROUNDS);
   }
 
   /**
@@ -92,6 +102,7 @@ final class ReadQueue {
   void onRoundStarted(long round) {
     Invariant.ROUNDS_GROW.require(round > newestRound, round, newestRound);
     newestRound = round;
+    newestRoundAt = state.now();
     for (Input.Read read = awaitingRound.poll(); read != null; read = awaitingRound.poll()) {
       awaitingQuorum.add(new Waiting(read.ticket(), read.count(), round, state.commitIndex()));
     }

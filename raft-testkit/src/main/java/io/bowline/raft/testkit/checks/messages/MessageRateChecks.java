@@ -15,6 +15,9 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
   /** No simulated clock runs faster than this multiple of virtual time. */
   static final double MAX_CLOCK_RATE = 1.06;
 
+  /** The heartbeat rounds for reads that may be unconfirmed at once (protocol.md rule 12). */
+  static final int MAX_EARLY_HEARTBEATS = 16;
+
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private final Simulation simulation;
@@ -85,8 +88,8 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
   }
 
   /**
-   * Checks that the leader does not send heartbeats too often. It may send one ahead of schedule to
-   * confirm a read, but must receive a reply before it does so again.
+   * Checks that the leader does not send heartbeats too often. It may send a few ahead of schedule
+   * to confirm reads, but must receive a reply before it sends more.
    */
   private void checkHeartbeat(int from, int to, long term) {
     if (term != heartbeatTerm[from]) {
@@ -98,7 +101,7 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
     long dueAt = lastHeartbeatAt[from][to] + interval;
     boolean isEarly = simulation.now() < dueAt;
     // A heartbeat for a read does not postpone an aligned one, which can then look early too.
-    if (isEarly && ++earlyHeartbeats[from][to] > (aligned ? 2 : 1)) {
+    if (isEarly && ++earlyHeartbeats[from][to] > MAX_EARLY_HEARTBEATS + (aligned ? 1 : 0)) {
       throw simulation.failure(
           "HEARTBEAT_DUE",
           Names.id(from)

@@ -26,22 +26,28 @@ class MessageRateChecksTest {
     checks.sent(0, 1, new Message.Heartbeat(Names.id(0), term, 1, round, 0, 0));
   }
 
+  private void sendAllowedEarlyHeartbeats(long term) {
+    for (int i = 0; i < MessageRateChecks.MAX_EARLY_HEARTBEATS; i++) {
+      sendHeartbeat(term, 2);
+    }
+  }
+
   private static Message replyTo(long round) {
     return new Message.HeartbeatReply(Names.id(1), 5, 1, round);
   }
 
   @Test
-  void secondHeartbeatAheadOfScheduleIsAllowedOnlyAfterAReplyOrInANewTerm() {
+  void furtherHeartbeatsAheadOfScheduleAreAllowedOnlyAfterAReplyOrInANewTerm() {
     sendHeartbeat(1);
-    sendHeartbeat(2); // One heartbeat ahead of schedule is allowed, because a read may trigger it.
+    sendAllowedEarlyHeartbeats(5);
 
     assertViolation("HEARTBEAT_DUE", () -> sendHeartbeat(3));
     checks.received(1, 0, false, replyTo(2));
     sendHeartbeat(3);
     simulation.run(HEARTBEAT);
     sendHeartbeat(4);
-    sendHeartbeat(6, 1); // After a new election, another early heartbeat is allowed.
-    sendHeartbeat(6, 2);
+    sendHeartbeat(6, 1); // After a new election, the count starts again.
+    sendAllowedEarlyHeartbeats(6);
     assertViolation("HEARTBEAT_DUE", () -> sendHeartbeat(6, 3));
   }
 
