@@ -47,6 +47,7 @@ final class ConnectionRouter {
   private final @Nullable PreferredReadNode preferred;
 
   private final @Nullable StandbyConnections standby;
+  private final SpareConnections spares;
   private final LeaderCache leaders;
   private final RetryPolicy retries;
   private final List<NodeConnection> lingering = new ArrayList<>();
@@ -75,6 +76,7 @@ final class ConnectionRouter {
         limits.standby() && preferred == null
             ? new StandbyConnections(random, limits.attemptTimeoutNanos(), nowNanos)
             : null;
+    this.spares = new SpareConnections(MAX_LINGER_EXTENSIONS * limits.attemptTimeoutNanos());
     List<String> given =
         preferred == null
             ? limits.addresses()
@@ -133,11 +135,21 @@ final class ConnectionRouter {
         connect(idle);
       }
     }
+    NodeConnection spare = link.open ? null : spares.takeOpen(address -> true);
+    if (spare != null) {
+      spares.add(link, now);
+      leaders.follow(spare.address, now);
+      link = spare;
+      current = spare;
+    }
     return link.writable ? link : null;
   }
 
   private NodeConnection switchTo(String address) {
     NodeConnection idle = standby == null ? null : standby.take(address, now);
+    if (idle == null) {
+      idle = spares.takeOpen(address::equals);
+    }
     NodeConnection next =
         idle == null ? new NodeConnection(address, preferred != null, loop, now) : idle;
     next.forgetRole();
@@ -232,6 +244,9 @@ final class ConnectionRouter {
     lastLostAddress = null;
     retries.reset();
     leaders.confirmed(link.address);
+    if (link == current) {
+      spares.closeAll();
+    }
     if (preferred != null && link == current && link.address.equals(preferred.address)) {
       preferred.served();
     }
@@ -296,6 +311,7 @@ final class ConnectionRouter {
     link.closed = true;
     if (link != current) {
       lingering.remove(link);
+      spares.remove(link);
       if (standby != null) {
         standby.remove(link);
       }
@@ -329,10 +345,15 @@ final class ConnectionRouter {
   void abandon(NodeConnection link) {
     link.lingerExtensions = link.handshakeComplete ? MAX_LINGER_EXTENSIONS : 0;
     boolean isAlive = link.isAlive(now, limits.attemptTimeoutNanos());
-    if (!isAlive && leaders.mayBeGateway(link.address)) {
+    // The next dial must not join an unfinished one, which TCP retries ever more slowly.
+    if (!isAlive && (!link.open || leaders.mayBeGateway(link.address))) {
       link.retire();
     }
-    leave(link);
+    if (link.open) {
+      leave(link);
+    } else {
+      spares.add(link, now);
+    }
     // A slow query alone is no reason to keep other calls away from the leader.
     suspectAndRotate(link, isAlive && link.hasOnlyQueries() ? 0 : limits.attemptTimeoutNanos());
   }
@@ -388,6 +409,7 @@ final class ConnectionRouter {
    * requests or have timed out.
    */
   void dropLingering() {
+    spares.closeExpired(now);
     if (preferred != null && preferred.untilNextNanos(now) <= 0) {
       preferred.closeProbe();
     }
@@ -407,8 +429,13 @@ final class ConnectionRouter {
     }
   }
 
+  /** Closes the spare connections, because no call needs them. */
+  void onIdle() {
+    spares.closeAll();
+  }
+
   void closeAll() {
-    closeStandby();
+    closeIdle();
     if (preferred != null) {
       preferred.closeProbe();
     }
@@ -425,7 +452,7 @@ final class ConnectionRouter {
    * the request that closes the session.
    */
   void closeAllButCurrent() {
-    closeStandby();
+    closeIdle();
     lingering.forEach(NodeConnection::close);
     lingering.clear();
     NodeConnection link = current;
@@ -434,7 +461,8 @@ final class ConnectionRouter {
     }
   }
 
-  private void closeStandby() {
+  private void closeIdle() {
+    spares.closeAll();
     if (standby != null) {
       standby.close();
     }
@@ -451,6 +479,7 @@ final class ConnectionRouter {
   /** Returns nanoseconds until the next deadline. {@code working} is true if calls are pending. */
   long untilNextNanos(boolean working) {
     long wait = preferred == null ? Long.MAX_VALUE : preferred.untilNextNanos(now);
+    wait = Math.min(wait, spares.untilExpiryNanos(now));
     for (NodeConnection link : lingering) {
       wait = Math.min(wait, link.lingerUntilNanos - now);
     }

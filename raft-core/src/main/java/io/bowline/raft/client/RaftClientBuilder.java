@@ -213,7 +213,8 @@ public final class RaftClientBuilder<C, R> {
    * Sets how long a node may be unresponsive before the client tries another. It is also the base
    * delay for resending a single unanswered command, and should be at least the election timeout. A
    * query may take longer: it is not resent while its node answers probes. A large command gets
-   * this time again for each 256 KiB, because it may be crossing a slow link.
+   * this time again for each 256 KiB, because it may be crossing a slow link. A connection that
+   * takes longer to open is still used, unless another node has served the client by then.
    *
    * @param value 1 ms to 24 h; 1 s by default
    * @return this builder

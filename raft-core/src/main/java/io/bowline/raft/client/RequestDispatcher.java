@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  * receives one write and a few queries until it has answered as a leader, so a stale hint cannot
  * make a whole backlog uncertain. Reads that any member can serve are exempt. An abandoned
  * connection stays open for one {@code attemptTimeout} to collect late replies, or up to nine if
- * its node may be a slow leader.
+ * its node may be a slow leader. An unfinished dial continues; see {@link SpareConnections}.
  */
 final class RequestDispatcher {
   private final ClientLimits limits;
@@ -132,11 +132,15 @@ final class RequestDispatcher {
     router.dropLingering();
     watches.dispatch(now, this::accept, queue::sendProbe);
     if (pending.isEmpty() || closeReason != null) {
+      router.onIdle();
       return;
     }
     NodeConnection silent = router.unresponsiveConnection();
     if (silent != null) {
-      lastFailure = silent.address + " did not respond";
+      lastFailure =
+          silent.open
+              ? silent.address + " did not respond"
+              : "the connection to " + silent.address + " did not open within attemptTimeout";
       queue.retryWrites(silent);
       router.abandon(silent);
     }

@@ -59,6 +59,7 @@ public final class ClientChannelPool {
     private int streams;
     private final Queue<Runnable> waiting = new ArrayDeque<>();
     private int pendingHandshakes;
+    private boolean hasFailed;
     private final Set<Runnable> blocked = new LinkedHashSet<>();
     private long unsentBytes;
     private volatile long lastReceivedNanos;
@@ -191,10 +192,12 @@ public final class ClientChannelPool {
 
   /**
    * Handles a channel that failed to connect: stops using it for new streams, and starts or extends
-   * the reconnect backoff for its address.
+   * the reconnect backoff for its address. A timeout counts even if a client has already retired
+   * the channel, or the dial timeout would never grow for a client with a shorter attempt timeout.
    */
   synchronized void markUnreachable(SharedChannel shared, String reason, boolean timedOut) {
-    if (channels.remove(shared.address, shared)) {
+    if (channels.remove(shared.address, shared) || (timedOut && !shared.hasFailed)) {
+      shared.hasFailed = true;
       int seconds = timeoutSeconds(shared.address);
       Failure before = failed.remove(shared.address);
       ReconnectBackoff backoff =

@@ -1,0 +1,120 @@
+package io.bowline.raft.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Refusal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests a client that is far from its group, and counts its round trips in virtual time. */
+class RaftClientDistanceTest extends RaftClientTestBase {
+  /** TCP, TLS, HTTP/2 settings and the hello. */
+  private static final int TLS_DIAL = 4;
+
+  @ParameterizedTest
+  @CsvSource({"260,true", "260,false", "450,true", "450,false", "900,true", "900,false"})
+  void writesAlthoughConnectingTakesLongerThanTheAttemptTimeout(int millis, boolean standby) {
+    for (String leader : List.of("a", "b", "c")) {
+      DistantGroup group = new DistantGroup(Duration.ofMillis(millis), TLS_DIAL, leader);
+      RaftClient<String, String> far =
+          builder().transport(group).standby(standby).timeout(Duration.ofSeconds(30)).open();
+
+      firstWrite(far);
+      time.settle();
+
+      assertThat(group.unclosed).containsExactly(leader);
+    }
+  }
+
+  @Test
+  void closesConnectionThatTheTransportNeverOpens() {
+    outcomes.add(client.submit("x"));
+    ScriptedNodes.ScriptedConnection first = nodes.last();
+
+    time.advance(ATTEMPT.multipliedBy(2));
+    assertThat(first.closedByClient).isFalse();
+    assertThat(first.retired).isTrue();
+
+    time.advance(ATTEMPT.multipliedBy(7));
+    assertThat(first.closedByClient).isTrue();
+
+    time.advance(TIMEOUT);
+    assertThat(nodes.connections)
+        .filteredOn(connection -> !connection.closedByClient)
+        .containsExactly(nodes.last());
+  }
+
+  /** Returns how long the client's first write took to commit. */
+  private Duration firstWrite(RaftClient<String, String> far) {
+    Duration start = time.elapsed();
+    CompletableFuture<Outcome<String>> outcome = far.submit("x");
+    while (!outcome.isDone()) {
+      time.advance(Duration.ofMillis(1));
+    }
+    assertThat(outcome.join()).isInstanceOf(Outcome.Committed.class);
+    return time.elapsed().minus(start);
+  }
+
+  /** A healthy group whose members are all one round trip from the client. */
+  private final class DistantGroup implements ClientTransport {
+    final List<String> unclosed = new ArrayList<>();
+    private final Duration roundTrip;
+    private final int dialRoundTrips;
+    private final String leader;
+
+    DistantGroup(Duration roundTrip, int dialRoundTrips, String leader) {
+      this.roundTrip = roundTrip;
+      this.dialRoundTrips = dialRoundTrips;
+      this.leader = leader;
+    }
+
+    @Override
+    public Connection connect(String address, Listener listener) {
+      unclosed.add(address);
+      time.after(roundTrip.multipliedBy(dialRoundTrips), listener::opened);
+      return new Connection() {
+        private boolean closed;
+
+        @Override
+        public boolean send(List<ClientRequest> batch) {
+          List<ClientReply> replies = batch.stream().map(one -> answer(address, one)).toList();
+          time.after(roundTrip, () -> listener.replies(replies));
+          return true;
+        }
+
+        @Override
+        public void close() {
+          if (!closed) {
+            closed = true;
+            unclosed.remove(address);
+            listener.closed("closed by the client");
+          }
+        }
+      };
+    }
+
+    private ClientReply answer(String address, ClientRequest request) {
+      if (request instanceof ClientRequest.Greet) {
+        return new ClientReply.Founded(request.id(), new FoundingId(1, 2));
+      }
+      return address.equals(leader)
+          ? new ClientReply.Done(request.id(), 7, Payload.EMPTY)
+          : new ClientReply.Refused(
+              request.id(), new Refusal.NotLeader(), NodeId.of(leader), leader);
+    }
+
+    @Override
+    public void close() {}
+  }
+}
