@@ -38,6 +38,12 @@ final class ConnectionRouter {
    */
   private static final int MAX_LINGER_EXTENSIONS = 8;
 
+  /** The share of {@code attemptTimeout} after which a new client dials further addresses. */
+  private static final int SLOW_DIAL_DIVISOR = 10;
+
+  /** Enough for a group of five, without dialling every host of a long address list. */
+  private static final int MAX_EXTRA_DIALS = 4;
+
   private final ClientLimits limits;
   private final ClientTransport transport;
   private final ClientLoop loop;
@@ -55,6 +61,9 @@ final class ConnectionRouter {
   private long now;
   private long pauseUntilNanos;
   private int redirectsInARow;
+
+  /** True until a connection has opened or {@link #dialOtherAddresses} has run. */
+  private boolean mayDialOthers;
 
   /** The address of the last lost connection. Cleared when a request succeeds. */
   private @Nullable String lastLostAddress;
@@ -76,6 +85,7 @@ final class ConnectionRouter {
         limits.standby() && preferred == null
             ? new StandbyConnections(random, limits.attemptTimeoutNanos(), nowNanos)
             : null;
+    this.mayDialOthers = standby != null;
     this.spares = new SpareConnections(MAX_LINGER_EXTENSIONS * limits.attemptTimeoutNanos());
     List<String> given =
         preferred == null
@@ -135,6 +145,9 @@ final class ConnectionRouter {
         connect(idle);
       }
     }
+    if (untilSlowDialNanos(link) <= 0) {
+      dialOtherAddresses(link);
+    }
     NodeConnection spare = link.open ? null : spares.takeOpen(address -> true);
     if (spare != null) {
       spares.add(link, now);
@@ -143,6 +156,30 @@ final class ConnectionRouter {
       current = spare;
     }
     return link.writable ? link : null;
+  }
+
+  private long untilSlowDialNanos(NodeConnection link) {
+    return mayDialOthers
+        ? link.silentSinceNanos - now + limits.attemptTimeoutNanos() / SLOW_DIAL_DIVISOR
+        : Long.MAX_VALUE;
+  }
+
+  /**
+   * Dials the other configured addresses while a new client's first dial is slow. If the first node
+   * is a distant follower, its redirect then costs one round trip instead of another dial.
+   */
+  private void dialOtherAddresses(NodeConnection first) {
+    mayDialOthers = false;
+    List<String> others =
+        limits.addresses().stream()
+            .filter(address -> !address.equals(first.address))
+            .limit(MAX_EXTRA_DIALS)
+            .toList();
+    for (String address : others) {
+      NodeConnection spare = new NodeConnection(address, false, loop, now);
+      spares.add(spare, now);
+      connect(spare);
+    }
   }
 
   private NodeConnection switchTo(String address) {
@@ -194,6 +231,7 @@ final class ConnectionRouter {
    * round trip after a leader change.
    */
   boolean opened(NodeConnection link) {
+    mayDialOthers = false;
     if (!link.closed) {
       link.open = true;
       link.writable = true;
@@ -498,6 +536,7 @@ final class ConnectionRouter {
     }
     NodeConnection link = current;
     if (link != null && link.isWaiting()) {
+      wait = Math.min(wait, untilSlowDialNanos(link));
       wait = Math.min(wait, link.untilUnresponsiveNanos(now, timeout));
       wait = Math.min(wait, link.untilProbeNanos(now, timeout));
       wait = Math.min(wait, link.untilResendNanos(now, timeout));

@@ -47,7 +47,7 @@ final class NodeConnection implements ClientTransport.Listener {
   /** Whether the node last replied {@code NotLeader}, so the connection is healthy and reusable. */
   boolean repliedNotLeader;
 
-  /** The handshake in flight, if any. No other request is sent until it is answered. */
+  /** The handshake in flight, if any. No command or query is sent until it is answered. */
   @Nullable PendingCall handshake;
 
   /**

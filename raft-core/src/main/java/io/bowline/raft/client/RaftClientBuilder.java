@@ -138,7 +138,8 @@ public final class RaftClientBuilder<C, R> {
    * leader immediately. Enabled by default. Without them, every client must first connect to the
    * new leader, which takes longer than a leadership transfer itself. While the client is sending
    * requests, it tries to reconnect to each unreachable member every one to two {@link
-   * #attemptTimeout}s.
+   * #attemptTimeout}s. If its first connection takes a tenth of that timeout to open, it also dials
+   * up to four other configured addresses.
    *
    * @param value true to keep standby connections
    * @return this builder

@@ -173,6 +173,11 @@ final class RequestDispatcher {
       queue.sendOver(link, session);
     } else if (link != null && link.handshake == null) {
       sendHandshake(link);
+      // A new client accepts any group of this name, so it need not wait for the handshake's reply
+      // to open its session. A node that refuses the handshake refuses that request too.
+      if (opening != null && pinned.bootstrapId() == null && link.inFlight.next() == 2) {
+        queue.sendIfNext(link, opening);
+      }
     }
   }
 
@@ -258,9 +263,10 @@ final class RequestDispatcher {
           redirect = refused;
         }
         backOff |= !link.handshakeComplete;
-      } else if (reply instanceof ClientReply.Done && !pinned.tryPin(link.bootstrapId())) {
-        // Another group served this client first. The call is not a command, because a command
-        // needs a session, and opening the session pins the group.
+      } else if (reply instanceof ClientReply.Done
+          && (link.reportedId == null || !pinned.tryPin(link.bootstrapId()))) {
+        // The reply overtook the handshake's, or another group served this client first. The call
+        // is not a command, because a command needs a session, and opening one pins the group.
         queue.markForRetry(call, link, reply.id());
       } else if (reply instanceof ClientReply.Done answer) {
         done = true;
@@ -373,6 +379,7 @@ final class RequestDispatcher {
     } else if (refusal instanceof Refusal.OtherFounding || unknownGroup) {
       lastFailure = link.address + " answered " + refusal;
       pinned.recordRejection(link.address, Objects.requireNonNull(refusal));
+      queue.retryWrites(link);
       router.avoid(link);
     }
     return refusal;
@@ -389,6 +396,10 @@ final class RequestDispatcher {
     }
     pending.refuseAll(refusal);
     queue.clear();
+    if (opening != null) {
+      // The request may still be in flight, and its reply must not cause a retry.
+      opening.outcome = new Outcome.NotCommitted<>(refusal, null);
+    }
     opening = null;
     // Forget which nodes lacked the group, so that later calls try every node again.
     pinned.clearRejections();

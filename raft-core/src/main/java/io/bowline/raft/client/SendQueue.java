@@ -122,6 +122,13 @@ final class SendQueue {
     sendBatch(link);
   }
 
+  /** Sends the call alone, if it is the next one for the leader. */
+  void sendIfNext(NodeConnection link, PendingCall call) {
+    if (link.writable && ready.peek() == call) {
+      sendNow(link, ready.remove());
+    }
+  }
+
   /**
    * Sends the first request of a connection, which asks for the unique identity (bootstrap ID) of
    * the node's group so that the client can verify it. It is sent alone, and is never retried on

@@ -19,7 +19,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests a client that is far from its group, and counts its round trips in virtual time. */
 class RaftClientDistanceTest extends RaftClientTestBase {
-  /** TCP, TLS, HTTP/2 settings and the hello. */
+  /** TCP, HTTP/2 settings and the hello. */
+  private static final int PLAINTEXT_DIAL = 3;
+
   private static final int TLS_DIAL = 4;
 
   @ParameterizedTest
@@ -53,6 +55,53 @@ class RaftClientDistanceTest extends RaftClientTestBase {
     assertThat(nodes.connections)
         .filteredOn(connection -> !connection.closedByClient)
         .containsExactly(nodes.last());
+  }
+
+  @Test
+  void firstWriteAtTheLeaderTakesFiveRoundTrips() {
+    Duration roundTrip = Duration.ofMillis(200);
+    DistantGroup group = new DistantGroup(roundTrip, PLAINTEXT_DIAL, "a");
+
+    Duration taken = firstWrite(builder().transport(group).addresses(List.of("a")).open());
+
+    assertThat(taken).isEqualTo(roundTrip.multipliedBy(5));
+  }
+
+  @Test
+  void firstWriteByWayOfAFollowerTakesOneMoreRoundTrip() {
+    Duration roundTrip = Duration.ofMillis(200);
+    List<Long> roundTrips = new ArrayList<>();
+    for (int i = 0; i < 12; i++) {
+      DistantGroup group = new DistantGroup(roundTrip, PLAINTEXT_DIAL, "a");
+      roundTrips.add(
+          firstWrite(builder().transport(group).standby(true).open()).dividedBy(roundTrip));
+    }
+
+    assertThat(roundTrips).containsOnly(5L, 6L);
+  }
+
+  @Test
+  void nearbyClientDialsOneAddress() {
+    DistantGroup group = new DistantGroup(Duration.ofMillis(1), TLS_DIAL, "a");
+    RaftClient<String, String> near = builder().transport(group).standby(true).open();
+
+    firstWrite(near);
+
+    assertThat(near.stats().connects()).isEqualTo(1 + near.stats().redirects());
+  }
+
+  @Test
+  void sessionIsOpenedAgainIfItsReplyOvertakesTheHandshakeReply() {
+    nodes.bootstrapId = null;
+    outcomes.add(client.submit("x"));
+    ScriptedNodes.ScriptedConnection connection = nodes.last().open();
+
+    connection.openSession(7);
+    connection.reply(
+        new ClientReply.Founded(connection.received().get(0).id(), new FoundingId(1, 2)));
+    connection.openSession(9);
+
+    assertThat(connection.lastCommand().session().session()).isEqualTo(9);
   }
 
   /** Returns how long the client's first write took to commit. */

@@ -28,7 +28,7 @@ class RaftClientLeaderTest extends RaftClientTestBase {
     for (int i = 0; i < 3; i++) {
       time.advance(Duration.ofMillis(400));
       ScriptedConnection next = nodes.last().open();
-      next.refuse(next.lastRequest(), refusal);
+      next.received().forEach(request -> next.refuse(request, refusal));
     }
     time.settle();
   }
