@@ -195,7 +195,14 @@ public final class NodeRuntime {
         new ProposalTracker(
             pending, outcomes, tickets, deadlines, metrics, batcher, mailbox::requestIteration);
     this.reads =
-        new ReadTracker(outcomes, tickets, deadlines, metrics, apply::read, apply::lastApplied);
+        new ReadTracker(
+            outcomes,
+            tickets,
+            deadlines,
+            metrics,
+            apply::read,
+            apply::lastApplied,
+            apply::isRecovering);
     this.adminRequests =
         new AdminRequests(environment, request -> mailbox.put(new Mailbox.Admin(request)));
 
@@ -287,7 +294,7 @@ public final class NodeRuntime {
         metrics,
         new ApplyMonitor(metrics, environment, setup.tracer() != null),
         this::onApplied,
-        lost -> stateLoss.onStateLost(lost, damage().isDamaged()),
+        this::onStateLost,
         this::halt);
   }
 
@@ -651,6 +658,14 @@ public final class NodeRuntime {
       long index = Math.min(limit, transfer.compactableIndex(files, state::logBytesAfter));
       files.discardFull(index);
       writer.compact(index);
+    }
+  }
+
+  private void onStateLost(boolean lost) {
+    boolean isDamaged = damage().isDamaged();
+    stateLoss.onStateLost(lost, isDamaged);
+    if (lost && isDamaged) {
+      mailbox.execute(reads::onHealingStarted);
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the Raft stage. Not thread-safe.
  */
 public final class ReadTracker {
+  private static final Refusal HEALING =
+      new Refusal.Unconfirmed("this replica is replacing its damaged database: use another member");
+
   private record IndexedRead(Query query, long index) {}
 
   private final CompletionBatch outcomes;
@@ -39,6 +43,7 @@ public final class ReadTracker {
   private final NodeMetrics metrics;
   private final Consumer<WaitingReads.Ready> applyStage;
   private final LongSupplier lastApplied;
+  private final BooleanSupplier isHealing;
 
   /** The reads collected during the current event loop iteration, to be submitted together. */
   private final List<Query> collected = new ArrayList<>();
@@ -96,13 +101,15 @@ public final class ReadTracker {
       DeadlineTimer deadlines,
       NodeMetrics metrics,
       Consumer<WaitingReads.Ready> applyStage,
-      LongSupplier lastApplied) {
+      LongSupplier lastApplied,
+      BooleanSupplier isHealing) {
     this.outcomes = outcomes;
     this.tickets = tickets;
     this.deadlines = deadlines;
     this.metrics = metrics;
     this.applyStage = applyStage;
     this.lastApplied = lastApplied;
+    this.isHealing = isHealing;
   }
 
   /**
@@ -271,6 +278,11 @@ public final class ReadTracker {
   }
 
   private void sendToApply(List<Query> queries, long index) {
+    if (isHealing.getAsBoolean()) {
+      // Healing can take hours, and a client does not resend a query while its node is alive.
+      refuse(queries, HEALING);
+      return;
+    }
     if (!queries.isEmpty()) {
       confirmed.removeIf(ReadTracker::allCompleted);
       confirmed.add(queries);
@@ -374,6 +386,11 @@ public final class ReadTracker {
         }
       }
     }
+  }
+
+  /** Refuses the reads that the apply stage had queued before it gave up a damaged database. */
+  public void onHealingStarted() {
+    confirmed.forEach(queries -> queries.forEach(query -> outcomes.refused(query, HEALING)));
   }
 
   /** Refuses every outstanding read. */

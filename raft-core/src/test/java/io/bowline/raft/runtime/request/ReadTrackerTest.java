@@ -25,7 +25,8 @@ class ReadTrackerTest {
           new DeadlineTimer(new ManualEnvironment(), Runnable::run, () -> {}),
           RecordedMetrics.reportingTo(new RecordedMetrics()),
           ready -> {},
-          () -> 0);
+          () -> 0,
+          () -> false);
 
   private Query queryWithDeadline(long deadline) {
     return new Query(ReadMode.linearizable(), 0, deadline, null) {

@@ -13,8 +13,10 @@ import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase.Corruption;
@@ -249,6 +251,37 @@ class DamagedDatabaseTest {
 
     assertThat(restoredIndexes.get(0)).isLessThan(applied[0] - 10);
     awaitHealed();
+  }
+
+  @Test
+  void healingReplicaRefusesReadsAtOnceSoThatAnotherMemberCanAnswer() {
+    scrubBytesPerSecond = 0;
+    snapshotBytesPerSecond = 1 << 18;
+    start(Layout.GROUP_DIRECTORY);
+    Machine damaged = follower();
+    corrupt(damaged, Corruption.MERGE);
+
+    // The first read waits for the batch that fails, and the second arrives during the healing.
+    long next = status(cluster.leader(GROUP)).commitIndex() + 1;
+    Outcome<Long> last = cluster.get(() -> cluster.leader(GROUP).node(GROUP).read("count"));
+    FoundingId group = ((Outcome.Committed<Long>) last).founding();
+    for (ReadMode mode : List.of(new ReadMode.AtLeast(group, next), ReadMode.anyMember())) {
+      long started = cluster.simulation.now();
+      Outcome<Long> read =
+          cluster.get(
+              () -> {
+                var unused = cluster.leader(GROUP).node(GROUP).propose("one more");
+                return damaged.node(GROUP).read("count", mode);
+              });
+
+      assertThat(Duration.ofNanos(cluster.simulation.now() - started))
+          .isLessThan(Duration.ofSeconds(1));
+      assertThat(((Outcome.NotCommitted<Long>) read).refusal())
+          .isInstanceOf(Refusal.Unconfirmed.class);
+    }
+    awaitHealed();
+    assertThat(cluster.get(() -> damaged.node(GROUP).read("count", ReadMode.anyMember())))
+        .isInstanceOf(Outcome.Committed.class);
   }
 
   @Test
