@@ -179,6 +179,9 @@ final class FollowerProgress {
   /** Whether the follower's latest heartbeat reply reported a full disk. */
   private boolean isDiskFull;
 
+  /** The match index when the follower's latest heartbeat reply arrived. */
+  private long matchIndexAtReport;
+
   /**
    * Whether the follower's latest heartbeat reply asked not to be chosen as a successor. See {@link
    * LeadershipWillingness}.
@@ -505,6 +508,11 @@ final class FollowerProgress {
   void updateCondition(long appliedIndex, boolean full) {
     applied = appliedIndex;
     isDiskFull = full;
+    matchIndexAtReport = matchIndex;
+  }
+
+  long matchIndexAtReport() {
+    return matchIndexAtReport;
   }
 
   long applied() {

@@ -244,6 +244,14 @@ final class Leader implements Role {
   }
 
   @Override
+  public Role onDiskSpace(boolean available) {
+    if (available) {
+      serving.onSpaceAvailable();
+    }
+    return this;
+  }
+
+  @Override
   public void onSent(Input.Sent sent) {
     FollowerProgress peer = replicator.peer(sent.to());
     if (peer != null && peer.streamId() == sent.replication()) {
@@ -290,6 +298,10 @@ final class Leader implements Role {
    */
   private void advanceCommit() {
     long quorumIndex = replicator.quorumMatchIndex();
+    if (!state.disk.hasSpace()) {
+      // Reads wait until the commit index is applied, which needs a local write (durability O5).
+      quorumIndex = Math.min(quorumIndex, state.disk.durableIndex());
+    }
     if (quorumIndex > state.commitIndex() && quorumIndex >= termStartIndex) {
       boolean waited = changes.waitsForCommit();
       state.commitAsLeader(quorumIndex);
@@ -350,6 +362,7 @@ final class Leader implements Role {
   private void runPeriodicChecks() {
     lastPeriodicCheckAt = state.now();
     serving.sample();
+    serving.maybeProbeForSpace(replicatedTime());
     replicator.reportSlowEntries();
     changes.checkDeadlines();
     watches.checkDeadlines();

@@ -278,7 +278,8 @@ final class LeadershipTransferDriver {
 
   /** Returns whether a successor could commit the first entry of its term, which reads wait for. */
   private boolean canCommit() {
-    return Quorum.isReached(state.members.effective(), serving::storesEntries);
+    return Quorum.isReached(state.members.effective(), serving::storesEntries)
+        && (state.disk.hasSpace() || serving.othersMightServe());
   }
 
   /**

@@ -116,6 +116,9 @@ final class LocalWriteState {
     if (available != hasSpace) {
       hasSpace = available;
       fullSince = now;
+      if (available) {
+        lastProgressAt = now; // waiting for space was no stall
+      }
     }
   }
 

@@ -23,6 +23,7 @@ final class ServingMonitor {
   private static final int REPORT_STALL_TIMEOUTS = 3;
 
   private static final long NOT_LAGGING = Long.MAX_VALUE;
+  private static final long NO_PROBE = Long.MAX_VALUE;
 
   private final CoreState state;
   private final Replicator replicator;
@@ -39,6 +40,9 @@ final class ServingMonitor {
    * Since when this leader has been {@code APPLY_LAGGING} at every sample, or {@link #NOT_LAGGING}.
    */
   private long laggingSince = NOT_LAGGING;
+
+  /** The no-op that tests the followers' disks in this shortage of space, or {@link #NO_PROBE}. */
+  private long spaceProbeIndex = NO_PROBE;
 
   ServingMonitor(CoreState state, Replicator replicator, long termStartIndex) {
     this.state = state;
@@ -202,14 +206,38 @@ final class ServingMonitor {
    * the benefit of the doubt, because the fault may be in this node's own network.
    */
   boolean othersMightServe() {
+    return othersMightServe(spaceProbeIndex);
+  }
+
+  private boolean othersMightServe(long requiredIndex) {
     return hasPossibleSuccessor()
         && Quorum.isReached(
             state.members.effective(),
-            voter -> !voter.equals(state.selfPeer()) && mightStoreEntries(voter));
+            voter -> !voter.equals(state.selfPeer()) && mightStoreEntries(voter, requiredIndex));
   }
 
-  private boolean mightStoreEntries(Peer voter) {
-    if (!state.disk.hasSpace() && mayBeFullUnreported(voter)) {
+  /**
+   * Appends a no-op shortly before a full leader would give way, because a follower notices a full
+   * disk only when it writes. Followers can store the entry even if this leader cannot.
+   */
+  void maybeProbeForSpace(long replicatedTime) {
+    if (spaceProbeIndex == NO_PROBE
+        && !state.disk.hasSpace()
+        && state.disk.isFailing(state.now() + 2 * state.config.heartbeatNanos())
+        && !state.transfer.isInProgress()
+        && othersMightServe(0)) {
+      state.appendNoOp(replicatedTime);
+      spaceProbeIndex = state.log.lastIndex();
+      replicator.sendToAll();
+    }
+  }
+
+  void onSpaceAvailable() {
+    spaceProbeIndex = NO_PROBE;
+  }
+
+  private boolean mightStoreEntries(Peer voter, long requiredIndex) {
+    if (!state.disk.hasSpace() && mayBeFull(voter, requiredIndex)) {
       return false; // equal disks fill together
     }
     ServingProblem problem = problem(voter);
@@ -217,16 +245,21 @@ final class ServingMonitor {
   }
 
   /**
-   * A voter whose log is full cannot reply until it has stored the new term. A voter's database
-   * fills up only when it applies the entries that filled the leader's.
+   * A voter proves that it has space by reporting so after it has stored {@code requiredIndex} and
+   * applied the committed entries, which may fill its database. If this leader cannot send it
+   * entries, its last report counts. A voter that has never replied may be unable to store the
+   * term.
    */
-  private boolean mayBeFullUnreported(Peer voter) {
+  private boolean mayBeFull(Peer voter, long requiredIndex) {
     FollowerProgress peer = replicator.peer(voter);
-    if (peer == null || peer.condition(state.now()) == null) {
+    if (peer == null || peer.condition(state.now()) == null || peer.isDiskFull()) {
       return true;
+    } else if (!isReachable(voter) || peer.needsSnapshot(state.now())) {
+      return false;
     }
     long commit = state.commitIndex();
-    return isReachable(voter) && peer.matchIndex() >= commit && peer.applied() < commit;
+    return peer.matchIndexAtReport() < requiredIndex
+        || (peer.matchIndex() >= commit && peer.applied() < commit);
   }
 
   private boolean hasPossibleSuccessor() {

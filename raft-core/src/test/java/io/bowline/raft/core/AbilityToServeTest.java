@@ -67,11 +67,14 @@ class AbilityToServeTest {
     step("Applied index=1");
     step("Propose ticket=1 count=1 bytes=9");
     step("Durable write=1");
+    acknowledge(2, followers);
+  }
+
+  private void acknowledge(int index, String... followers) {
     for (String peer : followers) {
       step(
-          "AppendReply from="
-              + peer
-              + " term=2 replication=1 matched=true matchIndex=2 lastIndex=2");
+          "AppendReply from=%s term=2 replication=1 matched=true matchIndex=%d lastIndex=%d"
+              .formatted(peer, index, index));
     }
   }
 
@@ -326,6 +329,8 @@ class AbilityToServeTest {
     assertThat(world.status().role()).isEqualTo(NodeRole.LEADER);
 
     runHeartbeats(2, "applied=1", "applied=0");
+    acknowledge(2, "n2", "n3");
+    runHeartbeats(2, "applied=1", "applied=1");
     assertThat(world.status().role()).isEqualTo(NodeRole.FOLLOWER);
   }
 
@@ -338,7 +343,40 @@ class AbilityToServeTest {
     assertThat(world.status().role()).isEqualTo(NodeRole.LEADER);
 
     runHeartbeats(2, "applied=2", "applied=2");
+    acknowledge(3, "n2", "n3");
+    runHeartbeats(2, "applied=2", "applied=2");
     assertThat(world.status().role()).isEqualTo(NodeRole.FOLLOWER);
+  }
+
+  @Test
+  void fullLeaderStaysIfItsProbeFillsAVoter() {
+    step("DiskSpace available=false");
+    runHeartbeats(30, "applied=1", "applied=1");
+    acknowledge(2, "n2", "n3");
+    runHeartbeats(30, "applied=1", FULL);
+    runHeartbeats(30, "applied=1", SILENT);
+    assertThat(effects(Effect.AppendOwn.class)).hasSize(1);
+    assertThat(successors()).isEmpty();
+    assertThat(world.status().role()).isEqualTo(NodeRole.LEADER);
+  }
+
+  @Test
+  void fullLeaderNeedsTheSameProofToGiveWayForAnotherReason() {
+    step("Applied index=1");
+    step("DiskSpace available=false");
+    step("Drain drained=true");
+    runHeartbeats(30, "applied=1", "applied=1");
+    assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
+  }
+
+  @Test
+  void waitingForSpaceIsNoStall() {
+    step("Propose ticket=1 count=1 bytes=9");
+    step("DiskSpace available=false");
+    runHeartbeats(30, FULL, FULL);
+    step("DiskSpace available=true");
+    runHeartbeats(2, FULL, FULL);
+    assertThat(world.status().role()).isEqualTo(NodeRole.LEADER);
   }
 
   @Test

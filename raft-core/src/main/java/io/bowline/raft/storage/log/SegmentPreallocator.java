@@ -32,6 +32,7 @@ final class SegmentPreallocator {
    */
   private static final long MIN_FREE_BYTES = 16 << 20;
 
+  private static final long SMALL_WRITE_BYTES = 16 << 10;
   private static final int CHUNK = 64 << 10;
   private static final ByteBuffer ZEROS = DiskFile.memory(CHUNK).asReadOnlyBuffer();
 
@@ -88,7 +89,9 @@ final class SegmentPreallocator {
    */
   void reserveForLargeWrite(long end) throws IOException {
     long freeBytes = allocatedEnd < end ? file.roomToGrow() : -1;
-    if (freeBytes < 0) {
+    // A small write may use the margin. Otherwise it would keep out a new leader's first entry.
+    boolean needsMargin = freeBytes < MIN_FREE_BYTES + SMALL_WRITE_BYTES;
+    if (freeBytes < 0 || (needsMargin && end - allocatedEnd <= SMALL_WRITE_BYTES)) {
       allocateTo(end);
       return;
     }

@@ -105,6 +105,15 @@ class SegmentPreallocatorTest {
   }
 
   @Test
+  void smallWriteAfterLargeOnesMayUseTheSafetyMargin() throws IOException {
+    freeBytes = 1 << 20;
+
+    preallocator.reserveForLargeWrite(4 * KIB);
+
+    assertThat(disk.written()).isEqualTo(4 * KIB);
+  }
+
+  @Test
   void closeFromAnyThreadStopsPreallocation() throws Exception {
     freeBytes = 1 << 30;
     preallocator.allocateTo(4 * KIB);
