@@ -295,7 +295,7 @@ final class ConnectionRouter {
     link.servedAsLeader = true;
     if (link == current) {
       counters.recordLeader(link.address);
-    } else if (current == null) {
+    } else if (current == null && !link.repliedNotServed) {
       // The client had given up on this node, but its late reply shows that it is the leader.
       // Return to it.
       leaders.follow(link.address, now);

@@ -47,6 +47,9 @@ final class NodeConnection implements ClientTransport.Listener {
   /** Whether the node last replied {@code NotLeader}, so the connection is healthy and reusable. */
   boolean repliedNotLeader;
 
+  /** Whether the node has refused a call that must now reach another member, even if it leads. */
+  boolean repliedNotServed;
+
   /** The handshake in flight, if any. No command or query is sent until it is answered. */
   @Nullable PendingCall handshake;
 
@@ -157,6 +160,7 @@ final class NodeConnection implements ClientTransport.Listener {
     probingQueries = 0;
     servedAsLeader = false;
     repliedNotLeader = false;
+    repliedNotServed = false;
   }
 
   /**

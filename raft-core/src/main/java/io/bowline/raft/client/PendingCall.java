@@ -25,9 +25,10 @@ abstract class PendingCall implements ClientLoop.Event {
   final long deadlineNanos;
 
   /**
-   * The read mode of a query. Other calls use the default mode, because they also need the leader.
+   * The read mode of a query's next attempt. Other calls use the default mode, because they also
+   * need the leader.
    */
-  final ReadMode mode;
+  ReadMode mode;
 
   /**
    * Whether the caller's thread is blocked waiting for this call. Such a call has no callbacks, so

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  *       redirects loop.
  *   <li>No leader is named, the group is missing or different, or the connection breaks: it backs
  *       off and tries the next address.
+ *   <li>The leader refuses a query as {@code Unconfirmed}: it retries as a read from any member.
  *   <li>The reply is {@code Overloaded}, {@code DiskFull}, {@code Overwritten}, {@code TimedOut} or
  *       {@code Unknown}: it backs off and retries at the same node.
  *   <li>The session's share of {@code maxReplyBytes} is full: it backs off, and takes a new
@@ -280,6 +281,14 @@ final class RequestDispatcher {
           redirect = isFromLeader(link, refused) ? redirect : refused;
           queue.markForRetry(call, link, reply.id());
         } else if (shouldTryAnotherNode(link, refusal)) {
+          if (refusal instanceof Refusal.Unconfirmed
+              && call.kind == PendingCall.Kind.QUERY
+              && call.needsLeader()
+              && router.addresses().size() > 1) {
+            // The leader cannot read its own state. A follower's answer is just as linearizable.
+            call.mode = ReadMode.anyMember();
+          }
+          link.repliedNotServed |= refusal instanceof Refusal.NotServed;
           redirect = refused;
           queue.markForRetry(call, link, reply.id());
         } else {

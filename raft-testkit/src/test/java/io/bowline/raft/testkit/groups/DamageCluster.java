@@ -9,6 +9,7 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
@@ -29,6 +30,7 @@ import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.SimulatedClock;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.transport.Transport;
@@ -96,7 +98,7 @@ final class DamageCluster {
   DamageCluster(long seed, Layout layout, int hosts, int groupCount) {
     this.layout = layout;
     simulation = new Simulation(seed);
-    network = new SimulatedNetwork(simulation, NetworkSettings.faultFree(), hosts);
+    network = new SimulatedNetwork(simulation, NetworkSettings.faultFree(), hosts + 1);
     List<Integer> slots = IntStream.range(0, hosts).boxed().toList();
     slots.forEach(slot -> machines.add(new Machine(slot)));
     for (int i = 0; i < groupCount; i++) {
@@ -143,6 +145,23 @@ final class DamageCluster {
           acknowledged.put(group, done.reply());
           return true;
         });
+  }
+
+  /** Opens a client of {@link #GROUP} with default settings, in the slot after the hosts. */
+  RaftClient<String, Long> openClient() {
+    Life life = new Life(machines.size(), 1);
+    Prng random = simulation.random("client");
+    Disk disk = SimulatedDisk.standalone(random).mount();
+    return RaftClient.builder()
+        .group(GROUP)
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .addresses(machines.stream().map(machine -> Names.address(machine.slot)).toList())
+        .transport(network.clientTransport(life))
+        .environment(
+            new SimulatedEnvironment(simulation, life, new SimulatedClock(0, 0), disk, random, 0, 0)
+                .forClient())
+        .open();
   }
 
   long acknowledged(GroupId group) {

@@ -12,6 +12,7 @@ import io.bowline.raft.ServiceStatus;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.NodeRole;
@@ -45,6 +46,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DamagedDatabaseTest {
   private static final int INTERVAL_BYTES = 30_000;
   private static final String POISON = "fails on every disk";
+
+  /** Starts a key that is unreadable on the replicas whose slots follow. */
+  private static final String BAD_KEY = "bad on ";
 
   private final Map<Integer, SimulatedDatabase<String, Long>> databases = new TreeMap<>();
   private final List<Long> restoredIndexes = new ArrayList<>();
@@ -84,7 +88,10 @@ class DamagedDatabaseTest {
     }
 
     @Override
-    public Long query(String any) {
+    public Long query(String key) throws StorageException {
+      if (key.startsWith(BAD_KEY) && key.contains(Integer.toString(slot))) {
+        throw StorageException.corrupt("a bad block");
+      }
       return state.count();
     }
 
@@ -231,6 +238,37 @@ class DamagedDatabaseTest {
     cluster.machines.forEach(machine -> assertThat(errors(machine)).hasSize(1));
     assertThat(recreations).isZero();
     assertThat(status(cluster.leader(GROUP)).term()).isLessThan(term + size);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 16})
+  void defaultClientReadsEachKeyFromAReplicaThatHasIt(int writers) {
+    heals = false;
+    start(Layout.GROUP_DIRECTORY);
+    for (Machine machine : cluster.machines) {
+      cluster.get(() -> machine.node(GROUP).read(BAD_KEY + machine.slot, ReadMode.anyMember()));
+    }
+    RaftClient<String, Long> client = cluster.openClient();
+    for (int i = 0; i < writers; i++) {
+      cluster.simulation.run(() -> keepWriting(client));
+    }
+
+    for (String slots : List.of("0", "1", "2", "0 1", "0 2", "1 2")) {
+      var write = (Outcome.Committed<Long>) cluster.get(() -> client.submit("write"));
+      long start = cluster.simulation.now();
+
+      Outcome<Long> read = cluster.get(() -> client.query(BAD_KEY + slots));
+
+      assertThat(read).isInstanceOf(Outcome.Committed.class);
+      assertThat(((Outcome.Committed<Long>) read).reply()).isGreaterThanOrEqualTo(write.reply());
+      assertThat(Duration.ofNanos(cluster.simulation.now() - start))
+          .isLessThan(Duration.ofMillis(500));
+    }
+    cluster.machines.forEach(machine -> assertThat(errors(machine)).hasSize(1));
+  }
+
+  private static void keepWriting(RaftClient<String, Long> client) {
+    var unused = client.submit("load").thenRun(() -> keepWriting(client));
   }
 
   @Test

@@ -11,7 +11,6 @@ import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.model.ReadMode;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -243,8 +242,7 @@ class CorruptDatabaseTest {
 
     for (long key = 0; key < DOCUMENTS; key++) {
       visit();
-      assertThat(reply(client.read(DatabaseHost.SIZE, key, ReadMode.anyMember()).join()))
-          .isEqualTo(DOCUMENT_BYTES);
+      assertThat(reply(client.read(DatabaseHost.SIZE, key).join())).isEqualTo(DOCUMENT_BYTES);
     }
 
     assertDoctorNamesEveryNode();
