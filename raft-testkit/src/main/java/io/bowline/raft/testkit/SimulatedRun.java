@@ -135,7 +135,11 @@ public final class SimulatedRun {
     this.simulation = new Simulation(plan.seed(), text);
     simulation.observe(observer);
     Prng database = simulation.random("database");
-    boolean usesDatabase = served instanceof Ledger && database.nextInt(DATABASE_ONE_IN) == 0;
+    FaultSchedule given = plan.schedule();
+    boolean usesDatabase =
+        served instanceof Ledger
+            && (database.nextInt(DATABASE_ONE_IN) == 0
+                || (given != null && Nemesis.needsDatabase(given)));
     this.served = served;
     int drawn = SIZES[simulation.random("voters").nextInt(SIZES.length)];
     int nodes = plan.nodes() == 0 ? drawn : plan.nodes();
@@ -156,7 +160,6 @@ public final class SimulatedRun {
       hosts = hosts.withRebuilding(simulation.random("rebuilding"), layout);
     }
     initialSettings = initialSettings.withHosts(hosts);
-    FaultSchedule given = plan.schedule();
     if (given != null && Nemesis.needsGenerousSettings(given)) {
       initialSettings = initialSettings.withGenerousLimits(simulation.random("generous limits"));
     } else if (plan.areas().contains(FaultArea.OPERATOR) && !hosts.rebuilds()) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.campaign.PlanFile;
 import io.bowline.raft.testkit.checks.coverage.LivenessCoverage;
+import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.cluster.settings.RunCatalog;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.faults.Nemesis;
@@ -15,6 +16,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RunCatalogTest {
   static LongStream seedsOf(String name) {
@@ -55,6 +58,19 @@ class RunCatalogTest {
 
     assertThat(seen)
         .containsAll(Stream.of(LivenessCoverage.values()).map(LivenessCoverage::text).toList());
+  }
+
+  @ParameterizedTest
+  @Tag("slow")
+  @CsvSource({"corrupt_database, DATABASE_RECREATED", "full_database, DATABASE_FULL"})
+  void databaseCaseReachesItsEvent(String name, SnapshotCoverage event) {
+    Stream<RunReport> reports =
+        seedsOf(name)
+            .limit(3)
+            .mapToObj(seed -> new SimulatedRun(RunPlan.of(seed), RunObserver.NONE).run());
+
+    assertThat(reports.map(RunReport::requirePassed))
+        .anyMatch(report -> report.marks().containsKey(event.text()));
   }
 
   @Test

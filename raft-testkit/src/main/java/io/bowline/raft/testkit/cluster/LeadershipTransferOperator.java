@@ -6,6 +6,9 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
 import io.bowline.raft.testkit.checks.coverage.LeadershipTransferCoverage;
 import io.bowline.raft.testkit.checks.leader.LeadershipTransferChecks;
@@ -16,8 +19,10 @@ import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Marks;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -164,10 +169,32 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     SimulatedNode machine = cluster.node(slot);
     SimulatedDatabase<?, ?> database = cluster.service().database(slot);
     return machine.isShuttingDown()
-        || machine.checks().hasFailedWork()
-        || (database != null && database.isOutOfDiskSpace())
+        || (database != null && (database.isCorrupt() || database.isOutOfDiskSpace()))
+        || hasFailedSnapshot(machine.node())
         || isDelayedByFault(machine)
         || open.stream().anyMatch(transfer -> transfer.machine == machine && !transfer.isEnded());
+  }
+
+  /**
+   * Whether the node's latest snapshot failed. Only a copy of a database is marked as a peer's.
+   * This reads the node's fields, because a status request would change the run and end too late.
+   */
+  private static boolean hasFailedSnapshot(@Nullable RaftNode<?, ?> node) {
+    return node != null
+        && ((UserCodeGuard) call(call(node, "runtime"), "guard"))
+            .failures().current().stream()
+                .map(FailureTracker.Failure::work)
+                .anyMatch(work -> work == Work.PEER_SNAPSHOT || work == Work.SNAPSHOT);
+  }
+
+  private static Object call(Object target, String getter) {
+    try {
+      Method method = target.getClass().getDeclaredMethod(getter);
+      method.setAccessible(true);
+      return Objects.requireNonNull(method.invoke(target));
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("cannot call " + getter, e);
+    }
   }
 
   private static boolean isDelayedByFault(SimulatedNode machine) {

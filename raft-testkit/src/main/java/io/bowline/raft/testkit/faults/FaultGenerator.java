@@ -48,7 +48,7 @@ final class FaultGenerator {
     new BootstrapFaultGenerator(this, nemesis, cluster, simulation.random("founding")).begin();
     new UserCodeFaultGenerator(this, simulation.random("foreign code")).begin();
     new SnapshotFaultGenerator(this, simulation.random("snapshots"))
-        .begin(cluster.service().usesSimulatedDatabase());
+        .begin(cluster.service().usesSimulatedDatabase(), cluster.hosts().rebuilds());
     new TimingFaultGenerator(this, nemesis, simulation.random("timing")).begin();
     new MembershipFaultGenerator(this, nemesis, cluster, simulation.random("members")).begin();
     new LeadershipFaultGenerator(this, nemesis, cluster, simulation.random("leadership")).begin();

@@ -63,7 +63,20 @@ public final class Nemesis {
   /** Returns whether the schedule has a fault that needs hosts to scrub and rebuild. */
   public static boolean needsRebuilding(FaultSchedule schedule) {
     return schedule.strikes().stream()
-        .anyMatch(strike -> strike.fault() instanceof CorruptionFault);
+        .map(FaultSchedule.Strike::fault)
+        .anyMatch(
+            fault ->
+                fault instanceof CorruptionFault || fault instanceof SnapshotFault.CorruptDatabase);
+  }
+
+  /** Returns whether the schedule has a fault that needs the state to be in a database. */
+  public static boolean needsDatabase(FaultSchedule schedule) {
+    return schedule.strikes().stream()
+        .map(FaultSchedule.Strike::fault)
+        .anyMatch(
+            fault ->
+                fault instanceof SnapshotFault.CorruptDatabase
+                    || fault instanceof SnapshotFault.FullDatabase);
   }
 
   /** Returns whether the schedule has a fault during which every call must succeed. */

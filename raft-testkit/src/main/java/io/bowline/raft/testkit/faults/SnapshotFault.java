@@ -302,10 +302,7 @@ sealed interface SnapshotFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
       SimulatedDatabase<?, ?> database = cluster.service().database(slot);
-      if (database == null
-          || !cluster.hosts().rebuilds()
-          || cluster.size() <= 2
-          || !cluster.mayCorruptDisk(slot)) {
+      if (database == null || cluster.size() <= 2 || !cluster.mayCorruptDisk(slot)) {
         return () -> {};
       }
       var budget = cluster.protocol().corruptionBudget();

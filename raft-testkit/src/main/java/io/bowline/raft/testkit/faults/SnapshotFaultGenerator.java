@@ -20,7 +20,7 @@ final class SnapshotFaultGenerator {
     this.random = random;
   }
 
-  void begin(boolean usesDatabase) {
+  void begin(boolean usesDatabase, boolean rebuilds) {
     generator.injectRepeatedly(oneIn(2), randomNanos(3, 15), this::laggingNode, 5, 20);
     generator.injectRepeatedly(oneIn(3), randomNanos(5, 30), this::crash, 5, 20);
     generator.injectRepeatedly(oneIn(8), randomNanos(5, 30), this::diskFull, 5, 20);
@@ -30,7 +30,7 @@ final class SnapshotFaultGenerator {
     if (usesDatabase) {
       generator.injectRepeatedly(oneIn(2), randomNanos(5, 30), this::lostDatabase, 0.1, 5);
       generator.injectOnce(true, randomNanos(3, 15), this::raise, 1, 6);
-      generator.injectRepeatedly(true, randomNanos(3, 15), this::corruptDatabase, 0.1, 1);
+      generator.injectRepeatedly(rebuilds, randomNanos(3, 15), this::corruptDatabase, 0.1, 1);
       generator.injectRepeatedly(oneIn(3), randomNanos(10, 60), this::fullDatabase, 1, 15);
     }
   }

@@ -54,6 +54,8 @@ public enum SnapshotCoverage implements Mark {
   DATABASE_LOST(FaultArea.DISK),
   /** A node replaced its corrupt database by a snapshot. */
   DATABASE_RECREATED(FaultArea.DISK),
+  /** A node learned that the disk of its database is full. */
+  DATABASE_FULL(FaultArea.DISK),
   /** The executor that writes and restores snapshots was blocked by an injected fault. */
   STATE_STOOD(FaultArea.FOREIGN);
 

@@ -70,7 +70,6 @@ public final class StorageChecks {
   private final LogBlockMetadataChecks hints;
   private final SnapshotChecks snapshots;
   private @Nullable Identity identity;
-  private boolean hasFailedWork;
 
   public StorageChecks(
       Simulation simulation,
@@ -174,15 +173,6 @@ public final class StorageChecks {
 
   public SyncedPositionChecks syncedPosition() {
     return snapshots.syncedPosition();
-  }
-
-  /** Records that the node reports failing work, such as a snapshot or a read of its database. */
-  public void onWorkFailed() {
-    hasFailedWork = true;
-  }
-
-  public boolean hasFailedWork() {
-    return hasFailedWork;
   }
 
   public WriteOrderChecks writes() {

@@ -85,8 +85,6 @@ public final class CheckingMetricsSink implements RaftMetrics, RaftMetrics.Sink 
   private void forwardToChecks(String name, long value) {
     if (name.equals("bowline.commit.index")) {
       protocol.committed(slot, value);
-    } else if (name.equals("bowline.failing.work") && value > 0) {
-      protocol.node(slot).onWorkFailed();
     } else if (name.equals("bowline.sessions.hash")) {
       sessionsHash = value;
     } else if (name.equals("bowline.sessions.open")) {

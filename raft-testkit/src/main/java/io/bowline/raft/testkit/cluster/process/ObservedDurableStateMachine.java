@@ -5,6 +5,7 @@ import io.bowline.raft.DurableState;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.calls.StatePersistenceCoverage;
+import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.simulation.Marks;
@@ -109,7 +110,9 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
 
   @Override
   public boolean isOutOfDiskSpace() {
-    return state.isOutOfDiskSpace();
+    boolean isFull = state.isOutOfDiskSpace();
+    service.simulation().marks().hitIf(isFull, SnapshotCoverage.DATABASE_FULL);
+    return isFull;
   }
 
   @Override
