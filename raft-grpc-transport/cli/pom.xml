@@ -37,6 +37,7 @@
     <activation><property><name>!dist</name></property></activation>
     <dependencies>
       <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-counter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+      <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-fixtures</artifactId><version>${project.version}</version><scope>test</scope></dependency>
       <!-- The test supplies the paths of the browser and driver, so nothing is downloaded. -->
       <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>4.55.0</version><scope>test</scope>
       <exclusions><exclusion><groupId>net.bytebuddy</groupId><artifactId>byte-buddy</artifactId></exclusion></exclusions></dependency>

@@ -20,6 +20,7 @@
     <dependency><groupId>io.bowline</groupId><artifactId>raft-spring-boot-starter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-tools</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-counter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-fixtures</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-shards</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-bench</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>

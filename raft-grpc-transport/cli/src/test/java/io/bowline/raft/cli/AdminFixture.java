@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import io.bowline.raft.RaftException;
+import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.OpenSslCa;
 import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;

@@ -8,7 +8,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
-import io.bowline.raft.examples.lab.OpenSslCa;
+import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.examples.lab.OpenSslCa;
+import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.grpc.proto.SettingsView;
 import io.bowline.raft.model.BackupOutcome;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.lab.OpenLoopDriver;
+import io.bowline.raft.examples.fixtures.OpenLoopDriver;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.model.Codec;

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.compatibility.CounterProcess.Setup;
+import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.NodeProcess;
-import io.bowline.raft.examples.lab.OpenSslCa;
 import io.bowline.raft.examples.lab.Ports;
 import java.io.IOException;
 import java.net.URI;
@@ -57,7 +57,7 @@ class MixedClusterTest {
   }
 
   @Test
-  void upgradeFromTheLastReleaseAndRollbackKeepReplicasEqual() throws Exception {
+  void upgradeOverTlsAndRollbackKeepReplicasEqual() throws Exception {
     assumeTrue(OpenSslCa.isAvailable(), "needs OpenSSL 3 or newer");
     OpenSslCa ca = new OpenSslCa(directory, CounterProcess.CLUSTER);
     for (int number = 0; number < INITIAL_NODES + SPARE_NODES; number++) {

@@ -4,9 +4,9 @@ import static io.bowline.raft.systemtests.ChaosMonitor.unless;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
+import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.NodeProcess;
-import io.bowline.raft.examples.lab.OpenSslCa;
 import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.recipes.MetadataApi;

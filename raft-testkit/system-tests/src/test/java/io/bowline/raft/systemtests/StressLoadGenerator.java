@@ -3,7 +3,7 @@ package io.bowline.raft.systemtests;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
-import io.bowline.raft.examples.lab.Pacer;
+import io.bowline.raft.examples.fixtures.Pacer;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import java.time.Duration;

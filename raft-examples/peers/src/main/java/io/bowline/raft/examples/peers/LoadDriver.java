@@ -2,7 +2,7 @@ package io.bowline.raft.examples.peers;
 
 import io.bowline.raft.examples.bench.load.ClosedLoop;
 import io.bowline.raft.examples.bench.measure.Sleeper;
-import io.bowline.raft.examples.lab.Pacer;
+import io.bowline.raft.examples.fixtures.Pacer;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.peers.adapter.Client;
 import io.bowline.raft.examples.peers.adapter.StoreClient;

@@ -8,7 +8,7 @@ import io.bowline.raft.examples.bench.measure.CountingDisk;
 import io.bowline.raft.examples.bench.measure.GcStats;
 import io.bowline.raft.examples.bench.measure.ResourceCounts;
 import io.bowline.raft.examples.bench.measure.StallMonitor;
-import io.bowline.raft.examples.lab.OpenSslCa;
+import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
