@@ -24,8 +24,12 @@ public record HostSettings(
   private static final long DEFAULT_SCRUB_PAUSE = 10_000 * MILLI;
   private static final long DEFAULT_COMPARE_INTERVAL = 60_000 * MILLI;
 
-  /** Long enough that a measurement of idle work fits between two passes. */
-  public static final long MIN_SCRUB_PAUSE = 3_000 * MILLI;
+  /**
+   * The shortest pause with which the idle cost is checked. It lasts for two of that check's 2 s
+   * intervals, even on a fast clock, so it always contains a whole one. With a shorter pause, the
+   * passes can keep falling across the boundaries between the intervals.
+   */
+  public static final long MIN_SCRUB_PAUSE = 4_500 * MILLI;
 
   /** Returns settings that resemble the library's defaults for the layout. */
   public static HostSettings defaults(StorageLayout layout) {
