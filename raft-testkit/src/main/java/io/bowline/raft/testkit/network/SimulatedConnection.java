@@ -335,7 +335,7 @@ final class SimulatedConnection {
       SimulatedNetwork.Envelope envelope = connection.network.envelopes.decode(bytes());
       GroupId group = envelope.group();
       SimulatedTransport receiver = connection.receiver(outwards);
-      if (receiver.serves(group) && connection.link(!outwards, group).hasAdmitted()) {
+      if (receiver.serves(group) && connection.link(!outwards, group).hasAdmitted(sender)) {
         Life from = connection.receiver(!outwards).life();
         receiver.received(connection, from, group, sender, envelope.message());
       }

@@ -6,6 +6,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.GroupWord;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +20,7 @@ final class SimulatedLink implements GroupLink {
   private final boolean dialled;
   private @Nullable Incarnation localIncarnation;
   private @Nullable Peer admitted;
-  private boolean hasAdmitted;
+  private final List<Peer> everAdmitted = new ArrayList<>(1);
   private boolean opened;
 
   SimulatedLink(SimulatedConnection connection, GroupId group, boolean dialled) {
@@ -78,7 +80,9 @@ final class SimulatedLink implements GroupLink {
   public void admit(Peer peer) {
     if (!connection.isBroken() && !localTransport().isClosed()) {
       admitted = peer;
-      hasAdmitted = true;
+      if (!hasAdmitted(peer)) {
+        everAdmitted.add(peer);
+      }
       localTransport().admitted(this, peer);
     }
   }
@@ -95,11 +99,12 @@ final class SimulatedLink implements GroupLink {
   }
 
   /**
-   * Returns whether a handshake ever succeeded, in which case delayed messages can still be
-   * delivered.
+   * Returns whether a handshake with this replica ever succeeded, in which case its delayed
+   * messages can still be delivered. A real transport never attributes a message to a replica that
+   * it has not admitted, such as one of an earlier group with the same name.
    */
-  boolean hasAdmitted() {
-    return hasAdmitted;
+  boolean hasAdmitted(Peer peer) {
+    return everAdmitted.contains(peer);
   }
 
   /**
