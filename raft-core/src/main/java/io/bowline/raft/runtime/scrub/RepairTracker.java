@@ -9,7 +9,6 @@ import io.bowline.raft.storage.StoredFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -180,20 +179,14 @@ final class RepairTracker {
     for (ScrubTarget target : targets) {
       target.replicas().forEach(replica -> counts.put(replica, 0));
     }
-    Map<ReplicaRepairer, String> obstacles = new HashMap<>();
+    Map<ReplicaRepairer, String> obstacles = new LinkedHashMap<>();
     for (Repair repair : repairs.values()) {
-      if (!repair.state().equals(IN_PROGRESS)) {
-        repair
-            .cursor()
-            .target()
-            .replicas()
-            .forEach(one -> obstacles.putIfAbsent(one, repair.describe()));
+      for (ReplicaRepairer replica : repair.cursor().target().replicas()) {
+        counts.merge(replica, 1, Integer::sum);
+        if (!repair.state().equals(IN_PROGRESS)) {
+          obstacles.putIfAbsent(replica, repair.describe());
+        }
       }
-      repair
-          .cursor()
-          .target()
-          .replicas()
-          .forEach(replica -> counts.merge(replica, 1, Integer::sum));
     }
     counts.forEach(
         (replica, count) ->

@@ -14,7 +14,7 @@ sealed interface LivenessFault extends Fault {
     return FaultArea.DISK;
   }
 
-  /** What goes wrong on a node. */
+  /** The kinds of lasting fault on a node. */
   enum Defect {
     HUNG_STATE_MACHINE,
     SLOW_STATE_MACHINE,

@@ -104,7 +104,8 @@ class ClusterEdgeCasesTest {
     spare.execute(() -> {});
     node.stop();
 
-    assertViolation("CLOSED_IS_STILL", () -> simulation.run(Duration.ofSeconds(2)));
+    // A queued task gets as long to end as the close itself, which is 10 s.
+    assertViolation("CLOSED_IS_STILL", () -> simulation.run(Duration.ofSeconds(12)));
   }
 
   @Test

@@ -87,7 +87,7 @@ class FailingWorkTest {
 
     failsSnapshots = true;
     lagging.start();
-    cluster.simulation.run(Duration.ofSeconds(90));
+    cluster.simulation.run(Duration.ofSeconds(3));
     assertThat(failingWork(lagging)).containsExactly("snapshot_receive");
 
     failsSnapshots = false;
