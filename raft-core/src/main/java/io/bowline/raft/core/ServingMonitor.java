@@ -44,6 +44,8 @@ final class ServingMonitor {
   /** The no-op that tests the followers' disks in this shortage of space, or {@link #NO_PROBE}. */
   private long spaceProbeIndex = NO_PROBE;
 
+  private long spaceProbeAt;
+
   ServingMonitor(CoreState state, Replicator replicator, long termStartIndex) {
     this.state = state;
     this.replicator = replicator;
@@ -206,7 +208,11 @@ final class ServingMonitor {
    * the benefit of the doubt, because the fault may be in this node's own network.
    */
   boolean othersMightServe() {
-    return othersMightServe(spaceProbeIndex);
+    // A voter that receives the probe either stores it or reports a full disk. If it does neither,
+    // this leader cannot deliver entries, and the voter's last report counts.
+    boolean isProbeOverdue =
+        spaceProbeIndex != NO_PROBE && state.now() - spaceProbeAt >= timeoutNanos / 2;
+    return othersMightServe(isProbeOverdue ? 0 : spaceProbeIndex);
   }
 
   private boolean othersMightServe(long requiredIndex) {
@@ -228,6 +234,7 @@ final class ServingMonitor {
         && othersMightServe(0)) {
       state.appendNoOp(replicatedTime);
       spaceProbeIndex = state.log.lastIndex();
+      spaceProbeAt = state.now();
       replicator.sendToAll();
     }
   }

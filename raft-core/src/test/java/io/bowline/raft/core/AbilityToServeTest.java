@@ -351,7 +351,7 @@ class AbilityToServeTest {
   @Test
   void fullLeaderStaysIfItsProbeFillsAVoter() {
     step("DiskSpace available=false");
-    runHeartbeats(30, "applied=1", "applied=1");
+    runHeartbeats(6, "applied=1", "applied=1");
     acknowledge(2, "n2", "n3");
     runHeartbeats(30, "applied=1", FULL);
     runHeartbeats(30, "applied=1", SILENT);
@@ -365,8 +365,16 @@ class AbilityToServeTest {
     step("Applied index=1");
     step("DiskSpace available=false");
     step("Drain drained=true");
-    runHeartbeats(30, "applied=1", "applied=1");
+    runHeartbeats(6, "applied=1", "applied=1");
+    runHeartbeats(30, "applied=1", FULL);
     assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
+  }
+
+  @Test
+  void fullLeaderGivesWayIfItCannotDeliverItsProbe() {
+    step("DiskSpace available=false");
+    runHeartbeats(12, "applied=1", "applied=1");
+    assertThat(world.status().role()).isEqualTo(NodeRole.FOLLOWER);
   }
 
   @Test
