@@ -88,6 +88,8 @@ public interface DurableState extends Snapshottable {
    * <p>If {@link #restore}, or {@link #store} around it, throws a {@linkplain
    * io.bowline.raft.disk.StorageException#retryable retryable} storage error, the node repeats the
    * restore once this method returns false.
+   *
+   * @return whether the node should refuse new entries; false by default
    */
   default boolean isOutOfDiskSpace() {
     return false;
@@ -100,6 +102,8 @@ public interface DurableState extends Snapshottable {
    *
    * <p>Called when the node starts, and then every five seconds until it returns an empty map. It
    * runs on any thread, and a last call may overlap the closing of the node.
+   *
+   * @return the values by key; empty by default
    */
   default Map<String, Long> databaseMetrics() {
     return Map.of();
