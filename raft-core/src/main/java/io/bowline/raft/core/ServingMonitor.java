@@ -22,6 +22,9 @@ final class ServingMonitor {
   /** A leader reports that it cannot commit after this many election timeouts. */
   private static final int REPORT_STALL_TIMEOUTS = 3;
 
+  /** A silent voter that can complete a handshake does so again within this many timeouts. */
+  private static final int DISCONNECTED_TIMEOUTS = 6;
+
   private static final long NOT_LAGGING = Long.MAX_VALUE;
   private static final long NO_PROBE = Long.MAX_VALUE;
 
@@ -254,13 +257,15 @@ final class ServingMonitor {
   /**
    * A voter proves that it has space by reporting so after it has stored {@code requiredIndex} and
    * applied the committed entries, which may fill its database. If this leader cannot send it
-   * entries, its last report counts. A voter that has never replied may be unable to store the
-   * term.
+   * entries, its last report counts. A voter that connects but has never replied may be unable to
+   * store the term. If it does not even connect, this leader's own disk may block the handshake.
    */
   private boolean mayBeFull(Peer voter, long requiredIndex) {
     FollowerProgress peer = replicator.peer(voter);
-    if (peer == null || peer.condition(state.now()) == null || peer.isDiskFull()) {
+    if (peer == null || peer.isDiskFull()) {
       return true;
+    } else if (peer.condition(state.now()) == null) {
+      return state.now() - peer.silentSince() < DISCONNECTED_TIMEOUTS * timeoutNanos;
     } else if (!isReachable(voter) || peer.needsSnapshot(state.now())) {
       return false;
     }

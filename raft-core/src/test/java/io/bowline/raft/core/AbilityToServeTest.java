@@ -335,6 +335,14 @@ class AbilityToServeTest {
   }
 
   @Test
+  void fullLeaderGivesWayIfANeededVoterNeverConnects() {
+    world = ScenarioSetup.world("n1 leader of n1 n2 n3, term 2, log 1@2, probing, match n2=1");
+    step("DiskSpace available=false");
+    runHeartbeats(70, "applied=1", SILENT);
+    assertThat(world.status().role()).isEqualTo(NodeRole.FOLLOWER);
+  }
+
+  @Test
   void fullLeaderStaysUntilTheOthersHaveAppliedItsEntries() {
     writeTo("n2", "n3");
     step("Applied index=2");
