@@ -22,7 +22,7 @@ class RebuildSimTest {
   void corruptHostsHealWithoutAnOperator(
       StorageLayout layout, CorruptionCoverage rebuilt, CorruptionCoverage repaired) {
     RunPlan plan =
-        RunPlan.of(1)
+        RunPlan.of(4)
             .withNodes(3)
             .withLayout(layout)
             .withLength(Duration.ofSeconds(14))

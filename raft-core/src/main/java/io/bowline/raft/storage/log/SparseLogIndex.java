@@ -97,19 +97,27 @@ final class SparseLogIndex {
     System.arraycopy(end, from, end, 0, size);
     System.arraycopy(left, from, left, 0, size);
     System.arraycopy(fingerprint, from, fingerprint, 0, size);
+    releaseSegments(size + from);
   }
 
   /** Clears the index, for a log that restarts after {@code index}. */
   synchronized void resetAfter(long index) {
-    size = 0;
+    dropFrom(0);
     lastIndex = index;
   }
 
   private void dropFrom(long index) {
+    int oldSize = size;
     while (size > 0 && first[size - 1] >= index) {
       size--;
     }
+    releaseSegments(oldSize);
     lastIndex = index - 1;
+  }
+
+  /** Clears the slots of removed anchors, which would keep deleted segments in memory. */
+  private void releaseSegments(int oldSize) {
+    Arrays.fill(segment, size, oldSize, null);
   }
 
   private void push(long index, Segment in, long at, int framesLeft) {

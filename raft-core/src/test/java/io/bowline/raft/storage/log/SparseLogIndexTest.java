@@ -10,6 +10,7 @@ import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 
 /** Tests that lookups return the file ranges with the requested entries, and little else. */
@@ -106,5 +107,16 @@ class SparseLogIndexTest {
     }
 
     assertThat(walked).containsExactly(SparseLogIndex.ANCHOR_BYTES + 1);
+  }
+
+  @Test
+  void removedSegmentIsNotKeptInMemory() {
+    add(one, 512, 1, 100);
+    add(two, 512, 3, 100);
+
+    index.removeSegment(one);
+    index.removeSegment(two);
+
+    assertThat(index).extracting("segment", InstanceOfAssertFactories.ARRAY).containsOnlyNulls();
   }
 }
