@@ -114,10 +114,13 @@ public sealed class RocksView permits RocksTransaction {
     private boolean moreStored = true;
 
     /** Grows with each page, because many scans want only their first entry. */
-    private int pageEntries = 1;
+    private int pageEntries;
 
     Scan(KeySpan span) {
       remaining = span;
+      // Small pages fill the block cache. A scrub must not, because the cached copies would hide a
+      // bad block from every later pass.
+      pageEntries = span == KeySpan.ALL ? MAX_PAGE_ENTRIES : 1;
     }
 
     @Override

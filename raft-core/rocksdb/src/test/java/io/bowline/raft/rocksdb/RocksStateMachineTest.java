@@ -8,14 +8,17 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.QueryType;
 import java.io.ByteArrayInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -360,5 +363,28 @@ class RocksStateMachineTest {
       losses.add(count - survivors.size());
     }
     assertThat(losses).contains(0, 1, 2);
+  }
+
+  @Test
+  void wholeScanFindsCorruptionInABlockThatAnEarlierOneHasRead() throws Exception {
+    try (var source = RocksStateMachine.inMemory(Scripts.APPLICATION);
+        var state = Scripts.open(directory)) {
+      // A restore leaves one table file, which no merge rewrites.
+      Scripts.apply(source, fill(10_000));
+      state.restore(new ByteArrayInputStream(Scripts.snapshot(source)));
+      var unused = Scripts.snapshot(state);
+
+      File tables =
+          Stream.of(directory.toFile().listFiles((parent, name) -> name.endsWith(".sst")))
+              .max(Comparator.comparingLong(File::length))
+              .orElseThrow();
+      try (RandomAccessFile file = new RandomAccessFile(tables, "rw")) {
+        int first = file.read();
+        file.seek(0);
+        file.write(first ^ 1);
+      }
+
+      assertThatThrownBy(() -> Scripts.snapshot(state)).hasMessageContaining("checksum mismatch");
+    }
   }
 }
