@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
@@ -370,7 +372,11 @@ class RocksStateMachineTest {
     try (var source = RocksStateMachine.inMemory(Scripts.APPLICATION);
         var state = Scripts.open(directory)) {
       // A restore leaves one table file, which no merge rewrites.
-      Scripts.apply(source, fill(10_000));
+      Random random = new Random(1);
+      for (long key = 0; key < 30; key++) {
+        long id = key;
+        Scripts.apply(source, tx -> tx.put(NAMES, id, new BigInteger(16_000, random).toString(16)));
+      }
       state.restore(new ByteArrayInputStream(Scripts.snapshot(source)));
       var unused = Scripts.snapshot(state);
 
@@ -379,9 +385,10 @@ class RocksStateMachineTest {
               .max(Comparator.comparingLong(File::length))
               .orElseThrow();
       try (RandomAccessFile file = new RandomAccessFile(tables, "rw")) {
-        int first = file.read();
-        file.seek(0);
-        file.write(first ^ 1);
+        file.seek(file.length() / 2);
+        int value = file.read();
+        file.seek(file.length() / 2);
+        file.write(value ^ 1);
       }
 
       assertThatThrownBy(() -> Scripts.snapshot(state)).hasMessageContaining("checksum mismatch");
