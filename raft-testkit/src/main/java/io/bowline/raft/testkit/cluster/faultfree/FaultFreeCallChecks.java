@@ -159,7 +159,8 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
      * caller can fill it.
      */
     private boolean backedOff() {
-      long since = Math.max(0, at - OVERLOAD_BACKOFF_NANOS);
+      // A client pauses for one backoff, and remembers its length for as long again.
+      long since = Math.max(0, at - 2 * OVERLOAD_BACKOFF_NANOS);
       long stalledNanos = simulation.now() - Math.max(at, commandCommittedAt[slot]);
       // One attempt is refused, and the next one acknowledges the cached replies.
       long twoAttemptsNanos = 2 * (maxLatencyNanos() + OVERLOAD_BACKOFF_NANOS);
