@@ -43,6 +43,7 @@ import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.threads.StackSpaceProbe;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.watch.WatchProtocol;
+import io.bowline.raft.watch.WatchPublisher;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +51,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -336,6 +339,40 @@ public final class RaftNode<C, R> implements AutoCloseable {
             () -> adapter.typedQueries().answer(type, request),
             reply -> waiting.ready().test(request, reply))
         .start(() -> WatchProtocol.topicOf(type, request), maxWait.toNanos());
+  }
+
+  /**
+   * Repeats {@link #await} on this member, as {@link RaftClient#follow(QueryType, Object,
+   * BiFunction)} describes. The subscriber should not block the callback executor.
+   *
+   * @param type a query from {@link QueryType#waitingOn}
+   * @param first the first request of each subscriber; must not change afterwards
+   * @param next returns the request that follows a reply, or null to complete the subscription
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return a publisher of the replies that are ready
+   */
+  public <Q, A> Flow.Publisher<A> follow(
+      QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next) {
+    return follow(type, first, next, WatchPublisher.DEFAULT_REFRESH);
+  }
+
+  /**
+   * Like {@link #follow(QueryType, Object, BiFunction)}, with another interval than five seconds.
+   *
+   * @param type a query from {@link QueryType#waitingOn}
+   * @param first the first request of each subscriber; must not change afterwards
+   * @param next returns the request that follows a reply, or null to complete the subscription
+   * @param refresh how long a quiet watch waits before it reads and calls {@code next}; from 10 ms
+   *     to five minutes. Keep it well below the time for which the state machine keeps a change
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return a publisher of the replies that are ready
+   */
+  public <Q, A> Flow.Publisher<A> follow(
+      QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next, Duration refresh) {
+    return new WatchPublisher<>(
+        type, first, next, refresh, request -> await(type, request, refresh));
   }
 
   private <A> CompletableFuture<Outcome<A>> startRead(

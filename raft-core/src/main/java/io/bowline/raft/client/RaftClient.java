@@ -10,13 +10,16 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotWork.Kind;
 import io.bowline.raft.model.Tracer;
 import io.bowline.raft.watch.WatchProtocol;
+import io.bowline.raft.watch.WatchPublisher;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -270,16 +273,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
    * Runs a query, and if its reply is not ready, waits until it is. This <em>watch</em> costs
    * nothing while it waits: the query runs again only after a matching {@code
    * CommittedBatch.signal}, a failover or a restore. Each run is linearizable, so a loop that
-   * passes the last revision misses no change.
-   *
-   * <pre>{@code
-   * Since since = new Since("jobs/", 0);
-   * while (running) {
-   *   Changes changes = client.await(CHANGES, since, Duration.ofMinutes(1)).join().orElseThrow();
-   *   changes.events().forEach(this::handle); // None if the minute passed without a change.
-   *   since = new Since("jobs/", changes.revision());
-   * }
-   * }</pre>
+   * passes the last revision, such as {@link #follow}, misses no change.
    *
    * <p>Watches wait on the leader, or on the {@link RaftClientBuilder#readFrom} node, where they
    * can lag by a heartbeat interval. They outlast lost connections and outages, and do not count
@@ -339,6 +333,55 @@ public final class RaftClient<C, R> implements AutoCloseable {
               }
             });
     return call.future;
+  }
+
+  /**
+   * Repeats {@link #await} for each subscriber, and publishes the replies that are ready. It reads
+   * only while the subscriber has demand, and outlasts failovers and outages.
+   *
+   * <pre>{@code
+   * client
+   *     .follow(CHANGES, new Since("jobs/", 0), Since::after)
+   *     .subscribe(subscriber);
+   * }</pre>
+   *
+   * <p>A quiet watch reads every five seconds, and passes the reply to {@code next} although it is
+   * not ready. Its request thus keeps up with a history that other topics fill.
+   *
+   * <p>The subscriber, {@code next} and the query's {@code ready} test run one at a time, as
+   * callbacks (see {@link #submit}) or on a thread that calls the subscription. {@code onError}
+   * receives their exceptions, or an {@code OutcomeException} for a final refusal, such as {@code
+   * Closed} after {@link #close}.
+   *
+   * @param type a query from {@link QueryType#waitingOn}
+   * @param first the first request of each subscriber; must not change afterwards
+   * @param next returns the request that follows a reply, or null to complete the subscription
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return a publisher of the replies that are ready
+   * @throws io.bowline.raft.model.ConfigException if the query cannot wait
+   */
+  public <Q, A> Flow.Publisher<A> follow(
+      QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next) {
+    return follow(type, first, next, WatchPublisher.DEFAULT_REFRESH);
+  }
+
+  /**
+   * Like {@link #follow(QueryType, Object, BiFunction)}, with another interval than five seconds.
+   *
+   * @param type a query from {@link QueryType#waitingOn}
+   * @param first the first request of each subscriber; must not change afterwards
+   * @param next returns the request that follows a reply, or null to complete the subscription
+   * @param refresh how long a quiet watch waits before it reads and calls {@code next}; from 10 ms
+   *     to five minutes. Keep it well below the time for which the state machine keeps a change
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return a publisher of the replies that are ready
+   */
+  public <Q, A> Flow.Publisher<A> follow(
+      QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next, Duration refresh) {
+    return new WatchPublisher<>(
+        type, first, next, refresh, request -> await(type, request, refresh));
   }
 
   private <Q, A> CompletableFuture<Outcome<A>> startRead(

@@ -69,10 +69,14 @@ public final class WatchProtocol {
   /** Validates the arguments of an {@code await} call. */
   public static void checkArguments(QueryType<?, ?> type, Duration maxWait) {
     Problems problems = new Problems("await");
-    problems.unless(
-        type.waiting().isPresent(), "%s cannot wait: declare it with QueryType.waitingOn", type);
+    checkCanWait(type, problems);
     problems.within("maxWait", maxWait, Duration.ZERO, MAX_WAIT);
     problems.throwIfAny();
+  }
+
+  static void checkCanWait(QueryType<?, ?> type, Problems problems) {
+    problems.unless(
+        type.waiting().isPresent(), "%s cannot wait: declare it with QueryType.waitingOn", type);
   }
 
   /** Returns the topic of a request. Truncating it only makes more keys match. Runs user code. */
@@ -126,6 +130,13 @@ public final class WatchProtocol {
    */
   public static boolean isLimitReached(Refusal refusal) {
     return refusal instanceof Refusal.Overloaded over && over.limit().equals(LIMIT_NAME);
+  }
+
+  /** Whether a watch should repeat its read after this refusal. */
+  public static boolean isTemporary(Refusal refusal) {
+    return refusal.retryable()
+        && !(refusal instanceof Refusal.NotServed)
+        && !isLimitReached(refusal);
   }
 
   /** Replaces the refusal of a node without watches, which advises adding a query handler. */

@@ -121,12 +121,8 @@ public final class LocalWatch<A> {
   }
 
   private void onRefused(Refusal refusal) {
-    boolean isTemporary =
-        refusal.retryable()
-            && !(refusal instanceof Refusal.NotServed)
-            && !WatchProtocol.isLimitReached(refusal);
     long left = waitLeftNanos();
-    if (isTemporary && left > 0) {
+    if (WatchProtocol.isTemporary(refusal) && left > 0) {
       sleep(Math.min(left, limits.electionTimeout().toNanos() / 4));
     } else {
       finish(new Outcome.NotCommitted<>(refusal, runtime.view().leader()));

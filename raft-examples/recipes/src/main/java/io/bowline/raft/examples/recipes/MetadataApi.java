@@ -79,6 +79,11 @@ public final class MetadataApi {
         throw new IllegalArgumentException("directory '" + directory + "' must end with a slash");
       }
     }
+
+    /** Returns the request that continues after a reply. Pass this method to {@code follow}. */
+    public Since after(Changes reply) {
+      return new Since(directory, reply.revision());
+    }
   }
 
   /**
