@@ -13,12 +13,15 @@ import io.bowline.raft.host.rebuild.GroupDirectoryLayout;
 import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.Submitter;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.NodeSetup;
@@ -31,6 +34,7 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.shared.SharedLog;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,10 +64,23 @@ public final class GroupBuilder<C, R> {
 
   private final RaftHost host;
   private final GroupId group;
-  private final StateMachine<C, R> stateMachine;
+  private final @Nullable StateMachineFactory<C, R> factory;
+
+  /** With a {@link #factory}, null until the group is being opened. */
+  private @Nullable StateMachine<C, R> stateMachine;
+
+  /** Whether the host has taken the node, which then closes the factory's state machine. */
+  private boolean nodeRegistered;
+
   private @Nullable Codec<C> commands;
   private @Nullable Codec<R> replies;
+
+  /** The argument of {@link #directory(Path)}. */
+  private @Nullable Path home;
+
+  /** The directory of the log, derived from {@link #home} during validation. */
   private @Nullable Path directory;
+
   private @Nullable StorageProvider storage;
   private UnaryOperator<RaftStorage> storageDecorator = UnaryOperator.identity();
   private RaftConfig config = RaftConfig.defaults();
@@ -82,14 +99,19 @@ public final class GroupBuilder<C, R> {
   /** Collected during validation, so that an invalid list is refused before any file is created. */
   private @Nullable QueryHandlerRegistry typedQueries;
 
-  GroupBuilder(RaftHost host, GroupId group, StateMachine<C, R> stateMachine) {
+  GroupBuilder(
+      RaftHost host,
+      GroupId group,
+      @Nullable StateMachine<C, R> stateMachine,
+      @Nullable StateMachineFactory<C, R> factory) {
+    this.factory = factory;
     this.host = host;
     this.group = group;
     this.stateMachine = stateMachine;
   }
 
   /**
-   * Sets the codec for commands and queries. Required.
+   * Sets the codec for plain commands and queries. Required unless the commands are typed.
    *
    * @param codec the codec
    * @return this builder
@@ -100,7 +122,7 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Sets the codec for replies. Required.
+   * Sets the codec for replies. Required unless the commands are typed.
    *
    * <p>Every replica caches encoded replies in order to answer client retries. The cache is limited
    * by size, so replicas that encoded a reply differently could evict different sessions and
@@ -118,11 +140,14 @@ public final class GroupBuilder<C, R> {
   /**
    * Sets the directory for this replica's log and snapshots. Set either this or {@link #storage}.
    *
+   * <p>A {@link StateMachineFactory} always needs a directory. Its files go in the subdirectory
+   * {@code database}. The log goes in {@code raft}, unless {@link #storage} is set too.
+   *
    * @param path a directory that no other replica uses; bootstrap creates it if necessary
    * @return this builder
    */
   public GroupBuilder<C, R> directory(Path path) {
-    directory = path;
+    home = path;
     return this;
   }
 
@@ -176,7 +201,7 @@ public final class GroupBuilder<C, R> {
    * state machine support. They must also support every lower level. See
    * docs/guide/state-machine.md.
    *
-   * @param level at least 1; by default 1
+   * @param level at least 1; by default 1. It is raised to the highest level of a typed command
    * @return this builder
    */
   public GroupBuilder<C, R> applicationLevel(int level) {
@@ -417,27 +442,18 @@ public final class GroupBuilder<C, R> {
   private void check(List<String> memberProblems, @Nullable GroupSettings settings) {
     Problems problems = new Problems("group '" + group + "'");
     problems.given("group", group, "pass a group ID");
-    problems.given("stateMachine", stateMachine, "pass the state machine to replicate");
-    problems.given("commands", commands, "set the command codec");
-    problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
-    for (int level : legacyCommands.keySet()) {
+    if (factory == null) {
+      checkStateMachine(problems);
+      directory = home;
       problems.unless(
-          level >= 1 && level < applicationLevel,
-          "legacyCommands(%d) with applicationLevel=%d: pass a level of at least 1 that is below applicationLevel",
-          level,
-          applicationLevel);
+          directory == null ^ storage == null,
+          "directory=%s and storage=%s: set exactly one of them",
+          directory,
+          storage);
+    } else {
+      problems.given("directory", home, "set the directory for this replica's files");
+      directory = home == null || storage != null ? null : home.resolve("raft");
     }
-    problems.given("replies", replies, "set the reply codec");
-    typedQueries = QueryHandlerRegistry.of(stateMachine, problems);
-    if (stateMachine instanceof TimedStateMachine<C, R> timed) {
-      tick = timed.tick();
-      problems.given("tick()", tick, "return the command that the leader proposes at a deadline");
-    }
-    problems.unless(
-        directory == null ^ storage == null,
-        "directory=%s and storage=%s: set exactly one of them",
-        directory,
-        storage);
     problems.unless(
         config.maxBatchBytes() <= host.maxMessageBytes(),
         "maxBatchBytes=%d exceeds the host's maxMessageBytes=%d",
@@ -452,6 +468,34 @@ public final class GroupBuilder<C, R> {
         "group=%s is open on this host already",
         group);
     problems.throwIfAny();
+  }
+
+  // The casts are safe, because only a state machine of Command and Reply lists command types.
+  @SuppressWarnings("unchecked")
+  private void checkStateMachine(Problems problems) {
+    problems.given("stateMachine", stateMachine, "pass the state machine to replicate");
+    problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
+    if (stateMachine instanceof QueryableStateMachine<C, R> typed
+        && !typed.commandTypes().isEmpty()) {
+      List<CommandType<?, ?>> types = typed.commandTypes();
+      commands = commands != null ? commands : (Codec<C>) Command.codec(types);
+      replies = replies != null ? replies : (Codec<R>) Reply.codec(types);
+      types.forEach(type -> applicationLevel = Math.max(applicationLevel, type.level()));
+    }
+    problems.given("commands", commands, "set the command codec");
+    for (int level : legacyCommands.keySet()) {
+      problems.unless(
+          level >= 1 && level < applicationLevel,
+          "legacyCommands(%d) with applicationLevel=%d: pass a level of at least 1 that is below applicationLevel",
+          level,
+          applicationLevel);
+    }
+    problems.given("replies", replies, "set the reply codec");
+    typedQueries = QueryHandlerRegistry.of(stateMachine, problems);
+    if (stateMachine instanceof TimedStateMachine<C, R> timed) {
+      tick = timed.tick();
+      problems.given("tick()", tick, "return the command that the leader proposes at a deadline");
+    }
   }
 
   /** Sets whether the routine messages of the start are logged at DEBUG instead of INFO. */
@@ -479,12 +523,46 @@ public final class GroupBuilder<C, R> {
     RaftStorage open(StorageProvider provider) throws StorageException;
   }
 
+  /** Opens the factory's state machine, if any, and then the node. */
+  private RaftNode<C, R> open(
+      String call,
+      StoragePrecheck found,
+      StorageOpener opener,
+      @Nullable Membership given,
+      boolean listensFirst)
+      throws HostException {
+    if (factory == null) {
+      return openNode(call, found, opener, given, listensFirst);
+    }
+    StateMachine<C, R> machine;
+    try {
+      machine = factory.open(Objects.requireNonNull(home).resolve("database"));
+    } catch (IOException e) {
+      // Wrap the cause, or a corrupt database would be taken for a corrupt log and rebuild it.
+      throw HostException.of(
+          new IOException("cannot open the state machine: " + e.getMessage(), e));
+    }
+    try {
+      stateMachine = machine;
+      nodeRegistered = false;
+      Problems problems = new Problems("group '" + group + "'");
+      checkStateMachine(problems);
+      problems.throwIfAny();
+      return openNode(call, found, opener, given, listensFirst);
+    } catch (HostException | RuntimeException | Error e) {
+      if (!nodeRegistered) {
+        RaftNode.closeStateMachine(machine, newEnvironment().guard());
+      }
+      throw e;
+    }
+  }
+
   /**
    * Opens the storage, then builds, registers and starts the node.
    *
    * @param given the member list that the application passed, or null if it passed none
    */
-  private RaftNode<C, R> open(
+  private RaftNode<C, R> openNode(
       String call,
       StoragePrecheck found,
       StorageOpener opener,
@@ -507,7 +585,8 @@ public final class GroupBuilder<C, R> {
     try {
       log.routine(found.describeOpened(call, opened.identity()));
       if (!(stateMachine instanceof Snapshottable)) {
-        RestorePrecheck.requireWholeLog(log, group, stateMachine.getClass(), opened);
+        RestorePrecheck.requireWholeLog(
+            log, group, Objects.requireNonNull(stateMachine).getClass(), opened);
       }
       ConfiguredMembers list =
           given == null ? null : new ConfiguredMembers(group, host.node(), given);
@@ -521,6 +600,7 @@ public final class GroupBuilder<C, R> {
         node = null;
         throw new HostException(refusal);
       }
+      nodeRegistered = true;
       node.runtime().repairer().attachTo(host.scrubber);
       host.services.enableComparison(group, node.runtime(), host.compareInterval);
       host.drainer.onOpening(node.runtime());
@@ -549,7 +629,7 @@ public final class GroupBuilder<C, R> {
       throws HostException {
     StateMachineAdapter<C, R> adapter =
         new StateMachineAdapter<>(
-            stateMachine,
+            Objects.requireNonNull(stateMachine),
             Objects.requireNonNull(commands),
             Objects.requireNonNull(replies),
             Objects.requireNonNull(typedQueries));
@@ -591,7 +671,8 @@ public final class GroupBuilder<C, R> {
                   adapter.commands(), applicationLevel, new TreeMap<>(legacyCommands), admission),
               runtime,
               environment.log(CommandValidator.class));
-      return new RaftNode<>(host, group, config, runtime, adapter, validator, storageName());
+      return new RaftNode<>(
+          host, group, config, runtime, adapter, validator, storageName(), factory != null);
     } catch (StorageException e) {
       throw HostException.of(e);
     } finally {

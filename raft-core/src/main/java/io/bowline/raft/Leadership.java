@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Outcome;
 import java.util.concurrent.CompletableFuture;
 
@@ -44,4 +45,17 @@ public interface Leadership<C, R> {
    * @return the outcome, as described for {@link RaftNode#propose}
    */
   CompletableFuture<Outcome<R>> propose(C command);
+
+  /**
+   * Proposes a typed command, which enters the log only in this term.
+   *
+   * @param type the command
+   * @param request encoded before this method returns
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return the outcome, as described for {@link #propose(Object)}
+   */
+  default <Q, A> CompletableFuture<Outcome<A>> propose(CommandType<Q, A> type, Q request) {
+    return RaftNode.proposeTyped(type, request, (C command) -> propose(command));
+  }
 }

@@ -28,7 +28,7 @@ final class QueryHandlerRegistry {
   /**
    * Collects the state machine's handlers, if any, and adds duplicate names to {@code problems}.
    */
-  static QueryHandlerRegistry of(StateMachine<?, ?> stateMachine, Problems problems) {
+  static QueryHandlerRegistry of(@Nullable StateMachine<?, ?> stateMachine, Problems problems) {
     if (!(stateMachine instanceof QueryableStateMachine<?, ?> queryable)) {
       return EMPTY;
     }

@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
 import java.util.List;
 
@@ -20,6 +21,16 @@ public interface QueryableStateMachine<C, R> extends StateMachine<C, R> {
    *     QueryType#handledOnView}
    */
   List<QueryType.Handler<?, ?>> queryHandlers();
+
+  /**
+   * Lists the commands of a state machine of {@link io.bowline.raft.model.Command}s. The group
+   * derives its codecs and its application level from them. Called when the node opens.
+   *
+   * @return by default none, as for a state machine with plain commands
+   */
+  default List<CommandType<?, ?>> commandTypes() {
+    return List.of();
+  }
 
   /** Refuses a query that names no {@link QueryType}. Override it to answer such queries too. */
   @Override

@@ -162,7 +162,22 @@ public final class RaftHost implements AutoCloseable {
    * @return a builder whose {@code bootstrap}, {@code join} or {@code resume} method opens the node
    */
   public <C, R> GroupBuilder<C, R> group(GroupId group, StateMachine<C, R> stateMachine) {
-    return new GroupBuilder<>(this, group, stateMachine);
+    return new GroupBuilder<>(this, group, stateMachine, null);
+  }
+
+  /**
+   * Starts configuring this host's replica of a group whose state machine has files of its own. The
+   * node opens and closes the state machine. Its files are in the subdirectory {@code database} of
+   * {@link GroupBuilder#directory}, and the log is in {@code raft}.
+   *
+   * @param group the group ID
+   * @param service opens the state machine, as a {@code RocksService} does
+   * @param <C> the command and query type
+   * @param <R> the reply type
+   * @return a builder whose {@code bootstrap}, {@code join} or {@code resume} method opens the node
+   */
+  public <C, R> GroupBuilder<C, R> group(GroupId group, StateMachineFactory<C, R> service) {
+    return new GroupBuilder<>(this, group, null, Objects.requireNonNull(service, "service"));
   }
 
   /**

@@ -18,6 +18,7 @@ import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
@@ -30,6 +31,7 @@ import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotOutcome;
@@ -38,6 +40,7 @@ import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.SnapshotCall;
 import io.bowline.raft.runtime.TickScheduler;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.threads.StackSpaceProbe;
@@ -86,6 +89,11 @@ public final class RaftNode<C, R> implements AutoCloseable {
   private final StatusRequests<NodeStatus> statusRequests;
   final StatusRequests<MembershipOutcome.Done> membershipRequests;
 
+  /** Whether the group opened the state machine, so that this node must close it. */
+  private final boolean ownsStateMachine;
+
+  private volatile @Nullable CompletableFuture<?> stateMachineClosed;
+
   /**
    * Generates the random key that proves ownership of each new client session. The generator is not
    * thread-safe, so callers synchronize on it.
@@ -99,7 +107,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
       NodeRuntime runtime,
       StateMachineAdapter<C, R> adapter,
       CommandValidator<C> validator,
-      String storageName) {
+      String storageName,
+      boolean ownsStateMachine) {
+    this.ownsStateMachine = ownsStateMachine;
     this.host = host;
     this.group = group;
     this.config = config;
@@ -154,6 +164,28 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public CompletableFuture<Outcome<R>> propose(C command) {
     return withEncodedCommand(command, bytes -> propose(EntryType.COMMAND, null, bytes));
+  }
+
+  /**
+   * Proposes a typed command, without retries.
+   *
+   * @param type the command
+   * @param request encoded before this method returns
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return the outcome, as described for {@link #propose(Object)}
+   */
+  public <Q, A> CompletableFuture<Outcome<A>> propose(CommandType<Q, A> type, Q request) {
+    return proposeTyped(type, request, (C command) -> propose(command));
+  }
+
+  // In a group with plain commands, the codec fails on the cast and the command is refused.
+  @SuppressWarnings("unchecked")
+  static <C, R, Q, A> CompletableFuture<Outcome<A>> proposeTyped(
+      CommandType<Q, A> type, Q request, Function<C, CompletableFuture<Outcome<R>>> proposer) {
+    return proposer
+        .apply((C) type.command(request))
+        .thenApply(outcome -> outcome.map(reply -> ((Reply) reply).value(type)));
   }
 
   /** Like {@link #propose}, but refuses the command unless this node leads the given term. */
@@ -669,6 +701,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
     if (why == null && !leaderTasksStopped().isDone()) {
       why = "a leader task has not ended";
     }
+    CompletableFuture<?> closing = stateMachineClosed;
+    if (why == null && ownsStateMachine && (closing == null || !closing.isDone())) {
+      why = "the state machine has not closed";
+    }
     return why == null ? Optional.empty() : Optional.of(storageName + ": " + why);
   }
 
@@ -696,6 +732,32 @@ public final class RaftNode<C, R> implements AutoCloseable {
         runtime.close(TimeUnit.NANOSECONDS.convert(timeout) / 2);
     return CompletableFuture.allOf(
         runtime.logClosed().thenRun(() -> host.nodes.onStorageReleased(this)),
-        closed.thenCompose(any -> leaderTasksStopped()).thenRun(() -> host.nodes.onClosed(this)));
+        closed
+            .thenCompose(any -> leaderTasksStopped())
+            .thenCompose(any -> closeOwnedStateMachine())
+            .thenRun(() -> host.nodes.onClosed(this)));
+  }
+
+  /** Closing a database flushes it, so it needs a thread that may block. */
+  private synchronized CompletableFuture<?> closeOwnedStateMachine() {
+    if (stateMachineClosed == null) {
+      stateMachineClosed =
+          ownsStateMachine
+              ? CompletableFuture.runAsync(
+                  () -> closeStateMachine(adapter.stateMachine(), runtime.guard()),
+                  host.environment().executor(NodeEnvironment.Stage.LIFECYCLE))
+              : CompletableFuture.completedFuture(null);
+    }
+    return stateMachineClosed;
+  }
+
+  static void closeStateMachine(StateMachine<?, ?> machine, UserCodeGuard guard) {
+    try {
+      if (machine instanceof AutoCloseable closeable) {
+        closeable.close();
+      }
+    } catch (Exception | Error e) {
+      guard.reportException("closing the state machine", e);
+    }
   }
 }

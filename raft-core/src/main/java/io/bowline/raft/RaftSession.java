@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SessionHeader;
@@ -139,6 +140,21 @@ public final class RaftSession<C, R> {
       forget(sequence);
       throw e;
     }
+  }
+
+  /**
+   * Proposes or retries a typed command with a reserved sequence number.
+   *
+   * @param sequence a number from {@link #nextSequence}; always use it with the same command
+   * @param type the command
+   * @param request encoded before this method returns
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return see {@link #propose(long, Object)}
+   */
+  public <Q, A> CompletableFuture<Outcome<A>> propose(
+      long sequence, CommandType<Q, A> type, Q request) {
+    return RaftNode.proposeTyped(type, request, (C command) -> propose(sequence, command));
   }
 
   /**

@@ -129,7 +129,9 @@ class OpeningErrorsTest {
   @SuppressWarnings("NullAway") // passes null on purpose
   void errorNamesTheNullArgument() {
     assertThatThrownBy(() -> ClusterId.of(null)).hasMessage("cluster id is null: give it a name");
-    assertThatThrownBy(() -> host.group(GroupId.of("sums"), null).bootstrap(SINGLE_MEMBER))
+    assertThatThrownBy(
+            () ->
+                host.group(GroupId.of("sums"), (StateMachine<?, ?>) null).bootstrap(SINGLE_MEMBER))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("stateMachine=null is not set");
   }

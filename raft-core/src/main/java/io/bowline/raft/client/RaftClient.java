@@ -2,6 +2,7 @@ package io.bowline.raft.client;
 
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.CommandTooLargeException;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.QueryType;
@@ -151,6 +152,50 @@ public final class RaftClient<C, R> implements AutoCloseable {
   public Outcome<R> submitAndWait(C command) throws InterruptedException {
     refuseInCallback();
     return await(startCall(PendingCall.Kind.COMMAND, ReadMode.linearizable(), command, true));
+  }
+
+  /**
+   * Submits a typed command, to be applied at most once.
+   *
+   * @param type the command
+   * @param request encoded before this method returns
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return a future as for {@link #submit(Object)}
+   */
+  public <Q, A> CompletableFuture<Outcome<A>> submit(CommandType<Q, A> type, Q request) {
+    return startCommand(type, request, false);
+  }
+
+  /**
+   * Submits a typed command and waits for its outcome, like {@link #submitAndWait(Object)}.
+   *
+   * @param type the command
+   * @param request encoded before this method returns
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return the outcome, within the client's timeout
+   * @throws InterruptedException if interrupted while waiting; the command is not cancelled
+   */
+  public <Q, A> Outcome<A> submitAndWait(CommandType<Q, A> type, Q request)
+      throws InterruptedException {
+    refuseInCallback();
+    return await(startCommand(type, request, true));
+  }
+
+  // A client with a plain codec fails on the cast and refuses the command. Its group could mistake
+  // the bytes for a plain command.
+  @SuppressWarnings("unchecked")
+  private <Q, A> CompletableFuture<Outcome<A>> startCommand(
+      CommandType<Q, A> type, Q request, boolean waitedFor) {
+    C command = (C) type.command(request);
+    return startCall(
+        PendingCall.Kind.COMMAND,
+        ReadMode.linearizable(),
+        command,
+        commands,
+        type.replies(),
+        waitedFor);
   }
 
   /**

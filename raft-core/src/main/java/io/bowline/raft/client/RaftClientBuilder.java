@@ -3,9 +3,11 @@ package io.bowline.raft.client;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.Tracer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -66,7 +68,7 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Sets the codec for commands and queries. Required.
+   * Sets the codec for plain commands and queries. Typed ones need none.
    *
    * @param codec a thread-safe codec
    * @param <D> the application's command and query type
@@ -80,7 +82,7 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Sets the codec for replies. Required.
+   * Sets the codec for the replies to plain commands. Required with {@link #commands}.
    *
    * @param codec a thread-safe codec
    * @param <S> the application's reply type
@@ -308,8 +310,8 @@ public final class RaftClientBuilder<C, R> {
     ClientEnvironment given = environment;
     ClientEnvironment effective = given == null ? SharedClientThreads.acquire() : given;
     return new RaftClient<>(
-        (Codec<C>) requireNonNull(commands),
-        (Codec<R>) requireNonNull(replies),
+        (Codec<C>) (commands == null ? Command.codec(List.of()) : commands),
+        (Codec<R>) (replies == null ? Reply.codec(List.of()) : replies),
         limits(),
         requireNonNull(transport),
         effective,
@@ -321,8 +323,10 @@ public final class RaftClientBuilder<C, R> {
   private void check() {
     Problems problems = new Problems("RaftClient");
     problems.given("group", group, "set the ID of the group to connect to");
-    problems.given("commands", commands, "set the codec for commands and queries");
-    problems.given("replies", replies, "set the codec for replies");
+    if (commands != null || replies != null) {
+      problems.given("commands", commands, "set the codec for commands and queries");
+      problems.given("replies", replies, "set the codec for replies");
+    }
     problems.given("transport", transport, "set a ClientTransport");
     problems.unless(
         addresses != null

@@ -1,6 +1,5 @@
 package io.bowline.raft.model;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
 import java.nio.ByteBuffer;
@@ -28,11 +27,6 @@ import org.jspecify.annotations.Nullable;
  * @param <A> the reply type
  */
 public final class QueryType<Q, A> {
-  // The byte 0xFF never occurs in UTF-8, and cannot begin a protobuf message.
-  private static final int REQUEST_MAGIC = 0xFF425151;
-  private static final int REPLY_MAGIC = 0xFF425141;
-  private static final int NAME_OFFSET = Integer.BYTES + 1;
-
   /**
    * Computes the reply to a query from the current state, without modifying the state.
    *
@@ -144,16 +138,15 @@ public final class QueryType<Q, A> {
    * @throws IllegalArgumentException if the name is invalid
    */
   public static <Q, A> QueryType<Q, A> of(String name, Codec<Q> requests, Codec<A> replies) {
-    if (!name.matches("[\\w.-]{1,64}")) {
-      throw new IllegalArgumentException(
-          "query name '"
-              + name
-              + "' is invalid: use 1 to 64 ASCII letters, digits, dots, dashes or underscores");
-    }
+    NameHeader.requireValidName("query", name);
+    String problem =
+        "the node has no handler for query '"
+            + name
+            + "'. Add one to QueryableStateMachine.queryHandlers on every node";
     return new QueryType<>(
         name,
-        withHeader(REQUEST_MAGIC, name, requireNonNull(requests, "requests")),
-        withHeader(REPLY_MAGIC, name, requireNonNull(replies, "replies")),
+        NameHeader.QUERY.prefix(name, requireNonNull(requests, "requests"), problem),
+        NameHeader.QUERY_REPLY.prefix(name, requireNonNull(replies, "replies"), problem),
         null);
   }
 
@@ -189,14 +182,7 @@ public final class QueryType<Q, A> {
    * Does not move the buffer's position.
    */
   public static Optional<String> nameOf(ByteBuffer request) {
-    ByteBuffer bytes = request.slice();
-    if (bytes.remaining() < NAME_OFFSET || bytes.getInt() != REQUEST_MAGIC) {
-      return Optional.empty();
-    }
-    int length = Byte.toUnsignedInt(bytes.get());
-    return length > bytes.remaining()
-        ? Optional.empty()
-        : Optional.of(US_ASCII.decode(bytes.slice(NAME_OFFSET, length)).toString());
+    return NameHeader.QUERY.nameIn(request);
   }
 
   /** Returns the name. */
@@ -253,31 +239,5 @@ public final class QueryType<Q, A> {
   @Override
   public String toString() {
     return "query '" + name + "'";
-  }
-
-  private static <T> Codec<T> withHeader(int magic, String name, Codec<T> codec) {
-    byte[] header =
-        ByteBuffer.allocate(NAME_OFFSET + name.length())
-            .putInt(magic)
-            .put((byte) name.length())
-            .put(name.getBytes(US_ASCII))
-            .array();
-    return Codec.of(
-        value -> {
-          byte[] body = requireNonNull(codec.encode(value), "the query's codec returned null");
-          return ByteBuffer.allocate(header.length + body.length).put(header).put(body).array();
-        },
-        bytes -> {
-          int start = bytes.position();
-          int bodyLength = bytes.remaining() - header.length;
-          if (bodyLength < 0
-              || !bytes.slice(start, header.length).equals(ByteBuffer.wrap(header))) {
-            throw new IllegalArgumentException(
-                "the node has no handler for query '"
-                    + name
-                    + "'. Add one to QueryableStateMachine.queryHandlers on every node");
-          }
-          return codec.decode(bytes.slice(start + header.length, bodyLength));
-        });
   }
 }

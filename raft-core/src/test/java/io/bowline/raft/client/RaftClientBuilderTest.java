@@ -2,6 +2,7 @@ package io.bowline.raft.client;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.ConfigException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -12,15 +13,15 @@ class RaftClientBuilderTest {
   void openReportsAllInvalidSettingsWithValueAndRange() {
     RaftClientBuilder<?, ?> builder =
         RaftClient.builder()
+            .commands(Codec.utf8())
             .timeout(Duration.ZERO)
             .backOff(Duration.ofSeconds(2), Duration.ofSeconds(1))
             .maxInFlight(0);
 
     assertThatThrownBy(builder::open)
         .isInstanceOf(ConfigException.class)
-        .hasMessageStartingWith("8 problems in RaftClient: ")
+        .hasMessageStartingWith("7 problems in RaftClient: ")
         .hasMessageContaining("group=null")
-        .hasMessageContaining("commands=null")
         .hasMessageContaining("replies=null")
         .hasMessageContaining("transport=null")
         .hasMessageContaining("addresses=[] must be at least one host:port")

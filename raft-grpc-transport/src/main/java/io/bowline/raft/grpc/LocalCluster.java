@@ -7,6 +7,7 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
@@ -104,6 +105,11 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     public <C, R> GroupBuilder<C, R> group(StateMachine<C, R> machine) {
       state = machine instanceof AutoCloseable closeable ? closeable : null;
       return host.group(GROUP, machine);
+    }
+
+    /** Begins to configure the replica of a service that opens its own files. */
+    public <C, R> GroupBuilder<C, R> group(StateMachineFactory<C, R> service) {
+      return host.group(GROUP, service);
     }
 
     private void close() {

@@ -2,9 +2,13 @@ package io.bowline.raft.testkit;
 
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.LeaderTask;
+import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.testkit.cluster.process.ObservedLeaderTask;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.QueryWorkload;
@@ -71,6 +75,19 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   public static <C, R, M extends StateMachine<C, R>> ServiceUnderTest<C, R, M> of(
       Supplier<? extends M> machine, Codec<C> commands, Codec<R> replies) {
     return new ServiceUnderTest<>(machine, commands, replies);
+  }
+
+  /**
+   * Creates a service with typed commands, which supply the codecs and the application level.
+   *
+   * @param machine as for {@link #of(Supplier, Codec, Codec)}, such as {@code service::inMemory}
+   */
+  public static <M extends QueryableStateMachine<Command, Reply>>
+      ServiceUnderTest<Command, Reply, M> of(Supplier<? extends M> machine) {
+    List<CommandType<?, ?>> types = machine.get().commandTypes();
+    return new ServiceUnderTest<Command, Reply, M>(
+            machine, Command.codec(types), Reply.codec(types))
+        .applicationLevel(types.stream().mapToInt(CommandType::level).max().orElse(1));
   }
 
   /** Sets the command generator. It must use no randomness other than the supplied generator. */

@@ -2,10 +2,12 @@ package io.bowline.raft.testkit;
 
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.calls.RecordedCall;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
@@ -67,6 +69,12 @@ public final class SimulatedService<C, R> {
    */
   public R write(C command) {
     return requireCommitted("write " + command, tryToWrite(command));
+  }
+
+  /** Like {@link #write(Object)}, for a typed command. */
+  @SuppressWarnings("unchecked") // A service with plain commands refuses it, which fails the test.
+  public <Q, A> A write(CommandType<Q, A> type, Q request) {
+    return ((Reply) write((C) type.command(request))).value(type);
   }
 
   /**

@@ -9,6 +9,7 @@ import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.SyncableState;
 import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
 import java.io.IOException;
@@ -171,6 +172,7 @@ public sealed class RocksStateMachine<C, R>
         // A storage error is local to this replica. If the application caught it, this replica
         // would diverge from the others.
         tx.requireUsable();
+        tx.keepChanges();
         batch.reply(requireNonNull(reply, "RocksApplication.apply returned null"));
       }
       engine.write(tx.changes, batch.records());
@@ -195,6 +197,11 @@ public sealed class RocksStateMachine<C, R>
     return application.queries().stream()
         .<QueryType.Handler<?, ?>>map(query -> query.handler(engine))
         .toList();
+  }
+
+  @Override
+  public List<CommandType<?, ?>> commandTypes() {
+    return application instanceof TypedApplication typed ? typed.commandTypes() : List.of();
   }
 
   @Override

@@ -1,7 +1,13 @@
 package io.bowline.raft.rocksdb;
 
 import io.bowline.raft.CommittedBatch;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BinaryOperator;
 
 /**
  * Reads and writes the tables for a command. Reads see the writes of this and all earlier commands.
@@ -11,6 +17,10 @@ import java.util.Optional;
 public final class RocksTransaction extends RocksView {
   private final CommittedBatch<?, ?> batch;
 
+  // What the current command has done, which rollback() can still undo.
+  private final Deque<Runnable> undoLog = new ArrayDeque<>();
+  private final List<String> signals = new ArrayList<>();
+
   RocksTransaction(Engine.Reader reader, CommittedBatch<?, ?> batch) {
     super(reader, () -> false);
     this.batch = batch;
@@ -19,19 +29,65 @@ public final class RocksTransaction extends RocksView {
   /** Inserts or replaces the key's value, which must not be null. */
   public <K, V> void put(Table<K, V> table, K key, V value) {
     requireUsable();
-    changes.put(table.encodeKey(key), Optional.of(table.encodeValue(value)));
+    write(table.encodeKey(key), Optional.of(table.encodeValue(value)));
+  }
+
+  /**
+   * Inserts the value if the key is absent, and otherwise combines the stored value with it.
+   *
+   * @param combiner receives the stored value and {@code value}; must not return null
+   * @return the key's new value
+   */
+  public <K, V> V merge(Table<K, V> table, K key, V value, BinaryOperator<V> combiner) {
+    Optional<V> stored = get(table, key);
+    V merged = stored.isPresent() ? combiner.apply(stored.get(), value) : value;
+    put(table, key, merged);
+    return merged;
+  }
+
+  /** Deletes the key and returns its value, if present. {@link #delete} saves the read. */
+  public <K, V> Optional<V> remove(Table<K, V> table, K key) {
+    Optional<V> stored = get(table, key);
+    stored.ifPresent(any -> delete(table, key));
+    return stored;
   }
 
   /** Deletes the key, if present. */
   public <K> void delete(Table<K, ?> table, K key) {
     requireUsable();
-    changes.put(table.encodeKey(key), Optional.empty());
+    write(table.encodeKey(key), Optional.empty());
+  }
+
+  private void write(byte[] key, Optional<byte[]> value) {
+    Optional<byte[]> previous = changes.put(key, value); // Null if the batch had not written it.
+    undoLog.push(() -> changes.compute(key, (same, written) -> previous));
+  }
+
+  /**
+   * Undoes the writes, timer changes and signals of the current command so far, for example before
+   * it replies with an error. In a {@link RocksService}, the timers that fired before the command
+   * stay fired, and a timer's handler undoes only its own changes. Later writes are kept. Do not
+   * continue a scan that began before this call.
+   */
+  public void rollback() {
+    requireUsable();
+    signals.clear();
+    while (!undoLog.isEmpty()) {
+      undoLog.pop().run();
+    }
+  }
+
+  /** Ends a command or a timer: sends its signals, and puts its writes beyond a rollback. */
+  void keepChanges() {
+    undoLog.clear();
+    signals.forEach(batch::signal);
+    signals.clear();
   }
 
   /** Wakes the watches whose topic is a prefix of the key; see {@link CommittedBatch#signal}. */
   public void signal(String key) {
     requireUsable();
-    batch.signal(key);
+    signals.add(Objects.requireNonNull(key, "the key of a signal is null"));
   }
 
   /** Returns the command's {@linkplain CommittedBatch#index log index}. */

@@ -78,6 +78,11 @@ public sealed class RocksView permits RocksTransaction {
     return entries(range.span).map(range.table::decode);
   }
 
+  /** Like {@link #scan(Table.Range)}, but returns only the keys, and decodes no values. */
+  public final <K> Stream<K> keys(Table.Range<K, ?> range) {
+    return entries(range.span).map(entry -> range.table.decodeKey(entry.getKey()));
+  }
+
   final Stream<Map.Entry<byte[], byte[]>> entries(KeySpan span) {
     requireUsable();
     return StreamSupport.stream(new Scan(span), false);

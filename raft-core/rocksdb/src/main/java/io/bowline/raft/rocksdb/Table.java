@@ -73,8 +73,11 @@ public final class Table<K, V> {
   }
 
   Map.Entry<K, V> decode(Map.Entry<byte[], byte[]> stored) {
-    K key = keys.decode(ByteBuffer.wrap(stored.getKey()).position(keyPrefix.length));
-    return Map.entry(key, decodeValue(stored.getValue()));
+    return Map.entry(decodeKey(stored.getKey()), decodeValue(stored.getValue()));
+  }
+
+  K decodeKey(byte[] key) {
+    return keys.decode(ByteBuffer.wrap(key).position(keyPrefix.length));
   }
 
   @Override

@@ -49,7 +49,10 @@ public final class TimerTable<K> {
 
   private final Table<String, Slot> marks;
 
+  final String name;
+
   private TimerTable(String name, KeyCodec<K> keys) {
+    this.name = name;
     // An application's table names cannot contain a slash.
     slots = new Table<>(name + "/slots", keys, SLOTS);
     queue =

@@ -2,6 +2,8 @@ package io.bowline.raft.host.call;
 
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
@@ -73,7 +75,9 @@ public final class CommandValidator<C> {
   private @Nullable Refusal authorize(C command, Submitter submitter) {
     BiPredicate<Submitter, ? super C> admission = rules.admission();
     try {
-      return admission == null || admission.test(submitter, command)
+      return admission == null
+              || isMembersTick(command, submitter)
+              || admission.test(submitter, command)
           ? null
           : new Refusal.Invalid(
               "the service does not admit this command from "
@@ -87,6 +91,10 @@ public final class CommandValidator<C> {
     }
   }
 
+  private static boolean isMembersTick(Object command, Submitter submitter) {
+    return submitter.role() == Submitter.Role.MEMBER && Command.tick().equals(command);
+  }
+
   /**
    * Returns why a member at the applied application level could not decode the command, or null.
    * That level can lag, so pass a caller's command to {@link #proposeIfLevelAllows} instead of
@@ -94,7 +102,29 @@ public final class CommandValidator<C> {
    */
   public @Nullable Refusal checkLevel(Payload command) {
     int level = runtime.applicationLevel();
-    return level >= rules.supportedLevel() ? null : checkLegacyCodec(command, level);
+    if (level >= rules.supportedLevel()) {
+      return null;
+    }
+    try {
+      if (rules.commands().decode(command.view()) instanceof Command typed) {
+        return checkTypeLevel(typed.type(), level);
+      }
+    } catch (Throwable e) {
+      return UserCodeRefusals.decodeFailure(e);
+    }
+    return checkLegacyCodec(command, level);
+  }
+
+  private static @Nullable Refusal checkTypeLevel(CommandType<?, ?> type, int level) {
+    return type.level() <= level
+        ? null
+        : new Refusal.Invalid(
+            type
+                + " needs application level "
+                + type.level()
+                + ", but the group is at level "
+                + level
+                + ": upgrade all members and raise the level before you send it");
   }
 
   private @Nullable Refusal checkLegacyCodec(Payload command, int level) {

@@ -1,0 +1,154 @@
+package io.bowline.raft.model;
+
+import static java.util.Objects.requireNonNull;
+
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/**
+ * A named command with its own request and reply types. Declare it as a constant that the service
+ * and its callers share. Immutable and thread-safe.
+ *
+ * <pre>{@code
+ * static final CommandType<Deposit, Long> DEPOSIT =
+ *     CommandType.of("deposit", JacksonCodec.of(Deposit.class), Codec.int64());
+ *
+ * long balance = client.submitAndWait(DEPOSIT, new Deposit("ada", 5)).orElseThrow();
+ * }</pre>
+ *
+ * <p>The name travels with the request, and selects the handler. The leader refuses a command as
+ * {@link Refusal.Invalid}, before it reaches the log, if the name is unknown, the request does not
+ * decode, or the group has not reached the command's {@linkplain #since level}.
+ *
+ * @param <Q> the request type
+ * @param <A> the reply type
+ */
+public final class CommandType<Q, A> {
+  private static final Codec<Boolean> EMPTY = Codec.of(any -> new byte[0], bytes -> true);
+
+  /** No application can declare the empty name. */
+  static final CommandType<Boolean, Boolean> TICK = create("", EMPTY, EMPTY);
+
+  private final String name;
+  private final Codec<Q> requests;
+  private final Codec<A> replies;
+  private final int level;
+
+  private CommandType(String name, Codec<Q> requests, Codec<A> replies, int level) {
+    this.name = name;
+    this.requests = requests;
+    this.replies = replies;
+    this.level = level;
+  }
+
+  /**
+   * Declares a command type.
+   *
+   * @param name 1 to 64 ASCII letters, digits, dots, dashes or underscores; unique within a group.
+   *     The log stores it, so it must never change
+   * @param requests must decode every request that the log may still hold
+   * @param replies must encode a reply to the same bytes on every replica
+   * @throws IllegalArgumentException if the name is invalid
+   */
+  public static <Q, A> CommandType<Q, A> of(String name, Codec<Q> requests, Codec<A> replies) {
+    NameHeader.requireValidName("command", name);
+    return create(name, requireNonNull(requests, "requests"), requireNonNull(replies, "replies"));
+  }
+
+  private static <Q, A> CommandType<Q, A> create(String name, Codec<Q> requests, Codec<A> replies) {
+    String problem =
+        "the bytes are not of command '" + name + "'. Does the group use CommandTypes?";
+    return new CommandType<>(
+        name,
+        NameHeader.COMMAND.prefix(name, requests, problem),
+        NameHeader.COMMAND_REPLY.prefix(name, replies, problem),
+        1);
+  }
+
+  /**
+   * Returns a copy that the leader refuses until the group has reached an application level. Use it
+   * for every command that you add to a running service, because a member that is not upgraded yet
+   * halts on an unknown command. A node supports the highest level among its commands.
+   *
+   * @param applicationLevel at least 1, which is the default
+   * @throws IllegalArgumentException if the level is below 1
+   */
+  public CommandType<Q, A> since(int applicationLevel) {
+    if (applicationLevel < 1) {
+      throw new IllegalArgumentException(
+          "since(" + applicationLevel + ") of " + this + ": pass a level of at least 1");
+    }
+    return new CommandType<>(name, requests, replies, applicationLevel);
+  }
+
+  /** Returns the name. */
+  public String name() {
+    return name;
+  }
+
+  /** Returns the lowest application level at which the leader accepts this command. */
+  public int level() {
+    return level;
+  }
+
+  /** Returns the codec for requests as they are sent, including the header with the name. */
+  public Codec<Q> requests() {
+    return requests;
+  }
+
+  /** Returns the codec for replies as they are sent, including the header with the name. */
+  public Codec<A> replies() {
+    return replies;
+  }
+
+  /** Pairs this type with a request, for code that takes any command, such as the simulator. */
+  public Command command(Q request) {
+    return new Command(this, requireNonNull(request, () -> "the request of " + this + " is null"));
+  }
+
+  /** Pairs this type with a reply, for code that takes any reply, such as a simulator's model. */
+  public Reply reply(A value) {
+    return new Reply(this, requireNonNull(value, () -> "the reply to " + this + " is null"));
+  }
+
+  @Override
+  public String toString() {
+    return name.isEmpty() ? "the tick" : "command '" + name + "'";
+  }
+
+  Command decodeCommand(ByteBuffer bytes) {
+    return command(requests.decode(bytes));
+  }
+
+  Reply decodeReply(ByteBuffer bytes) {
+    return reply(replies.decode(bytes));
+  }
+
+  /** Returns a function that finds the type that encoded bytes name in their header. */
+  static Function<ByteBuffer, CommandType<?, ?>> finder(
+      NameHeader header, Collection<? extends CommandType<?, ?>> types) {
+    Map<String, CommandType<?, ?>> byName = new TreeMap<>();
+    types.forEach(type -> byName.put(type.name(), type));
+    return bytes -> {
+      String name = header.nameIn(bytes).orElse(null);
+      if (name == null) {
+        throw new IllegalArgumentException(
+            "this service takes only CommandTypes, but the command is a plain one. If it is in the"
+                + " log, start the previous version again, and see"
+                + " docs/guide/low-level.md#switch-to-typed-commands");
+      }
+      CommandType<?, ?> type = name.isEmpty() ? TICK : byName.get(name);
+      if (type == null) {
+        throw new IllegalArgumentException(
+            "the service has no command '"
+                + name.replaceAll("[^\\w.-]", "?")
+                + "'. Add a handler on every node, or use one of "
+                + byName.keySet());
+      }
+      return type;
+    };
+  }
+}
