@@ -29,8 +29,8 @@ package io.bowline.raft;
 @FunctionalInterface
 public interface LeaderTask<C, R> {
   /**
-   * Starts a run. This method and the result's {@code close} are called on the callback executor
-   * and must not block; use {@link #onThread} for code that does.
+   * Starts a run. This method and the result's {@code close} are called on a thread of the host and
+   * must not block; use {@link #onThread} for code that does.
    *
    * @param leadership the leadership for which the task runs
    * @return ends the run when closed; not null. It is closed once, and an exception is logged

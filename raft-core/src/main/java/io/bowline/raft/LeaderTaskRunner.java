@@ -1,5 +1,7 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.runtime.exec.NodeEnvironment.Stage.LIFECYCLE;
+
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.runtime.LeaderServices;
 import io.bowline.raft.runtime.exec.Actor;
@@ -18,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * them agree. No events are queued, so a slow task skips the terms that it missed. Each task has
  * its own runner, so neither a blocked listener nor another task can keep it from being closed.
  *
- * <p>Iterations run on the callback executor, one at a time. Other threads only set volatile fields
- * and wake the runner.
+ * <p>Iterations run one at a time on the lifecycle pool, where no callback can delay them. Other
+ * threads only set volatile fields and wake the runner.
  */
 final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Service {
   private static final long SECOND = 1_000_000_000L;
@@ -35,7 +37,7 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
 
     @Override
     public CompletableFuture<Outcome<R>> propose(C command) {
-      return node.proposeInTerm(command, fencingToken);
+      return node.proposeInTerm(command, fencingToken, false);
     }
   }
 
@@ -70,7 +72,11 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
 
   LeaderTaskRunner(
       RaftNode<C, R> node, LeaderTask<C, R> task, int number, GuardedEnvironment environment) {
-    super(node.runtime().callbacks());
+    super(
+        step ->
+            environment
+                .executor(LIFECYCLE)
+                .execute(() -> environment.guard().call("a leader task", step)));
     this.node = node;
     this.task = task;
     this.name = "#" + number;
@@ -194,7 +200,7 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
               }
               // Interrupting closes the thread's channel, which may block, so avoid the timer
               // thread.
-              node.runtime().callbacks().execute(threaded::close);
+              environment.executor(LIFECYCLE).execute(threaded::close);
               interruptLater(threaded, seconds + 1);
             });
   }

@@ -189,8 +189,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /** Like {@link #propose}, but refuses the command unless this node leads the given term. */
-  CompletableFuture<Outcome<R>> proposeInTerm(C command, long term) {
-    return withEncodedCommand(command, bytes -> propose(EntryType.COMMAND, null, bytes, term));
+  CompletableFuture<Outcome<R>> proposeInTerm(C command, long term, boolean isTick) {
+    return withEncodedCommand(
+        command, bytes -> propose(EntryType.COMMAND, null, bytes, term, isTick));
   }
 
   /** Registers the state machine's timers and the leader tasks. Called before the node starts. */
@@ -198,7 +199,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
       @Nullable C tick, List<LeaderTask<C, R>> tasks, GuardedEnvironment environment) {
     if (tick != null && adapter.stateMachine() instanceof TimedStateMachine<C, R> timed) {
       runtime.addLeaderService(
-          new TickScheduler(runtime, timed::nextDeadline, term -> proposeInTerm(tick, term)));
+          new TickScheduler(runtime, timed::nextDeadline, term -> proposeInTerm(tick, term, true)));
     }
     for (LeaderTask<C, R> task : tasks) {
       int number = leaderTasksStopped.size() + 1;
@@ -235,17 +236,18 @@ public final class RaftNode<C, R> implements AutoCloseable {
 
   CompletableFuture<Outcome<R>> propose(
       EntryType type, @Nullable SessionHeader session, byte[] payload) {
-    return propose(type, session, payload, 0);
+    return propose(type, session, payload, 0, false);
   }
 
   private CompletableFuture<Outcome<R>> propose(
-      EntryType type, @Nullable SessionHeader session, byte[] payload, long requiredTerm) {
+      EntryType type, @Nullable SessionHeader session, byte[] payload, long term, boolean isTick) {
     StackSpaceProbe.require();
     Payload bytes = Payload.of(payload);
     long deadline = deadline();
     LocalProposal<R> proposal =
         new LocalProposal<>(runtime, adapter.replies(), type, session, bytes, deadline);
-    proposal.requiredTerm = requiredTerm;
+    proposal.requiredTerm = term;
+    proposal.isInternal = isTick;
     runtime.tracer().onSubmitted(proposal, proposal.outcome());
     Refusal refusal = validator.check(bytes, self);
     if (refusal == null && validator.checkLevel(bytes) != null) {

@@ -72,6 +72,17 @@ class LeaderTaskTest {
   }
 
   @Test
+  void followsTheLeadershipWhileTheCallbackExecutorIsBusy() throws Exception {
+    RaftNode<String, Long> node = open(this::record);
+    environment.paused.add(Stage.CALLBACK);
+
+    depose(node);
+    environment.advance(3 * SECOND);
+
+    assertThat(events).containsExactly("start 1", "close 1", "start 2");
+  }
+
+  @Test
   void isClosedWhenTheNodeHalts() throws Exception {
     RaftNode<String, Long> node = open(this::record);
 

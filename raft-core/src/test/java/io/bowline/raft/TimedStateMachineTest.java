@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -131,13 +132,23 @@ class TimedStateMachineTest {
   }
 
   @Test
-  void deadlineThatTicksDoNotChangeSlowsThemDownWithAWarning() throws Exception {
+  void timersFireWhileTheCallbackExecutorIsBusy() throws Exception {
+    openWithTimers(1_000, 2_000);
+    environment.paused.add(Stage.CALLBACK);
+
+    environment.advance(2 * SECOND);
+
+    assertThat(alarms.fired).containsExactly("1000", "2000");
+  }
+
+  @Test
+  void deadlineThatTicksDoNotChangeCausesAWarningButNoDelay() throws Exception {
     alarms.fires = false;
     RaftNode<String, Long> node = openWithTimers(0);
 
-    environment.advance(11 * SECOND);
+    environment.advance(3 * SECOND);
 
-    assertThat(alarms.ticks).isEqualTo(110);
+    assertThat(alarms.ticks).isEqualTo(301);
     assertThat(group.warnings).singleElement().asString().contains("overdue deadline");
     assertThat(failures(node)).singleElement().asString().startsWith("tick: ticks do not change");
 

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *       and passes it to the Raft stage if it has changed.
  *   <li>The Raft stage waits until the leader's replicated clock reaches the deadline. It uses its
  *       own timer, because the core's timer stops while the group is quiescent.
- *   <li>The callback executor proposes the tick, because the codec is user code. Only one tick is
- *       in flight at a time.
+ *   <li>A thread of the apply pool proposes the tick, because the codec is user code and the
+ *       callback executor may be busy. Only one tick is in flight at a time.
  * </ol>
  *
  * <p>Nothing here affects safety, because the state machine compares the times itself.
@@ -173,10 +173,11 @@ public final class TickScheduler implements LeaderServices.Service {
     nextTickAt = now + MIN_TICK_INTERVAL_NANOS;
     long tickTerm = term;
     long tickDeadline = deadline;
-    runtime.callbacks().execute(() -> propose(tickTerm, tickDeadline));
+    environment
+        .executor(NodeEnvironment.Stage.APPLY)
+        .execute(() -> propose(tickTerm, tickDeadline));
   }
 
-  /** Runs on the callback executor. */
   private void propose(long tickTerm, long tickDeadline) {
     CompletableFuture<? extends Outcome<?>> outcome;
     try {
@@ -206,9 +207,10 @@ public final class TickScheduler implements LeaderServices.Service {
     } else if (deadline != tickDeadline) {
       failures.clear(Work.TICK);
     } else if (++ineffectiveTicks >= MAX_TICKS_PER_DEADLINE) {
-      slowDown(
-          "ticks do not change an overdue deadline, so they slow to one per second. Make apply"
-              + " fire every timer whose deadline is at or before timeNanos()",
+      // Keep the pace, because apply may be working through many timers with one deadline.
+      warn(
+          "ticks do not change an overdue deadline. Unless very many timers share it, apply fails"
+              + " to fire a timer whose deadline is at or before timeNanos()",
           new IllegalStateException("nextDeadline keeps returning " + deadline));
     }
     advance();
@@ -216,6 +218,10 @@ public final class TickScheduler implements LeaderServices.Service {
 
   private void slowDown(String warning, Throwable cause) {
     nextTickAt = environment.nanoTime() + STUCK_INTERVAL_NANOS;
+    warn(warning, cause);
+  }
+
+  private void warn(String warning, Throwable cause) {
     failures.record(Work.TICK, warning + ": " + FailureTracker.describe(cause));
     runtime.guard().reportFailure(warning, cause);
   }

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -131,12 +132,14 @@ public final class LocalCluster<C, R> implements AutoCloseable {
   private final Path root;
   private final Set<NodeId> isolated = ConcurrentHashMap.newKeySet();
 
+  // Read without the lock, which stop holds while it waits for code that may use this cluster.
+  private final Map<NodeId, String> addresses = new ConcurrentSkipListMap<>();
+  private final Map<NodeId, RaftNode<C, R>> replicas = new ConcurrentSkipListMap<>();
+  private volatile @Nullable RaftClient<C, R> client;
+
   // Guarded by this.
-  private final Map<NodeId, String> addresses = new TreeMap<>();
   private final Map<NodeId, Node> running = new TreeMap<>();
-  private final Map<NodeId, RaftNode<C, R>> replicas = new TreeMap<>();
   private @Nullable GrpcClientTransport clientTransport;
-  private @Nullable RaftClient<C, R> client;
   private boolean closed;
 
   private LocalCluster(Service<C, R> service, Path root) {
@@ -227,12 +230,12 @@ public final class LocalCluster<C, R> implements AutoCloseable {
   }
 
   /** Returns the cluster's client, whose calls time out after one minute. Do not close it. */
-  public synchronized RaftClient<C, R> client() {
+  public RaftClient<C, R> client() {
     return Objects.requireNonNull(client);
   }
 
   /** Returns the IDs of all nodes, including stopped ones. */
-  public synchronized List<NodeId> nodes() {
+  public List<NodeId> nodes() {
     return List.copyOf(addresses.keySet());
   }
 
@@ -241,7 +244,7 @@ public final class LocalCluster<C, R> implements AutoCloseable {
    *
    * @throws IllegalArgumentException if the cluster has no such node
    */
-  public synchronized String address(NodeId id) {
+  public String address(NodeId id) {
     String address = addresses.get(id);
     if (address == null) {
       throw new IllegalArgumentException("there is no node " + id + ": pass one of " + nodes());
@@ -254,7 +257,7 @@ public final class LocalCluster<C, R> implements AutoCloseable {
    *
    * @throws IllegalStateException if the node is stopped
    */
-  public synchronized RaftNode<C, R> node(NodeId id) {
+  public RaftNode<C, R> node(NodeId id) {
     address(id);
     RaftNode<C, R> replica = replicas.get(id);
     if (replica == null) {
@@ -277,13 +280,13 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     return leader;
   }
 
-  private synchronized @Nullable NodeId findLeader() {
-    for (NodeId id : replicas.keySet()) {
-      long followers =
-          replicas.keySet().stream()
-              .filter(other -> !isolated.contains(other) && id.equals(node(other).leader()))
-              .count();
-      if (node(id).isLeader() && !isolated.contains(id) && followers > addresses.size() / 2) {
+  private @Nullable NodeId findLeader() {
+    Map<NodeId, RaftNode<C, R>> connected = new TreeMap<>(replicas);
+    connected.keySet().removeAll(isolated);
+    for (NodeId id : connected.keySet()) {
+      long followers = connected.values().stream().filter(node -> id.equals(node.leader())).count();
+      if (Objects.requireNonNull(connected.get(id)).isLeader()
+          && followers > addresses.size() / 2) {
         return id;
       }
     }

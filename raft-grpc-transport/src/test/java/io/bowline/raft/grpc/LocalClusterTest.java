@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.LeaderTask;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.Codec;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -60,6 +62,26 @@ class LocalClusterTest {
   private static long reply(Outcome<Long> outcome) {
     assertThat(outcome).isInstanceOf(Outcome.Committed.class);
     return ((Outcome.Committed<Long>) outcome).reply();
+  }
+
+  @Test
+  void leaderTaskMayUseTheClusterWhileItsNodeStops() {
+    CompletableFuture<LocalCluster<String, Long>> started = new CompletableFuture<>();
+    CompletableFuture<Void> running = new CompletableFuture<>();
+    List<Object> seen = new CopyOnWriteArrayList<>();
+    LeaderTask<String, Long> task =
+        lead -> {
+          running.complete(null);
+          return () -> seen.addAll(List.of(started.join().client(), started.join().nodes()));
+        };
+    try (var cluster = LocalCluster.start(1, node -> describe(node).whileLeader(task))) {
+      started.complete(cluster);
+      running.join();
+
+      cluster.stop(cluster.leader());
+
+      assertThat(seen).containsExactly(cluster.client(), cluster.nodes());
+    }
   }
 
   @Test

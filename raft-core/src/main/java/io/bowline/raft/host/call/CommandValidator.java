@@ -197,6 +197,7 @@ public final class CommandValidator<C> {
             refuser.accept(refusal);
           }
         };
+    recheck.isInternal = proposal.isInternal;
     refuseIfAny(runtime.read(List.of(recheck), false), refuser);
   }
 

@@ -48,7 +48,7 @@ public interface NodeEnvironment extends AutoCloseable {
     STATE,
     /** Verifies received snapshots and restores snapshots. A replica cannot serve meanwhile. */
     RESTORE,
-    /** Opens, creates and destroys the replicas in host directories. */
+    /** Opens, creates and destroys replicas in host directories; starts and ends leader tasks. */
     LIFECYCLE,
     /** Runs disk tasks that can wait: preallocating, cleaning and deleting log segments. */
     MAINTENANCE,

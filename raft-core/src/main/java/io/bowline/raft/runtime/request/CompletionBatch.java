@@ -182,7 +182,13 @@ public final class CompletionBatch {
       List<Callback> batch = new ArrayList<>(callbacks);
       callbacks.clear();
       // Submit each callback as its own task, so that one that blocks does not hold up the rest.
-      batch.forEach(callbackExecutor::execute);
+      for (Callback callback : batch) {
+        if (callback.request().isInternal) {
+          callback.run();
+        } else {
+          callbackExecutor.execute(callback);
+        }
+      }
     }
   }
 }

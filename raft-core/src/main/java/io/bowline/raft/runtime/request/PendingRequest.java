@@ -39,6 +39,12 @@ public abstract sealed class PendingRequest permits Proposal, Query {
    */
   FairShareLimiter.@Nullable Charge charge;
 
+  /**
+   * Whether only the library waits for this local request, so that its outcome need not queue
+   * behind the application's callbacks. Set before the request is queued.
+   */
+  public boolean isInternal;
+
   @SuppressWarnings("unused") // updated through STATE
   private volatile int state;
 
