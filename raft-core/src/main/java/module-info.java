@@ -51,6 +51,8 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   opens io.bowline.raft.host to
       io.bowline.raft.testkit;
+  opens io.bowline.raft.host.autopilot to
+      io.bowline.raft.testkit;
   opens io.bowline.raft.host.balance to
       io.bowline.raft.testkit;
   opens io.bowline.raft.host.call to

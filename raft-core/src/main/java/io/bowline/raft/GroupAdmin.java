@@ -2,6 +2,8 @@ package io.bowline.raft;
 
 import io.bowline.raft.host.HostCallbacks;
 import io.bowline.raft.host.ReplicaRequestSender;
+import io.bowline.raft.host.autopilot.Autopilot;
+import io.bowline.raft.host.autopilot.HostList;
 import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessage.Reply;
 import io.bowline.raft.model.FoundingId;
@@ -13,11 +15,15 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and destroys replicas of groups, on this host or on any host that shares a group with it.
@@ -38,11 +44,13 @@ import java.util.function.LongFunction;
 public final class GroupAdmin {
   private final ReplicaRequestSender requests;
   private final NodeEnvironment environment;
+  private final @Nullable Autopilot autopilot;
   private final long timeoutNanos;
 
-  GroupAdmin(ReplicaRequestSender requests, NodeEnvironment environment, Duration within) {
-    this.requests = requests;
-    this.environment = environment;
+  private GroupAdmin(RaftHost host, Duration within) {
+    this.requests = host.services.groupRequests;
+    this.environment = host.environment();
+    this.autopilot = host.services.autopilot();
     this.timeoutNanos = Math.min(TimeUnit.NANOSECONDS.convert(within), TimeUnit.DAYS.toNanos(365));
   }
 
@@ -54,7 +62,50 @@ public final class GroupAdmin {
    * @return a new instance
    */
   public static GroupAdmin of(RaftHost host, Duration timeout) {
-    return new GroupAdmin(host.services.groupRequests, host.environment(), timeout);
+    return new GroupAdmin(host, timeout);
+  }
+
+  /**
+   * Creates a group on the hosts that autopilot chooses, unless it exists already. The call first
+   * asks every host, because after a change of the list the group may live on other hosts than the
+   * chosen ones. It creates nothing while a host is silent or has another list.
+   *
+   * @param group the group ID
+   * @return the outcome for each host; safe to repeat
+   * @throws IllegalStateException if the host runs without autopilot
+   */
+  public CompletableFuture<GroupsOutcome<NodeId>> create(GroupId group) {
+    if (autopilot == null) {
+      throw new IllegalStateException("the host runs without autopilot: pass the initial members");
+    }
+    long start = environment.nanoTime();
+    HostList list = autopilot.list();
+    Map<NodeId, CompletableFuture<Reply>> found =
+        sendToAll(
+            autopilot.knownHosts(),
+            requestId -> new HostMessage.FindReplica(requestId, group, list.digest()),
+            start);
+    return allOf(found).thenCompose(ended -> createUnlessFound(group, list, found, start));
+  }
+
+  private CompletableFuture<GroupsOutcome<NodeId>> createUnlessFound(
+      GroupId group, HostList list, Map<NodeId, CompletableFuture<Reply>> found, long start) {
+    if (!allSucceeded(found)) {
+      return outcome(found);
+    }
+    Set<NodeId> voters = list.votersOf(group);
+    // Prefer a chosen host, because a replica elsewhere may have been removed.
+    for (Set<NodeId> hosts : List.of(voters, found.keySet())) {
+      for (NodeId host : hosts) {
+        Reply reply = Objects.requireNonNull(found.get(host)).join();
+        HostMessage.Created replica = reply.created();
+        // On a chosen host, a replica without a bootstrap ID is from an interrupted call.
+        if (replica != null && (replica.existingId() != null || !voters.contains(host))) {
+          return outcome(Map.of(host, check(group, host, reply, start + timeoutNanos)));
+        }
+      }
+    }
+    return create(group, list.initialMembers(voters), start);
   }
 
   /**
@@ -68,18 +119,28 @@ public final class GroupAdmin {
    * @return the outcome for each host
    */
   public CompletableFuture<GroupsOutcome<NodeId>> create(GroupId group, Membership initial) {
-    long deadline = environment.nanoTime() + timeoutNanos;
+    return create(group, initial, environment.nanoTime());
+  }
+
+  private CompletableFuture<GroupsOutcome<NodeId>> create(
+      GroupId group, Membership initial, long start) {
+    long deadline = start + timeoutNanos;
     Map<NodeId, CompletableFuture<Reply>> replies =
         sendToAll(
             initial.members().stream().map(Member::id).toList(),
-            requestId -> new HostMessage.CreateReplica(requestId, group, initial));
-    return CompletableFuture.allOf(replies.values().toArray(new CompletableFuture<?>[0]))
+            requestId -> new HostMessage.CreateReplica(requestId, group, initial),
+            start);
+    return allOf(replies)
         .thenCompose(
-            ended ->
-                outcome(
-                    replies.values().stream().allMatch(reply -> reply.join().problem().isEmpty())
-                        ? checkAll(group, replies, deadline)
-                        : replies));
+            ended -> outcome(allSucceeded(replies) ? checkAll(group, replies, deadline) : replies));
+  }
+
+  private static CompletableFuture<?> allOf(Map<NodeId, CompletableFuture<Reply>> replies) {
+    return CompletableFuture.allOf(replies.values().toArray(new CompletableFuture<?>[0]));
+  }
+
+  private static boolean allSucceeded(Map<NodeId, CompletableFuture<Reply>> completed) {
+    return completed.values().stream().allMatch(reply -> reply.join().problem().isEmpty());
   }
 
   /**
@@ -177,13 +238,17 @@ public final class GroupAdmin {
   public CompletableFuture<GroupsOutcome<NodeId>> destroy(
       GroupId group, FoundingId bootstrapId, Collection<NodeId> on) {
     return outcome(
-        sendToAll(on, requestId -> new HostMessage.DestroyReplica(requestId, group, bootstrapId)));
+        sendToAll(
+            on,
+            requestId -> new HostMessage.DestroyReplica(requestId, group, bootstrapId),
+            environment.nanoTime()));
   }
 
   private Map<NodeId, CompletableFuture<Reply>> sendToAll(
-      Collection<NodeId> hosts, LongFunction<HostMessage.Request> requestFactory) {
+      Collection<NodeId> hosts, LongFunction<HostMessage.Request> requestFactory, long start) {
     Map<NodeId, CompletableFuture<Reply>> all = new TreeMap<>();
-    hosts.forEach(other -> all.put(other, requests.send(other, requestFactory, timeoutNanos)));
+    hosts.forEach(
+        other -> all.put(other, requests.send(other, requestFactory, start, timeoutNanos)));
     return all;
   }
 

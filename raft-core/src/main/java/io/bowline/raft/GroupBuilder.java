@@ -2,6 +2,8 @@ package io.bowline.raft;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.ReplicaDirectory;
+import io.bowline.raft.host.autopilot.Autopilot;
+import io.bowline.raft.host.autopilot.HostList;
 import io.bowline.raft.host.call.CommandValidator;
 import io.bowline.raft.host.common.HostException;
 import io.bowline.raft.host.config.ConfiguredMembers;
@@ -25,6 +27,7 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.Submitter;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.NodeSetup;
+import io.bowline.raft.runtime.NodeSetup.BootstrapMode;
 import io.bowline.raft.runtime.apply.ReplicatedState;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
@@ -48,8 +51,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures and opens this host's replica of one group. Finish with {@link #bootstrap}, {@link
- * #resume}, {@link #bootstrapOrResume} or {@link #join}, which block while they open the storage.
+ * Configures and opens this host's replica of one group. Finish with {@link #open} under autopilot,
+ * and otherwise with {@link #bootstrap}, {@link #resume}, {@link #bootstrapOrResume} or {@link
+ * #join}. They block while they open the storage.
  *
  * <p>Not thread-safe.
  *
@@ -91,6 +95,7 @@ public final class GroupBuilder<C, R> {
   private final NavigableMap<Integer, Codec<?>> legacyCommands = new TreeMap<>();
   private @Nullable BiPredicate<Submitter, ? super C> admission;
   private boolean quietStart;
+  private boolean isPlaced;
   private final List<LeaderTask<C, R>> leaderTasks = new ArrayList<>();
 
   /** The tick of a {@link TimedStateMachine}, collected during validation. */
@@ -263,6 +268,37 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
+   * Opens this host's replica under {@linkplain RaftHost.Builder#autopilot autopilot}. Call it on
+   * every host, at every start. It resumes existing data. An empty replica waits until the group
+   * adds it, or until {@link RaftAdmin#bootstrap} forms the group.
+   *
+   * @return the running node
+   * @throws io.bowline.raft.model.ConfigException if the settings are invalid, or the host runs
+   *     without autopilot; it lists every problem
+   * @throws RaftException with {@link RaftException.Reason#NO_DIRECTORY} if the parent of {@link
+   *     #directory} is missing, because the volume may not be mounted; also if the storage is
+   *     locked or corrupt, or belongs to another node, group or cluster
+   */
+  public RaftNode<C, R> open() throws RaftException {
+    Autopilot autopilot = host.services.autopilot();
+    check(autopilot == null ? List.of("open() needs RaftHost.Builder.autopilot") : List.of(), null);
+    HostList list = Objects.requireNonNull(autopilot).list();
+    Membership listed = list.initialMembers(list.hosts().keySet());
+    if (directory != null) {
+      host.requireParent(directory);
+    }
+    return openOrRebuild(
+        listed,
+        () -> {
+          StoragePrecheck found = inspectStorage();
+          StorageOpener creating =
+              listed.member(host.node()) == null ? joining() : bootstrapping(listed);
+          StorageOpener opener = found.isEmpty() ? creating : resuming();
+          return open("open", found, opener, listed, BootstrapMode.ON_REQUEST);
+        });
+  }
+
+  /**
    * Creates and opens this host's replica of a new group.
    *
    * <p>Call it once on every initial member, with the same list of voters. The group serves
@@ -283,7 +319,7 @@ public final class GroupBuilder<C, R> {
       host.nodes.requireOpen();
       StoragePrecheck found = inspectStorage();
       found.requireEmptyToBootstrap();
-      return open("bootstrap", found, bootstrapping(initial), initial, false);
+      return open("bootstrap", found, bootstrapping(initial), initial, BootstrapMode.AT_ONCE);
     } catch (HostException e) {
       throw RaftException.of(e);
     }
@@ -321,7 +357,7 @@ public final class GroupBuilder<C, R> {
         () -> {
           StoragePrecheck found = inspectStorage();
           found.requireResumable();
-          return open("resume", found, resuming(), hints, false);
+          return open("resume", found, resuming(), hints, BootstrapMode.AT_ONCE);
         });
   }
 
@@ -351,7 +387,7 @@ public final class GroupBuilder<C, R> {
         () -> {
           StoragePrecheck found = inspectStorage();
           StorageOpener opener = found.isEmpty() ? bootstrapping(initial) : resuming();
-          return open("bootstrapOrResume", found, opener, initial, true);
+          return open("bootstrapOrResume", found, opener, initial, BootstrapMode.AFTER_LISTENING);
         });
   }
 
@@ -374,12 +410,15 @@ public final class GroupBuilder<C, R> {
   private RaftNode<C, R> joinOrResume() throws HostException {
     StoragePrecheck found = inspectStorage();
     found.requireJoinable();
+    StorageOpener opener = found.isEmpty() ? joining() : resuming();
+    return open("join", found, opener, null, BootstrapMode.AT_ONCE);
+  }
+
+  private StorageOpener joining() {
     Membership self = Membership.of(Member.voter(host.node(), host.address()));
-    StorageOpener joining =
-        provider ->
-            provider.join(
-                host.cluster(), group, host.node(), self, host.environment().random("incarnation"));
-    return open("join", found, found.isEmpty() ? joining : resuming(), null, false);
+    return provider ->
+        provider.join(
+            host.cluster(), group, host.node(), self, host.environment().random("incarnation"));
   }
 
   private RaftNode<C, R> openOrRebuild(
@@ -504,6 +543,12 @@ public final class GroupBuilder<C, R> {
     return this;
   }
 
+  /** Marks the group as one of a {@link GroupFactory}, whose replicas autopilot places. */
+  GroupBuilder<C, R> placed() {
+    isPlaced = true;
+    return this;
+  }
+
   private GuardedEnvironment newEnvironment() {
     return new GuardedEnvironment(host.environment(), group, host.node());
   }
@@ -529,10 +574,10 @@ public final class GroupBuilder<C, R> {
       StoragePrecheck found,
       StorageOpener opener,
       @Nullable Membership given,
-      boolean listensFirst)
+      BootstrapMode mode)
       throws HostException {
     if (factory == null) {
-      return openNode(call, found, opener, given, listensFirst);
+      return openNode(call, found, opener, given, mode);
     }
     StateMachine<C, R> machine;
     try {
@@ -548,7 +593,7 @@ public final class GroupBuilder<C, R> {
       Problems problems = new Problems("group '" + group + "'");
       checkStateMachine(problems);
       problems.throwIfAny();
-      return openNode(call, found, opener, given, listensFirst);
+      return openNode(call, found, opener, given, mode);
     } catch (HostException | RuntimeException | Error e) {
       if (!nodeRegistered) {
         RaftNode.closeStateMachine(machine, newEnvironment().guard());
@@ -567,7 +612,7 @@ public final class GroupBuilder<C, R> {
       StoragePrecheck found,
       StorageOpener opener,
       @Nullable Membership given,
-      boolean listensFirst)
+      BootstrapMode mode)
       throws HostException {
     GuardedEnvironment environment = newEnvironment();
     environment.guard().logContext().setQuietStart(quietStart);
@@ -588,12 +633,13 @@ public final class GroupBuilder<C, R> {
         RestorePrecheck.requireWholeLog(
             log, group, Objects.requireNonNull(stateMachine).getClass(), opened);
       }
+      boolean isRoot = mode == BootstrapMode.ON_REQUEST;
       ConfiguredMembers list =
-          given == null ? null : new ConfiguredMembers(group, host.node(), given);
-      if (list != null && listensFirst) {
+          given == null || isRoot ? null : new ConfiguredMembers(group, host.node(), given);
+      if (list != null && mode == BootstrapMode.AFTER_LISTENING) {
         list.requireUnchangedDuringBootstrap(opened.identity());
       }
-      node = buildNode(environment, opened, given, listensFirst);
+      node = buildNode(environment, opened, given, mode);
       node.addLeaderServices(tick, leaderTasks, environment);
       String refusal = host.nodes.add(node);
       if (refusal != null) {
@@ -605,6 +651,10 @@ public final class GroupBuilder<C, R> {
       host.services.enableComparison(group, node.runtime(), host.compareInterval);
       host.drainer.onOpening(node.runtime());
       node.runtime().start();
+      Autopilot autopilot = host.services.autopilot();
+      if (autopilot != null && (isRoot || isPlaced)) {
+        autopilot.manage(group, node.runtime(), isRoot);
+      }
       if (list != null) {
         list.logDifferences(node.runtime().membership(), node.runtime().bootstrapId() != null, log);
       }
@@ -625,7 +675,7 @@ public final class GroupBuilder<C, R> {
       GuardedEnvironment environment,
       RaftStorage opened,
       @Nullable Membership given,
-      boolean listensFirst)
+      BootstrapMode mode)
       throws HostException {
     StateMachineAdapter<C, R> adapter =
         new StateMachineAdapter<>(
@@ -651,7 +701,7 @@ public final class GroupBuilder<C, R> {
             host.metricsOf(group, environment.guard()),
             host.tracer(),
             given,
-            listensFirst,
+            mode,
             host.rebuilder.isEnabled(),
             applicationLevel,
             ReplicaDirectory.neighbourLevel(host.directories, group),

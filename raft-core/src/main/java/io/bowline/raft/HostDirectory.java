@@ -181,7 +181,7 @@ public final class HostDirectory {
     private GroupBuilder<?, ?> describe(GroupId group) {
       BlockedCallDetector.Call call = watch(group);
       try {
-        return factory.describe(host, group).storage(log.storageProvider(group));
+        return factory.describe(host, group).placed().storage(log.storageProvider(group));
       } finally {
         call.end();
       }

@@ -3,6 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.MemberStatus.Replication;
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.ServingProblem;
+import io.bowline.raft.model.AutopilotStatus;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeRole;
@@ -18,7 +19,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Builds a {@link NodeStatus} from the state of the core and the runtime. */
-record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, RaftConfig config) {
+record NodeStatusAssembler(
+    NodeRuntime runtime,
+    CoreStatus core,
+    long nowNanos,
+    RaftConfig config,
+    @Nullable AutopilotStatus autopilot) {
 
   NodeStatus status() {
     // Read the halt reason before the applied index. In the opposite order, the node could apply
@@ -65,7 +71,8 @@ record NodeStatusAssembler(NodeRuntime runtime, CoreStatus core, long nowNanos, 
         observer.applicationLevel(),
         config,
         runtime.comparator().differences(),
-        runtime.guard().failures().current().stream().map(this::failure).toList());
+        runtime.guard().failures().current().stream().map(this::failure).toList(),
+        Optional.ofNullable(autopilot));
   }
 
   private ServiceStatus.Failure failure(FailureTracker.Failure failure) {

@@ -1,5 +1,7 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.autopilot.Autopilot;
+import io.bowline.raft.host.autopilot.BootstrapCall;
 import io.bowline.raft.host.config.MemberChangeValidator;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.CatchUp;
@@ -155,7 +157,7 @@ public final class RaftAdmin {
    * @return an object that sends its requests from this node's host
    */
   public GroupAdmin groups() {
-    return node.groupAdmin(timeoutOrDefault());
+    return GroupAdmin.of(node.host(), timeoutOrDefault());
   }
 
   /**
@@ -228,6 +230,31 @@ public final class RaftAdmin {
   public CompletableFuture<Done> members() {
     StackSpaceProbe.require();
     return node.membershipRequests.request();
+  }
+
+  /**
+   * Forms a new group under autopilot. Call it once, on the listed host with the lowest ID, after
+   * every listed host has called {@link GroupBuilder#open}. Repeating it is harmless while any
+   * listed host has the group's data. If all have lost it, the call forms a new, empty group.
+   *
+   * @return {@link Done} once this replica belongs to a group. On another host, the call is refused
+   *     with {@link Reason#NOT_LEADER}, which names the right one. After the timeout, the outcome
+   *     is {@link MembershipOutcome.Unknown} and names the missing hosts. The permission to form a
+   *     group ends with the call, also if it is cancelled
+   */
+  public CompletableFuture<MembershipOutcome> bootstrap() {
+    StackSpaceProbe.require();
+    RaftHost host = node.host();
+    Autopilot autopilot = host.services.autopilot();
+    if (autopilot == null || node.autopilotStatus() == null) {
+      return CompletableFuture.completedFuture(
+          new Refused(Reason.INVALID, "the group does not run under autopilot on this host"));
+    }
+    long nanos =
+        Math.min(TimeUnit.NANOSECONDS.convert(timeoutOrDefault()), TimeUnit.DAYS.toNanos(365));
+    CompletableFuture<MembershipOutcome> call =
+        BootstrapCall.start(autopilot, runtime, host.environment(), nanos);
+    return host.services.callbacks("bootstrap").deliver(call, () -> call.cancel(false));
   }
 
   /**
@@ -395,7 +422,13 @@ public final class RaftAdmin {
         .adminRequests()
         .changeMembers(
             new AdminRequests.MembershipRequest(
-                all, expectedIndex, force, timeoutOrDefault().toNanos(), maxCatchUpBytes, progress),
+                all,
+                expectedIndex,
+                force,
+                timeoutOrDefault().toNanos(),
+                maxCatchUpBytes,
+                progress,
+                false),
             result::complete);
     return result;
   }

@@ -12,6 +12,8 @@ import io.bowline.raft.host.MultiGroupServices;
 import io.bowline.raft.host.ReplicaDirectory;
 import io.bowline.raft.host.ReplicaRequestHandler;
 import io.bowline.raft.host.StoredReplicas;
+import io.bowline.raft.host.autopilot.Autopilot;
+import io.bowline.raft.host.autopilot.HostList;
 import io.bowline.raft.host.common.HostException;
 import io.bowline.raft.host.rebuild.DirectoryRebuilder;
 import io.bowline.raft.host.rebuild.HostDirectoryLayout;
@@ -63,17 +65,18 @@ import org.slf4j.Logger;
  *     RaftHost.builder()
  *         .cluster(ClusterId.of("shop"))
  *         .node(NodeId.of("n1"))
+ *         .autopilot(AutopilotConfig.of("n1=host1:7101, n2=host2:7101, n3=host3:7101"))
  *         .transport(GrpcTransport.builder().listen("host1:7101").tls(tls).build())
  *         .open();
  * Runtime.getRuntime().addShutdownHook(new Thread(host::close));
  *
- * // Use resume() instead of bootstrap() on every later start.
+ * // The group forms after one call of node.admin().bootstrap(), or of 'bowline admin bootstrap'.
  * RaftNode<String, Long> node =
  *     host.group(GroupId.of("visits"), new Visits())
  *         .commands(Codec.utf8())
  *         .replies(Codec.int64())
  *         .directory(Path.of("data", "visits"))
- *         .bootstrap(Membership.parse("n1=host1:7101, n2=host2:7101, n3=host3:7101"));
+ *         .open();
  * }</pre>
  *
  * <p>Thread-safe.
@@ -135,12 +138,11 @@ public final class RaftHost implements AutoCloseable {
             (guard, sender) -> new ReplicaRequestHandler(node, nodes, directories, guard, sender));
     this.rebuilder =
         new DirectoryRebuilder(
-            node,
-            environment,
-            log,
-            services.replacements,
-            new StoredReplicas(nodes, directories),
-            builder.rebuildWait);
+            node, environment, log, services.replacements, storedReplicas(), builder.rebuildWait());
+  }
+
+  private StoredReplicas storedReplicas() {
+    return new StoredReplicas(nodes, directories, services.requestGuard);
   }
 
   /**
@@ -184,8 +186,9 @@ public final class RaftHost implements AutoCloseable {
    * Opens or creates a directory in which many groups share one log, and blocks while that log is
    * read. A host may have several, for example one per disk.
    *
-   * <p>Use this method for the first start only, and {@link #resumeDirectory} afterwards. If the
-   * disk is not mounted, this method finds no data and silently creates an empty directory.
+   * <p>Under autopilot, call it at every start, before {@link GroupBuilder#open}; the path's parent
+   * must then exist. Otherwise use it for the first start only, and {@link #resumeDirectory}
+   * afterwards, because it silently creates an empty directory if the disk is not mounted.
    *
    * @param path a directory that only this host uses
    * @param options the options of the shared log; its blocks are always aligned to 4096 bytes
@@ -196,7 +199,30 @@ public final class RaftHost implements AutoCloseable {
    */
   public HostDirectory directory(Path path, StorageOptions options, GroupFactory factory)
       throws RaftException {
+    if (services.autopilot() != null) {
+      requireParent(path);
+    }
     return openOrRebuild(path, options, () -> HostDirectory.open(this, path, options, factory));
+  }
+
+  /**
+   * Refuses a directory whose parent is missing. After a wrong mount path is rolled out, autopilot
+   * would otherwise replace each host's replicas with ones on a temporary disk.
+   */
+  void requireParent(Path directory) throws RaftException {
+    Path parent = directory.getParent();
+    try {
+      if (parent != null && !environment.disk().exists(parent)) {
+        throw RaftException.of(
+            new HostException(
+                HostException.Reason.NO_DIRECTORY,
+                parent
+                    + " does not exist, and autopilot creates only the directory inside it. Check"
+                    + " that the volume is mounted there; on a first start, create it"));
+      }
+    } catch (IOException e) {
+      throw new RaftException(parent + " cannot be read: " + e.getMessage(), e);
+    }
   }
 
   /**
@@ -296,7 +322,7 @@ public final class RaftHost implements AutoCloseable {
         environment,
         transport,
         services,
-        new StoredReplicas(nodes, directories),
+        storedReplicas(),
         peers,
         selection,
         timeout,
@@ -347,6 +373,22 @@ public final class RaftHost implements AutoCloseable {
    */
   public boolean isDrained() {
     return drainer.isDrained();
+  }
+
+  /**
+   * Pauses or resumes autopilot on all hosts, which learn of it from this one within about a
+   * second. A change that has started still finishes. The hosts remind each other of a pause, so it
+   * outlasts a rolling restart, but it is not stored. Safe to repeat.
+   *
+   * @param paused true to pause, false to resume
+   * @throws IllegalStateException if the host runs without autopilot
+   */
+  public void setAutopilotPaused(boolean paused) {
+    Autopilot autopilot = services.autopilot();
+    if (autopilot == null) {
+      throw new IllegalStateException("host " + node + " runs without autopilot");
+    }
+    autopilot.setPaused(paused);
   }
 
   /**
@@ -466,7 +508,12 @@ public final class RaftHost implements AutoCloseable {
     private @Nullable Duration quiesceAfter;
     private long cacheBytes = 256 << 20;
     private boolean balancingEnabled;
-    private @Nullable Duration rebuildWait;
+    private @Nullable AutopilotConfig autopilot;
+
+    /** Null unless set. The default depends on {@link #autopilot}. */
+    private @Nullable Boolean rebuilds;
+
+    private Duration maxRebuildWait = Duration.ofMinutes(1);
     private long scrubBytesPerSecond = 4 << 20;
     private Duration scrubPause = Duration.ofSeconds(10);
     private Duration compareInterval = Duration.ofMinutes(1);
@@ -667,6 +714,39 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * Enables autopilot for the groups that {@link GroupBuilder#open} opens, and for those of a
+     * {@link GroupFactory}. It also turns on {@link #rebuildFromPeers()} by default, and requires a
+     * transport that supports host messages.
+     *
+     * @param config the same on all hosts
+     * @return this builder
+     */
+    public Builder autopilot(AutopilotConfig config) {
+      autopilot = Objects.requireNonNull(config, "config");
+      return this;
+    }
+
+    /**
+     * Turns {@link #rebuildFromPeers(Duration)} on or off.
+     *
+     * @param enabled by default true under autopilot, and otherwise false
+     * @return this builder
+     */
+    public Builder rebuildFromPeers(boolean enabled) {
+      rebuilds = enabled;
+      return this;
+    }
+
+    void disableRebuildByDefault() {
+      rebuilds = Objects.requireNonNullElse(rebuilds, false);
+    }
+
+    /** Returns how long an open waits for a rebuild, or null if rebuilding is off. */
+    private @Nullable Duration rebuildWait() {
+      return Objects.requireNonNullElse(rebuilds, autopilot != null) ? maxRebuildWait : null;
+    }
+
+    /**
      * Like {@link #rebuildFromPeers(Duration)}, with a wait of one minute.
      *
      * @return this builder
@@ -677,7 +757,8 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Lets this host rebuild a corrupt directory from its peers instead of refusing to open it. Off
-     * by default. Enable it on every host; it requires a transport that supports host messages.
+     * by default, except under autopilot. Enable it on every host; it requires a transport that
+     * supports host messages.
      *
      * <p>If a {@link HostDirectory} or a {@link GroupBuilder#directory} fails a checksum twice, the
      * call that opens it waits until each of its groups has a leader with a quorum of the other
@@ -694,8 +775,8 @@ public final class RaftHost implements AutoCloseable {
      * @return this builder
      */
     public Builder rebuildFromPeers(Duration maxWait) {
-      rebuildWait = Objects.requireNonNull(maxWait, "maxWait");
-      return this;
+      maxRebuildWait = Objects.requireNonNull(maxWait, "maxWait");
+      return rebuildFromPeers(true);
     }
 
     /**
@@ -727,12 +808,17 @@ public final class RaftHost implements AutoCloseable {
       }
       problems.within("scrubPause", scrubPause, Duration.ofMillis(1), Duration.ofDays(30));
       problems.within("compareInterval", compareInterval, Duration.ZERO, Duration.ofMinutes(1));
+      Duration rebuildWait = rebuildWait();
       if (rebuildWait != null) {
         problems.within("rebuildFromPeers", rebuildWait, Duration.ZERO, Duration.ofDays(1));
-        problems.unless(
-            transport == null || transport.supportsHostMessages(),
-            "rebuildFromPeers requires a transport that supports host messages, such as GrpcTransport");
       }
+      problems.unless(
+          (rebuildWait == null && autopilot == null)
+              || transport == null
+              || transport.supportsHostMessages(),
+          "%s requires a transport that supports host messages, such as GrpcTransport",
+          autopilot == null ? "rebuildFromPeers" : "autopilot");
+      HostList hosts = autopilot == null ? null : autopilot.settings.check(problems);
       MultiGroupServices.check(
           problems, quiesceAfter, cacheBytes, balancingEnabled ? transport : null);
       problems.unless(
@@ -767,6 +853,18 @@ public final class RaftHost implements AutoCloseable {
         host.scrubber.start();
         if (rebuildWait != null) {
           host.services.replacements.startAnnouncing();
+        }
+        if (autopilot != null && hosts != null) {
+          host.services.startAutopilot(
+              new Autopilot(
+                  self,
+                  autopilot.settings,
+                  hosts,
+                  nodeEnvironment,
+                  hostTransport,
+                  host.services,
+                  host.services.replacements,
+                  host.storedReplicas()));
         }
         opened = true;
         return host;

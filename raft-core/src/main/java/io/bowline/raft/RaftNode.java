@@ -3,6 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
+import io.bowline.raft.host.autopilot.Autopilot;
 import io.bowline.raft.host.call.ClientRequestBatch;
 import io.bowline.raft.host.call.CommandValidator;
 import io.bowline.raft.host.call.LocalAppliedIndexWatch;
@@ -16,6 +17,7 @@ import io.bowline.raft.host.call.UserCodeRefusals;
 import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.AutopilotStatus;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.CommandType;
@@ -122,7 +124,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
         new StatusRequests<>(
             runtime,
             core ->
-                new NodeStatusAssembler(runtime, core, host.environment().nanoTime(), config)
+                new NodeStatusAssembler(
+                        runtime, core, host.environment().nanoTime(), config, autopilotStatus())
                     .status());
     this.membershipRequests =
         new StatusRequests<>(
@@ -582,8 +585,13 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return replica;
   }
 
-  GroupAdmin groupAdmin(Duration within) {
-    return new GroupAdmin(host.services.groupRequests, host.environment(), within);
+  RaftHost host() {
+    return host;
+  }
+
+  @Nullable AutopilotStatus autopilotStatus() {
+    Autopilot autopilot = host.services.autopilot();
+    return autopilot == null ? null : autopilot.status(group, runtime);
   }
 
   /**

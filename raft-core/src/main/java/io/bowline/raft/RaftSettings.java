@@ -163,10 +163,37 @@ public final class RaftSettings {
       hostSetters.add(RaftHost.Builder::balanceLeaders);
     }
     Optional<Duration> rebuildWait = reader.duration("rebuild-wait");
-    if (reader.flag("rebuild-from-peers").orElse(false)) {
+    Optional<Boolean> rebuilds = reader.flag("rebuild-from-peers");
+    Optional<AutopilotConfig> autopilot = readAutopilot(reader);
+    setOnHost(autopilot, RaftHost.Builder::autopilot);
+    if (rebuilds.orElse(autopilot.isPresent())) {
       hostSetters.add(
           host -> rebuildWait.ifPresentOrElse(host::rebuildFromPeers, host::rebuildFromPeers));
+    } else if (rebuilds.isPresent()) {
+      hostSetters.add(RaftHost.Builder::disableRebuildByDefault);
     }
+  }
+
+  private static Optional<AutopilotConfig> readAutopilot(PropertyReader reader) {
+    Optional<AutopilotConfig> fixed = reader.read("autopilot.hosts", AutopilotConfig::of);
+    Optional<AutopilotConfig> watched =
+        reader.read(
+            "autopilot.hosts-file",
+            path -> {
+              if (fixed.isPresent()) {
+                throw new IllegalArgumentException(
+                    "bowline.autopilot.hosts is set too: remove one");
+              }
+              return AutopilotConfig.watching(Path.of(path));
+            });
+    int voters = reader.count("autopilot.voters").orElse(0);
+    int level = reader.count("autopilot.feature-level").orElse(0);
+    boolean bootstrap = reader.flag("autopilot.bootstrap").orElse(false);
+    Optional<Duration> dropAfter = reader.duration("autopilot.drop-after");
+    return fixed
+        .or(() -> watched)
+        .map(config -> config.withVoters(voters).withFeatureLevel(level).withBootstrap(bootstrap))
+        .map(config -> dropAfter.map(config::withDropAfter).orElse(config));
   }
 
   private <T> void setOnHost(Optional<T> value, BiConsumer<RaftHost.Builder, T> setter) {

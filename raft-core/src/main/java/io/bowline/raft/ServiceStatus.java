@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.model.AutopilotStatus;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Refusal;
 import java.time.Duration;
@@ -23,6 +24,7 @@ import java.util.Optional;
  *     description of the difference (docs/operations/diverged.md)
  * @param failures the background work whose latest attempt failed, oldest first; the node may serve
  *     nevertheless (docs/operations/health.md)
+ * @param autopilot what autopilot will do next; empty if it does not manage this replica
  */
 public record ServiceStatus(
     Optional<String> trouble,
@@ -33,9 +35,10 @@ public record ServiceStatus(
     int applicationLevel,
     RaftConfig config,
     Map<NodeId, String> divergedFrom,
-    List<Failure> failures) {
+    List<Failure> failures,
+    Optional<AutopilotStatus> autopilot) {
   /**
-   * Creates the status of a replica without failing work.
+   * Creates the status of a replica without failing work or autopilot.
    *
    * @param trouble why the node is not serving; empty while it is healthy
    * @param sessions the number of open sessions
@@ -64,7 +67,8 @@ public record ServiceStatus(
         applicationLevel,
         config,
         divergedFrom,
-        List.of());
+        List.of(),
+        Optional.empty());
   }
 
   /**

@@ -194,7 +194,15 @@ class ArchitectureTest {
   @ArchTest
   static void hostPackagesDependInOneDirection(JavaClasses classes) {
     requireOrder(
-        classes, RAFT + ".host", ".common", ".config", ".call", ".balance", ".rebuild", "");
+        classes,
+        RAFT + ".host",
+        ".common",
+        ".config",
+        ".call",
+        ".balance",
+        ".rebuild",
+        ".autopilot",
+        "");
   }
 
   private static void requireOrder(JavaClasses classes, String parent, String... order) {

@@ -29,6 +29,10 @@ import org.jspecify.annotations.Nullable;
  * can disable single rules.
  */
 public class BootstrapProtocol {
+  /** The status of a replica that waits for {@link #onPermissionGranted}. */
+  public static final String AWAITS_PERMISSION =
+      "autopilot forms a group only on request. If the group is new, run 'bowline admin bootstrap'";
+
   private final NodeId self;
   private final Membership initialMembers;
   private final long listenUntilNanos;
@@ -48,6 +52,9 @@ public class BootstrapProtocol {
   private @Nullable NodeId duplicateId;
   private long lastHelloNumber;
   private long nowNanos;
+
+  /** The permissions in force. The first member creates a record only while there is one. */
+  private int permissions = 1;
 
   /**
    * Creates the protocol state when a replica starts.
@@ -119,6 +126,19 @@ public class BootstrapProtocol {
     return isComplete()
         && theirs.founding().isComplete()
         && BootstrapRecords.same(theirs.founding().record(), state.founding().record());
+  }
+
+  /** Adds a permission to create a record, until a matching {@link #onPermissionEnded}. */
+  public List<BootstrapEffect> onPermissionGranted() {
+    permissions++;
+    List<BootstrapEffect> effects = new ArrayList<>();
+    maybeWriteNextState(effects);
+    return effects;
+  }
+
+  /** Ends a permission. Autopilot ends the initial one before {@link #start}. */
+  public void onPermissionEnded() {
+    permissions--;
   }
 
   /** Starts the protocol. Must be the first input. */
@@ -255,7 +275,8 @@ public class BootstrapProtocol {
   /** Captures the progress cheaply. Any thread may use the result to build the {@link #status}. */
   public Supplier<FoundingStatus> captureStatus() {
     BootstrapStatusReporter reporter =
-        new BootstrapStatusReporter(state.founding(), connected, duplicateId, exclusionReason);
+        new BootstrapStatusReporter(
+            state.founding(), connected, duplicateId, exclusionReason, permissions > 0);
     for (Member member : initialMembers.members()) {
       if (!member.id().equals(self)) {
         reporter.addPeer(member.id(), peerState(member.id()));
@@ -402,9 +423,12 @@ public class BootstrapProtocol {
 
   /**
    * Builds the group's first membership from the members' handshake replies, or returns null if a
-   * reply is missing (identity.md rule 2).
+   * reply or the permission is missing (identity.md rule 2).
    */
   final @Nullable Membership createRecord() {
+    if (permissions == 0) {
+      return null;
+    }
     List<Member> members = new ArrayList<>();
     // Never exceed the requested level, because a higher one would prevent a rollback.
     int level = initialMembers.settings().featureLevel();

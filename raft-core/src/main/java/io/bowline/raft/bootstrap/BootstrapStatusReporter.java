@@ -15,6 +15,7 @@ final class BootstrapStatusReporter implements Supplier<FoundingStatus> {
   private final ConnectedReplicas connected;
   private final @Nullable NodeId duplicateId;
   private final @Nullable String exclusionReason;
+  private final boolean isPermitted;
   private final List<PeerSnapshot> peers = new ArrayList<>();
 
   private record PeerSnapshot(
@@ -25,7 +26,9 @@ final class BootstrapStatusReporter implements Supplier<FoundingStatus> {
       Founding own,
       ConnectedReplicas connected,
       @Nullable NodeId duplicateId,
-      @Nullable String exclusionReason) {
+      @Nullable String exclusionReason,
+      boolean isPermitted) {
+    this.isPermitted = isPermitted;
     this.own = own;
     this.connected = connected.copy();
     this.duplicateId = duplicateId;
@@ -41,6 +44,8 @@ final class BootstrapStatusReporter implements Supplier<FoundingStatus> {
     String stopped = exclusionReason;
     if (stopped == null && duplicateId != null) {
       stopped = "two replicas use node ID " + duplicateId + ": " + connected.addresses(duplicateId);
+    } else if (stopped == null && !isPermitted && own.state() == Founding.State.FRESH) {
+      stopped = BootstrapProtocol.AWAITS_PERMISSION;
     }
     return new FoundingStatus(
         own.state(), own.id(), peers.stream().map(this::peerStatus).toList(), stopped);

@@ -43,7 +43,7 @@ final class RejectionMessages {
         + theirs.address()
         + " completed bootstrap "
         + theirs.founding().id()
-        + " without this replica, which serves no requests until it is added"
+        + " without this replica, which serves no requests until autopilot or an operator adds it"
         + RUNBOOK_HINT;
   }
 

@@ -68,6 +68,7 @@ public sealed interface Input {
    * @param force whether to skip the checks that the new voters are caught up and reachable
    * @param withinNanos the caller's timeout
    * @param withinBytes limit on the bytes sent to a learner while it catches up
+   * @param allowsReturn whether a learner that the change takes out may be added again
    */
   record ChangeMembers(
       long ticket,
@@ -75,7 +76,8 @@ public sealed interface Input {
       boolean force,
       long withinNanos,
       long withinBytes,
-      List<MemberChange> changes)
+      List<MemberChange> changes,
+      boolean allowsReturn)
       implements Input {}
 
   /**

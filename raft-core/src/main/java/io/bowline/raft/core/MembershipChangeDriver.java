@@ -9,6 +9,7 @@ import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.MembershipOutcome.Unknown;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Peer;
 import java.util.ArrayList;
 import java.util.List;
@@ -212,7 +213,12 @@ final class MembershipChangeDriver {
       } else if (next.beginsWithLearners()
           || pending.request().force()
           || keepsGroupAvailable(pending, next)) {
-        append(next.next(nextIndex(), pending.nextStep(next.isOneStep())), time);
+        Origin origin = pending.nextStep(next.isOneStep());
+        append(
+            pending.request().allowsReturn()
+                ? next.nextAllowingReturn(nextIndex(), origin)
+                : next.next(nextIndex(), origin),
+            time);
         return true;
       }
     }

@@ -145,6 +145,12 @@ final class ReconfigurationPlanner {
     return new Membership(members, settings, removed(current, members, index), origin);
   }
 
+  /** Like {@link #next}, but records no removal, so that the learners that leave may return. */
+  Membership nextAllowingReturn(long index, Origin origin) {
+    Membership next = next(index, origin);
+    return new Membership(next.members(), next.settings(), current.removed(), origin);
+  }
+
   /**
    * Adds the new voters as learners, replacing any learner that an earlier attempt left under the
    * same ID.

@@ -1,5 +1,6 @@
 package io.bowline.raft.host;
 
+import io.bowline.raft.host.autopilot.Autopilot;
 import io.bowline.raft.host.balance.LeaderBalanceAgent;
 import io.bowline.raft.host.balance.LocalLeadershipReporter;
 import io.bowline.raft.host.common.HostMessage;
@@ -65,6 +66,7 @@ public final class MultiGroupServices implements HostMessageSender {
   private final @Nullable Duration quiesceAfter;
   private final OpenGroups openGroups;
   private volatile @Nullable LeaderBalanceAgent balancing;
+  private volatile @Nullable Autopilot autopilot;
   private volatile boolean lastSendFailed; // suppresses repeated warnings until a send succeeds
 
   public MultiGroupServices(
@@ -111,6 +113,16 @@ public final class MultiGroupServices implements HostMessageSender {
     problems.unless(
         balancing == null || balancing.supportsHostMessages(),
         "balanceLeaders requires a transport that supports host messages, such as GrpcTransport");
+  }
+
+  public void startAutopilot(Autopilot created) {
+    autopilot = created;
+    created.start();
+  }
+
+  /** Returns null unless the host runs with autopilot. */
+  public @Nullable Autopilot autopilot() {
+    return autopilot;
   }
 
   public void startBalancing() {
@@ -187,6 +199,13 @@ public final class MultiGroupServices implements HostMessageSender {
       heartbeats.onProbe(from, roll);
     } else if (message instanceof HostMessage.ProbeReply answer) {
       heartbeats.onProbeReply(from, answer);
+    } else if (message instanceof HostMessage.HostReport
+        || message instanceof HostMessage.Invitation
+        || message instanceof HostMessage.FindReplica) {
+      Autopilot pilot = autopilot;
+      if (pilot != null) {
+        pilot.onMessage(from, message);
+      }
     } else if (message instanceof HostMessage.Request request) {
       requestHandler.onPlainRequest(from, request);
     } else if (message instanceof HostMessage.Guarded guarded) {
@@ -226,6 +245,10 @@ public final class MultiGroupServices implements HostMessageSender {
     LeaderBalanceAgent balancer = balancing;
     if (balancer != null) {
       balancer.stop();
+    }
+    Autopilot pilot = autopilot;
+    if (pilot != null) {
+      pilot.stop();
     }
     groupRequests.stop();
     replacements.stop();

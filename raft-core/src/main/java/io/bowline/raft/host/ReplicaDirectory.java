@@ -94,6 +94,7 @@ public final class ReplicaDirectory {
 
   private final Set<PacedGroupOpener> openers = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
+  private volatile boolean isResumed;
 
   /**
    * Reads the directory's journal of destroyed replicas. {@code directories} is the host's live
@@ -137,7 +138,17 @@ public final class ReplicaDirectory {
 
   /** Opens the stored groups that are not open yet, and returns the result for each. */
   public Map<GroupId, CompletableFuture<String>> resumeAll(IntConsumer progress) {
-    return openPaced(groups(), application::resume, progress);
+    Map<GroupId, CompletableFuture<String>> all =
+        openPaced(groups(), application::resume, progress);
+    var unused =
+        CompletableFuture.allOf(all.values().toArray(new CompletableFuture<?>[0]))
+            .thenRun(() -> isResumed = true);
+    return all;
+  }
+
+  /** Whether a call of {@link #resumeAll} has finished. */
+  boolean isResumed() {
+    return isResumed;
   }
 
   /**
@@ -382,18 +393,24 @@ public final class ReplicaDirectory {
    * delete its own data. Fails if the replica has a different bootstrap ID, because it then belongs
    * to another group with the same name.
    *
+   * @param bootstrapId null to erase the replica only if it has joined no group
    * @param incarnation the storage ID of the replica to erase; if null, nothing is erased, and only
    *     the unfinished cleanup of an earlier destroy request is run
    */
   public CompletableFuture<String> destroy(
-      GroupId group, FoundingId bootstrapId, @Nullable Incarnation incarnation) {
+      GroupId group, @Nullable FoundingId bootstrapId, @Nullable Incarnation incarnation) {
     String other = reasonNotToDestroy(group, bootstrapId);
     return closeAndRun(
         group,
         other == null ? openGroups.replica(group) : null,
         () -> {
-          if (other != null) {
-            throw new HostException(DESTROY_REFUSED + other);
+          // Check again, because the replica may have joined a group before it closed.
+          String reason = other != null ? other : reasonNotToDestroy(group, bootstrapId);
+          if (reason != null) {
+            if (other == null && !isOpen(group)) {
+              application.resume(group, false);
+            }
+            throw new HostException(DESTROY_REFUSED + reason);
           }
           if (incarnation != null && incarnation.equals(incarnation(group))) {
             log.runWithReserve(() -> journal.begin(group, incarnation));
@@ -464,7 +481,7 @@ public final class ReplicaDirectory {
     }
   }
 
-  private @Nullable String reasonNotToDestroy(GroupId group, FoundingId expected) {
+  private @Nullable String reasonNotToDestroy(GroupId group, @Nullable FoundingId expected) {
     if (!holds(group)) {
       return isOpen(group)
           ? "the host's replica of group '" + group + "' is not stored in a host directory"
@@ -472,7 +489,7 @@ public final class ReplicaDirectory {
     }
     try {
       Founding found = log.storageProvider(group).owner().founding();
-      return found.isComplete() && !expected.equals(found.id())
+      return found.isComplete() && !Objects.equals(expected, found.id())
           ? "the host's replica of group '"
               + group
               + "' has bootstrap ID "

@@ -117,6 +117,15 @@ public final class ReplicaRequestSender {
    */
   public CompletableFuture<HostMessage.Reply> send(
       NodeId host, LongFunction<HostMessage.Request> request, long timeoutNanos) {
+    return send(host, request, environment.nanoTime(), timeoutNanos);
+  }
+
+  /** Sends a request of a call that started earlier. Its age and its timeout count from then. */
+  public CompletableFuture<HostMessage.Reply> send(
+      NodeId host,
+      LongFunction<HostMessage.Request> request,
+      long startedNanos,
+      long timeoutNanos) {
     long id;
     Pending pending;
     synchronized (this) {
@@ -124,7 +133,7 @@ public final class ReplicaRequestSender {
         return CompletableFuture.completedFuture(new HostMessage.Reply(0, CLOSED));
       }
       id = (GUARDED_TAG << Integer.SIZE) | Integer.toUnsignedLong(++sequence);
-      pending = new Pending(host, request.apply(id), environment.nanoTime(), timeoutNanos);
+      pending = new Pending(host, request.apply(id), startedNanos, timeoutNanos);
       pendingById.put(id, pending);
     }
     var unused = pending.reply.thenRun(() -> forget(id));
@@ -152,7 +161,7 @@ public final class ReplicaRequestSender {
       fail(pending, describeTimeout(pending));
       return;
     }
-    if (!(pending.request instanceof HostMessage.CheckReplica)) {
+    if (pending.request.changesReplica()) {
       sender.send(pending.host, guarded(pending));
     }
     sender.send(pending.host, pending.request);

@@ -1,8 +1,9 @@
 package io.bowline.raft.host;
 
+import io.bowline.raft.host.autopilot.ReplicaStore;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
-import io.bowline.raft.host.rebuild.ReplicaReplacer;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import java.util.List;
@@ -10,9 +11,10 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Finds and creates a host's replicas for a {@link ReplicaReplacer}. Thread-safe. */
-public record StoredReplicas(OpenGroups open, List<ReplicaDirectory> directories)
-    implements ReplicaReplacer.LocalReplicas {
+/** Finds, creates and destroys a host's replicas, for replacements and autopilot. Thread-safe. */
+public record StoredReplicas(
+    OpenGroups open, List<ReplicaDirectory> directories, ReplicaRequestGuard guard)
+    implements ReplicaStore {
   @Override
   public @Nullable Incarnation incarnation(GroupId group) {
     Replica node = open.replica(group);
@@ -36,5 +38,31 @@ public record StoredReplicas(OpenGroups open, List<ReplicaDirectory> directories
     return directory.describeOperation(group) != null
         ? CompletableFuture.completedFuture("another operation on the group is in progress")
         : directory.createReplica(group, null);
+  }
+
+  @Override
+  public boolean exists() {
+    return !directories.isEmpty();
+  }
+
+  @Override
+  public boolean isResumed() {
+    return exists() && directories.stream().allMatch(ReplicaDirectory::isResumed);
+  }
+
+  @Override
+  public void refuseEarlierRequests(GroupId group) {
+    guard.recordChange(group);
+  }
+
+  @Override
+  public CompletableFuture<String> destroy(
+      GroupId group, @Nullable FoundingId bootstrapId, Incarnation incarnation) {
+    ReplicaDirectory directory = ReplicaRequestHandler.directoryFor(directories, group);
+    return directory == null
+            || directory.describeOperation(group) != null
+            || !incarnation.equals(incarnation(group))
+        ? CompletableFuture.completedFuture("another operation on the group has intervened")
+        : directory.destroy(group, bootstrapId, incarnation);
   }
 }

@@ -75,8 +75,8 @@ public record FoundingStatus(
       return "bootstrap complete, id " + founding;
     }
     if (state == Founding.State.JOINING) {
-      return "joining: waiting for the group to add this node. A rebuild or replace-host does that "
-          + "automatically; otherwise add the node, or replace the member that has its ID";
+      return "joining: waiting for the group to add this node. Autopilot, a rebuild or "
+          + "replace-host does that automatically; otherwise add the node, or replace the member that has its ID";
     }
     if (stopped != null) {
       return "bootstrap not complete: " + stopped;

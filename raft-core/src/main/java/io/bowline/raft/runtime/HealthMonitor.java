@@ -97,6 +97,10 @@ final class HealthMonitor {
         && member.role().votesOutgoing();
   }
 
+  void setHostReplacing(boolean active) {
+    health.setHostReplacing(active);
+  }
+
   void setContradicted(boolean active) {
     health.setContradicted(active);
   }

@@ -62,7 +62,6 @@ import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.runtime.request.ReadTracker;
 import io.bowline.raft.runtime.request.WatchRegistry;
 import io.bowline.raft.runtime.scrub.ReplicaRepairer;
-import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.transport.DirectoryState;
@@ -145,7 +144,7 @@ public final class NodeRuntime {
     NodeId self = setup.core().self();
     RuntimeConfig config = setup.config();
     Transport transport = setup.transport();
-    Membership initial = initialMembership(storage.identity());
+    Membership initial = initialMembership();
 
     // Create the components that report events and status.
     this.observer = newObserver();
@@ -456,11 +455,10 @@ public final class NodeRuntime {
   }
 
   /** The bootstrap membership if bootstrap has completed, otherwise the configured members. */
-  private static Membership initialMembership(Identity identity) {
-    Membership bootstrapped = identity.founding().record();
-    return identity.founding().isComplete() && bootstrapped != null
-        ? bootstrapped
-        : identity.list();
+  private Membership initialMembership() {
+    Founding founding = storage.identity().founding();
+    Membership bootstrapped = founding.record();
+    return founding.isComplete() && bootstrapped != null ? bootstrapped : setup.initialMembers();
   }
 
   // ---- startup
@@ -630,6 +628,20 @@ public final class NodeRuntime {
   /** The receiver of the transport's handshake events. */
   public HandshakeHandler handshakes() {
     return handshake;
+  }
+
+  /** Lets this replica propose a new group under autopilot, until the returned action runs. */
+  public Runnable permitBootstrap() {
+    return handshake.permitBootstrap();
+  }
+
+  /** Makes the node unready while its host may have to replace the replicas of other groups. */
+  public void setHostReplacing(boolean active) {
+    mailbox.execute(() -> health.setHostReplacing(active));
+  }
+
+  public NodeMetrics metrics() {
+    return metrics;
   }
 
   // ---- actions that involve more than one stage

@@ -2,6 +2,7 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.bootstrap.BootstrapProtocol;
 import io.bowline.raft.core.CoreConfig;
+import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Tracer;
@@ -24,8 +25,6 @@ import org.jspecify.annotations.Nullable;
  * @param storage open storage, which the node closes when it stops
  * @param tracer null if tracing is disabled
  * @param hints a membership with alternative addresses for the members, or null
- * @param listensFirst whether a sole initial member waits for contact from an existing group before
- *     it bootstraps a new one (identity.md rule 10)
  * @param rebuildsFromPeers whether a corrupt database may be replaced without an operator
  * @param applicationLevel the highest application level that the user's code supports
  * @param neighbourLevel gives the lowest feature level of the other groups in the same directory
@@ -43,13 +42,40 @@ public record NodeSetup(
     NodeMetrics metrics,
     @Nullable Tracer tracer,
     @Nullable Membership hints,
-    boolean listensFirst,
+    BootstrapMode bootstrapMode,
     boolean rebuildsFromPeers,
     int applicationLevel,
     IntSupplier neighbourLevel,
     ReceiveBudget receiveBudget,
     PendingRequestBudget requestBudget,
     @Nullable HostResources hostResources) {
+
+  /** The ways in which a replica without a bootstrap record takes part in forming its group. */
+  public enum BootstrapMode {
+    AT_ONCE,
+    /**
+     * A sole initial member first waits for contact from an existing group (identity.md rule 10).
+     */
+    AFTER_LISTENING,
+    /** Under autopilot: only with a permission, and with the hints as the initial members. */
+    ON_REQUEST
+  }
+
+  /**
+   * Returns the initial members with which this replica bootstraps. Under autopilot, the list may
+   * have changed since the storage was created. A replica without a record has promised nothing, so
+   * it uses the new list. One that has written a record must keep to that record's members, because
+   * others may have completed it.
+   */
+  Membership initialMembers() {
+    Identity identity = storage.identity();
+    Founding founding = identity.founding();
+    if (bootstrapMode != BootstrapMode.ON_REQUEST || founding.mayHaveLog()) {
+      return identity.list();
+    }
+    Membership list = founding.record() != null ? founding.record() : hints;
+    return list != null && list.member(core.self()) != null ? list : identity.list();
+  }
 
   /**
    * Creates the protocol by which the initial members agree on the group's first membership. It is
@@ -58,17 +84,31 @@ public record NodeSetup(
    */
   BootstrapProtocol newBootstrapProtocol() {
     Identity identity = storage.identity();
+    Membership members = initialMembers();
+    Founding founding = identity.founding();
+    if (bootstrapMode == BootstrapMode.ON_REQUEST && founding.record() == null) {
+      founding = members.equals(hints) ? Founding.FRESH : Founding.JOINING;
+    }
     DirectoryState state =
         new DirectoryState(
             identity.incarnation(),
             identity.current(),
-            identity.founding(),
-            identity.list().listHash(),
+            founding,
+            members.listHash(),
             Membership.FEATURE_LEVEL,
             applicationLevel,
             transport.address());
-    long timeout = core.electionTimeoutNanos();
-    return new BootstrapProtocol(
-        core.self(), state, identity.list(), listensFirst, environment.nanoTime(), timeout);
+    BootstrapProtocol protocol =
+        new BootstrapProtocol(
+            core.self(),
+            state,
+            members,
+            bootstrapMode == BootstrapMode.AFTER_LISTENING,
+            environment.nanoTime(),
+            core.electionTimeoutNanos());
+    if (bootstrapMode == BootstrapMode.ON_REQUEST) {
+      protocol.onPermissionEnded();
+    }
+    return protocol;
   }
 }

@@ -141,7 +141,7 @@ public final class ManuallySteppedNode {
             new NodeMetrics(metrics, guarded.guard()),
             null,
             null,
-            false,
+            NodeSetup.BootstrapMode.AT_ONCE,
             false,
             1,
             () -> Integer.MAX_VALUE,

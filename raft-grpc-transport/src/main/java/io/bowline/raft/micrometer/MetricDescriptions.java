@@ -10,6 +10,10 @@ final class MetricDescriptions {
               "bowline.founding.complete", "1 if this node has completed bootstrap, otherwise 0"),
           Map.entry("bowline.serving", "1 if the node is healthy, otherwise 0"),
           Map.entry("bowline.failing.work", "Kinds of background work whose latest attempt failed"),
+          Map.entry(
+              "bowline.autopilot.actions.total", "Steps that autopilot has finished, by action"),
+          Map.entry(
+              "bowline.autopilot.blocked", "1 if autopilot's next step cannot start, otherwise 0"),
           Map.entry("bowline.leader.known", "1 if the node knows a leader, otherwise 0"),
           Map.entry("bowline.leading", "1 if the node is the leader, otherwise 0"),
           Map.entry("bowline.term", "Current term"),

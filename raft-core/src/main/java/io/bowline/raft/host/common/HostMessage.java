@@ -63,6 +63,11 @@ public sealed interface HostMessage {
     default boolean isJoin() {
       return this instanceof CreateReplica create && create.initial() == null;
     }
+
+    /** Whether this request changes a replica, and so must be {@link Guarded}. */
+    default boolean changesReplica() {
+      return this instanceof CreateReplica || this instanceof DestroyReplica;
+    }
   }
 
   /**
@@ -86,6 +91,14 @@ public sealed interface HostMessage {
    * @param needsLeader whether the replica must also know a leader
    */
   record CheckReplica(long requestId, GroupId group, boolean needsLeader) implements Request {}
+
+  /**
+   * Asks whether the receiver stores a replica of the group. If so, the reply has a {@link
+   * Created}.
+   *
+   * @param digest identifies the sender's list of hosts, which the receiver's must equal
+   */
+  record FindReplica(long requestId, GroupId group, long digest) implements Request {}
 
   /** Tells the sender of a {@link Request} why it has no {@link Reply} yet. */
   record InProgress(long requestId, String reason) implements HostMessage {}
@@ -176,4 +189,33 @@ public sealed interface HostMessage {
 
   /** Asks a leader to replace the sender's lost replica with the one that the sender now runs. */
   record ReplaceReplica(Nonce nonce, GroupId group, Incarnation lost) implements Replacement {}
+
+  /**
+   * The report that a host under autopilot sends to the others once a second.
+   *
+   * @param address the address that its transport advertises
+   * @param digest identifies its list of hosts
+   * @param pauseCount how often autopilot was paused or resumed
+   * @param acceptsReplicas whether it would follow an {@link Invitation} now
+   */
+  record HostReport(
+      String address,
+      long digest,
+      long pauseCount,
+      boolean acceptsReplicas,
+      List<Applicant> applicants)
+      implements HostMessage {
+    public static final int MAX_APPLICANTS = 64;
+
+    /** Returns the host's application to the group, or null if it makes none. */
+    public @Nullable Applicant applicant(GroupId group) {
+      return applicants.stream().filter(one -> one.group().equals(group)).findFirst().orElse(null);
+    }
+  }
+
+  /** A replica that knows no leader, and asks to be made a member in case it is none. */
+  record Applicant(GroupId group, Incarnation incarnation, @Nullable FoundingId bootstrapId) {}
+
+  /** A leader's request to create an empty replica of a placed group, which then applies. */
+  record Invitation(GroupId group) implements HostMessage {}
 }

@@ -51,6 +51,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>Hashes of a replica: group, bootstrap ID, incarnation (16), ID of its state since the last
  *       start or restore (8), application level (4), flag (1) and optional state index (8), version
  *       (4) and hash (8); per window of replies: first index, last index, hash.
+ *   <li>Autopilot's report: digest, pause count, address, whether it accepts replicas (1); per
+ *       applicant: group, incarnation (16), flag (1) and optional bootstrap ID.
+ *   <li>Invitation to create a replica: group.
+ *   <li>Find a replica: request ID, digest, group.
  * </ol>
  *
  * <p>Older releases omit and ignore the fields after the error text of kind 8 and after the
@@ -163,6 +167,23 @@ public final class HostMessageCodec {
       writeHeader(out, 17);
       out.writeUTF(hashes.group().value());
       write(out, hashes.report());
+    } else if (message instanceof HostMessage.HostReport report) {
+      writeHeader(out, 18, report.digest(), report.pauseCount());
+      out.writeUTF(report.address());
+      out.writeBoolean(report.acceptsReplicas());
+      for (HostMessage.Applicant applicant : report.applicants()) {
+        out.writeUTF(applicant.group().value());
+        out.writeLong(applicant.incarnation().high());
+        out.writeLong(applicant.incarnation().low());
+        out.writeBoolean(applicant.bootstrapId() != null);
+        writeBootstrapId(out, applicant.bootstrapId());
+      }
+    } else if (message instanceof HostMessage.Invitation invitation) {
+      writeHeader(out, 19);
+      out.writeUTF(invitation.group().value());
+    } else if (message instanceof HostMessage.FindReplica find) {
+      writeHeader(out, 20, find.requestId(), find.digest());
+      out.writeUTF(find.group().value());
     } else {
       throw new AssertionError("the codec has no encoding for the host message " + message);
     }
@@ -282,8 +303,33 @@ public final class HostMessageCodec {
           new HostMessage.CheckReplica(in.readLong(), GroupId.of(in.readUTF()), in.readBoolean());
       case 16 -> new HostMessage.InProgress(in.readLong(), in.readUTF());
       case 17 -> new HostMessage.Hashes(GroupId.of(in.readUTF()), hashReport(in));
+      case 18 -> hostReport(in);
+      case 19 -> new HostMessage.Invitation(GroupId.of(in.readUTF()));
+      case 20 -> findReplica(in);
       default -> null;
     };
+  }
+
+  private static HostMessage findReplica(DataInputStream in) throws IOException {
+    long requestId = in.readLong();
+    long digest = in.readLong();
+    return new HostMessage.FindReplica(requestId, GroupId.of(in.readUTF()), digest);
+  }
+
+  private static HostMessage hostReport(DataInputStream in) throws IOException {
+    long digest = in.readLong();
+    long pauseCount = in.readLong();
+    String address = in.readUTF();
+    boolean acceptsReplicas = in.readBoolean();
+    List<HostMessage.Applicant> applicants = new ArrayList<>();
+    while (in.available() > 0 && applicants.size() < HostMessage.HostReport.MAX_APPLICANTS) {
+      applicants.add(
+          new HostMessage.Applicant(
+              GroupId.of(in.readUTF()),
+              new Incarnation(in.readLong(), in.readLong()),
+              in.readBoolean() ? new FoundingId(in.readLong(), in.readLong()) : null));
+    }
+    return new HostMessage.HostReport(address, digest, pauseCount, acceptsReplicas, applicants);
   }
 
   private static HostMessage.MembershipReport report(DataInputStream in) throws IOException {

@@ -10,15 +10,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
 
-/** Reads a properties file in any of the encodings in which common editors save it. */
+/** Reads a file of settings in any of the encodings in which common editors save it. */
 public final class PropertiesFile {
   private static final int MAX_BYTES = 1 << 20;
 
   private PropertiesFile() {}
 
-  public static Properties read(Path file) throws IOException {
+  /** Returns the text of the file, without a byte order mark. */
+  public static String readText(Path file) throws IOException {
     if (Files.isDirectory(file)) {
-      throw new IOException(file + " is a directory: give the path of a properties file");
+      throw new IOException(file + " is a directory: give the path of a file");
     }
     byte[] bytes;
     try (InputStream in = Files.newInputStream(file)) {
@@ -31,6 +32,11 @@ public final class PropertiesFile {
     if (text.indexOf('\0') >= 0) {
       throw new IOException(file + " contains NUL bytes: save it as UTF-8 text");
     }
+    return text;
+  }
+
+  public static Properties read(Path file) throws IOException {
+    String text = readText(file);
     Properties properties = new Properties();
     try {
       properties.load(new StringReader(text));

@@ -5,6 +5,7 @@ import io.bowline.raft.host.common.HostMessage.MembershipReport;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -250,6 +251,18 @@ public final class MembershipPoll {
     }
     boolean hasQuorum = claim.report().hasQuorum() && claim.report().index() == newest.index();
     return new GroupReport(newest.membership(), claim.leader(), hasQuorum, bootstrapId);
+  }
+
+  /**
+   * Returns whether a leader with a confirmed quorum lists the replica as removed. Mere absence
+   * from a membership proves nothing, and without a quorum the replica may be needed for recovery.
+   */
+  public boolean provesRemoval(GroupId group, FoundingId bootstrapId, Incarnation replica) {
+    GroupReport report = reports().get(group);
+    return report != null
+        && report.hasQuorum()
+        && bootstrapId.equals(report.bootstrapId())
+        && report.membership().removedAt(replica).isPresent();
   }
 
   /** Returns and forgets the reason why the group's leader last refused a replacement. */

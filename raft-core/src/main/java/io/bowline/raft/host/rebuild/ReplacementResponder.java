@@ -165,7 +165,8 @@ final class ReplacementResponder {
                 false,
                 CHANGE_TIMEOUT_NANOS,
                 Long.MAX_VALUE,
-                progress -> {}),
+                progress -> {},
+                false),
             outcome -> {
               groupsBeingChanged.remove(request.group());
               sendReport(from, request.nonce(), replica, 0, false, problem(outcome));

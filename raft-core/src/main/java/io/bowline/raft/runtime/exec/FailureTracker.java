@@ -44,6 +44,10 @@ public final class FailureTracker {
     REPAIR,
     /** Replacing this replica's lost predecessor. */
     REPLACEMENT,
+    /** Reading autopilot's list of hosts. */
+    HOST_LIST,
+    /** Replacing the replicas of placed groups that this host has lost. */
+    PLACEMENT,
     /** Reading entries to apply them. */
     LOG_READ,
     /** Freeing the disk space of compacted entries. */

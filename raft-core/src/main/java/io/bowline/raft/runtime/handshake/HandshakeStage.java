@@ -186,6 +186,21 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     tasks.clear();
   }
 
+  /** Permits the creation of a bootstrap record, until the returned action runs, once. */
+  public Runnable permitBootstrap() {
+    post(
+        () -> {
+          protocol.perform(bootstrap.onPermissionGranted());
+          publishStatus();
+        });
+    return () ->
+        post(
+            () -> {
+              bootstrap.onPermissionEnded();
+              publishStatus();
+            });
+  }
+
   public FoundingStatus bootstrapStatus() {
     return status.get();
   }

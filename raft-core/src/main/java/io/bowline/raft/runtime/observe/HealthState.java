@@ -22,7 +22,7 @@ public final class HealthState {
     APPLY_STUCK("a call of the state machine has not returned within an election timeout"),
     COMMIT_STALLED("the leader cannot replicate its entries to a quorum"),
     BEHIND("the node has not yet applied the entries that were committed when it started"),
-    REPLACING("the replica that this node replaces is still a voter; finish the replacement");
+    REPLACING("a lost replica of this node, or under autopilot of its host, may still be a voter");
 
     private final String description;
 
@@ -65,6 +65,7 @@ public final class HealthState {
   private boolean commitStalled;
   private boolean caughtUp;
   private boolean replacing;
+  private boolean hostReplacing;
 
   /**
    * Creates the health state. A log write or the state machine counts as stalled after {@code
@@ -133,6 +134,11 @@ public final class HealthState {
     replacing = active;
   }
 
+  /** Records whether the same may be true in one of the host's placed groups. */
+  public void setHostReplacing(boolean active) {
+    hostReplacing = active;
+  }
+
   /** Whether the apply stage is stuck, even if another problem takes precedence. */
   public boolean isApplyStuck(long nowNanos) {
     return apply.isStuck(nowNanos, stallTimeoutNanos);
@@ -172,7 +178,7 @@ public final class HealthState {
     if (!caughtUp) {
       return Problem.BEHIND;
     }
-    return replacing ? Problem.REPLACING : null;
+    return replacing || hostReplacing ? Problem.REPLACING : null;
   }
 
   /** The next time at which a stall could be detected, or {@link DeadlineTimer#NEVER}. */

@@ -134,6 +134,14 @@ public final class NodeMetrics {
     add("bowline.elections.total", count);
   }
 
+  public void countAutopilotActions(String action, int count) {
+    add("bowline.autopilot.actions.total", "action", action, count);
+  }
+
+  public void setAutopilotBlocked(boolean blocked) {
+    set("bowline.autopilot.blocked", blocked ? 1 : 0);
+  }
+
   // ---- requests
 
   public void countAppendedProposals(int count) {

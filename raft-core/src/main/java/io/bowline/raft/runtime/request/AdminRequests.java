@@ -43,6 +43,7 @@ public final class AdminRequests {
    *
    * @param readIndex index of the membership that the change is based on; empty for the current one
    * @param progress receives catch-up progress on the callback executor
+   * @param allowsReturn whether a learner that the change takes out may be added again
    */
   public record MembershipRequest(
       List<MemberChange> changes,
@@ -50,7 +51,8 @@ public final class AdminRequests {
       boolean force,
       long withinNanos,
       long withinBytes,
-      Consumer<CatchUp> progress) {}
+      Consumer<CatchUp> progress,
+      boolean allowsReturn) {}
 
   /**
    * A membership change, cancellation or leadership transfer that is queued for the node's event
@@ -193,7 +195,8 @@ public final class AdminRequests {
         parameters.force(),
         parameters.withinNanos(),
         parameters.withinBytes(),
-        parameters.changes());
+        parameters.changes(),
+        parameters.allowsReturn());
   }
 
   /** Reports a new member's catch-up progress. Reports are dropped if the callback falls behind. */

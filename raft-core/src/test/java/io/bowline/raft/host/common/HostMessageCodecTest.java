@@ -68,6 +68,16 @@ class HostMessageCodecTest {
           new HostMessage.Reply(2, "", new HostMessage.Created(null)),
           new HostMessage.Reply(2, "", new HostMessage.Created(new FoundingId(5, 6))),
           new HostMessage.ReplaceReplica(NONCE, GROUP, new Incarnation(5, 6)),
+          new HostMessage.HostReport(
+              "host:1",
+              7,
+              3,
+              true,
+              List.of(
+                  new HostMessage.Applicant(GROUP, new Incarnation(5, 6), null),
+                  new HostMessage.Applicant(GROUP, new Incarnation(5, 6), new FoundingId(1, 2)))),
+          new HostMessage.Invitation(GROUP),
+          new HostMessage.FindReplica(4, GROUP, 7),
           new HostMessage.Reply(2, "no"));
 
   private static HostMessage hashes(HashReport.@Nullable State state, int windows) {

@@ -44,7 +44,7 @@ class AdminRequestsTest {
   private void submitChange(AdminRequests at, MemberChange change) {
     at.changeMembers(
         new AdminRequests.MembershipRequest(
-            List.of(change), OptionalLong.empty(), false, SECOND, 1 << 20, progress::add),
+            List.of(change), OptionalLong.empty(), false, SECOND, 1 << 20, progress::add, false),
         outcomes::add);
   }
 

@@ -1,0 +1,47 @@
+package io.bowline.raft.host.autopilot;
+
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Problems;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+
+/** The values of an {@code AutopilotConfig}, which documents them. */
+public record AutopilotSettings(
+    String sourceName,
+    Callable<String> source,
+    int voters,
+    int featureLevel,
+    boolean bootstrap,
+    Duration dropAfter) {
+
+  /** Validates the settings. Returns the first list of hosts, or null if that is invalid. */
+  public @Nullable HostList check(Problems problems) {
+    if (voters != 0) {
+      problems.within("autopilot voters", voters, HostList.MIN_HOSTS, HostList.MAX_HOSTS);
+    }
+    if (featureLevel != 0) {
+      problems.within("autopilot featureLevel", featureLevel, 1, Membership.FEATURE_LEVEL);
+    }
+    problems.within("autopilot dropAfter", dropAfter, Duration.ofSeconds(1), Duration.ofDays(365));
+    try {
+      return read();
+    } catch (IllegalArgumentException e) {
+      problems.unless(false, "%s", e.getMessage());
+      return null;
+    }
+  }
+
+  /**
+   * Reads the list. Blocks, and throws {@link IllegalArgumentException} if there is no valid one.
+   */
+  HostList read() {
+    String text;
+    try {
+      text = source.call().replace("\uFEFF", "");
+    } catch (Exception e) {
+      throw new IllegalArgumentException("cannot read the list of hosts: " + e, e);
+    }
+    return new HostList(HostList.parse(sourceName, text), voters, featureLevel);
+  }
+}

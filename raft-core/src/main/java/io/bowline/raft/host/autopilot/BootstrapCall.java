@@ -1,0 +1,71 @@
+package io.bowline.raft.host.autopilot;
+
+import io.bowline.raft.bootstrap.BootstrapProtocol;
+import io.bowline.raft.model.FoundingStatus;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.MembershipOutcome.Reason;
+import io.bowline.raft.model.MembershipOutcome.Refused;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.NodeRuntime;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import java.util.Collections;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One call of {@code RaftAdmin.bootstrap}. It permits the bootstrap while it waits for it. The
+ * permission is never stored, because empty disks cannot tell a first start from a total loss.
+ */
+public final class BootstrapCall {
+  private static final long CHECK_INTERVAL_NANOS = 50_000_000L;
+
+  private final NodeRuntime runtime;
+  private final NodeEnvironment environment;
+  private final long deadlineNanos;
+  private final CompletableFuture<MembershipOutcome> result = new CompletableFuture<>();
+
+  private BootstrapCall(NodeRuntime runtime, NodeEnvironment environment, long timeoutNanos) {
+    this.runtime = runtime;
+    this.environment = environment;
+    this.deadlineNanos = environment.nanoTime() + timeoutNanos;
+  }
+
+  /** Starts the call. Its future completes on any thread, and cancelling it ends the permission. */
+  public static CompletableFuture<MembershipOutcome> start(
+      Autopilot host, NodeRuntime runtime, NodeEnvironment environment, long timeoutNanos) {
+    NodeId first = Collections.min(host.list().hosts().keySet());
+    if (runtime.bootstrapId() == null && !first.equals(host.self)) {
+      return CompletableFuture.completedFuture(
+          new Refused(Reason.NOT_LEADER, "only the first host bootstraps: ask " + first, first));
+    }
+    BootstrapCall call = new BootstrapCall(runtime, environment, timeoutNanos);
+    Runnable endPermission = runtime.permitBootstrap();
+    CompletableFuture<?> unused = call.result.whenComplete((end, cancelled) -> endPermission.run());
+    // A closed host has no timers, so the checks would not notice.
+    unused = runtime.logClosed().thenRun(() -> call.giveUp("the node has stopped"));
+    call.check();
+    return call.result;
+  }
+
+  private void check() {
+    FoundingStatus status = runtime.bootstrapStatus();
+    String stopped = status.stopped();
+    if (runtime.bootstrapId() != null) {
+      runtime.statusOnRaftStage(
+          core ->
+              result.complete(
+                  new MembershipOutcome.Done(
+                      core.committed().id().index(), core.committed().membership())));
+    } else if (stopped != null && !stopped.equals(BootstrapProtocol.AWAITS_PERMISSION)) {
+      result.complete(new Refused(Reason.NOT_SERVED, stopped));
+    } else if (environment.nanoTime() - deadlineNanos >= 0) {
+      giveUp(status.text());
+    } else if (!result.isDone()) {
+      Runnable unused =
+          environment.schedule(environment.nanoTime() + CHECK_INTERVAL_NANOS, this::check);
+    }
+  }
+
+  private void giveUp(String reason) {
+    result.complete(new MembershipOutcome.Unknown(0, reason));
+  }
+}

@@ -1,0 +1,290 @@
+package io.bowline.raft.host.autopilot;
+
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.core.ServingProblem;
+import io.bowline.raft.host.autopilot.AutopilotPlanner.Action;
+import io.bowline.raft.host.autopilot.AutopilotPlanner.Step;
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.AutopilotStatus;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingStatus;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.runtime.NodeRuntime;
+import io.bowline.raft.runtime.request.AdminRequests;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs autopilot for one replica. While the replica leads, this class takes the steps that {@link
+ * AutopilotPlanner} returns, one at a time. Each is an ordinary membership change, which is never
+ * forced, and is conditional on the membership from which it was planned.
+ *
+ * <p>Owned by {@link Autopilot}. Any thread may call {@link #status}.
+ */
+final class GroupController {
+  private static final GuardedLogger LOG = GuardedLogger.of(GroupController.class);
+
+  /** Short, because a pending change blocks all others. A learner catches up regardless. */
+  private static final long CHANGE_TIMEOUT_NANOS = 10_000_000_000L;
+
+  private static final long BACKOFF_NANOS = 5_000_000_000L;
+
+  /** How long an unanswered invitation counts as a move, and when it is repeated. */
+  private static final long INVITATION_NANOS = 3_000_000_000L;
+
+  private static final long INVITATION_BACKOFF_NANOS = 20_000_000_000L;
+
+  /** A step that has failed. It waits, so that it does not starve the other steps. */
+  private record Backoff(String reason, long untilNanos) {}
+
+  private record Progress(@Nullable String nextStep, @Nullable String blockedBy) {}
+
+  final GroupId group;
+  final NodeRuntime runtime;
+  final boolean isRoot;
+  private final Autopilot host;
+  private final GuardedLogger log;
+  private final Map<String, Backoff> backoffs = new LinkedHashMap<>();
+  private final Map<Member, Long> silentSinceNanos = new LinkedHashMap<>();
+
+  /** Whether a request for the core's status or a membership change is outstanding. */
+  private boolean isBusy;
+
+  private long invitedUntilNanos;
+
+  /** The membership and list for which there was last nothing to do. Saves work in idle groups. */
+  private List<Object> settledInputs = List.of();
+
+  private volatile Progress progress = new Progress(null, null);
+
+  GroupController(Autopilot host, GroupId group, NodeRuntime runtime, boolean isRoot) {
+    this.host = host;
+    this.group = group;
+    this.runtime = runtime;
+    this.isRoot = isRoot;
+    this.log = LOG.withContext(host.self, group);
+    this.invitedUntilNanos = host.now();
+    if (isRoot) {
+      // An alert cannot see the first increase of a counter that did not exist before.
+      runtime.metrics().countAutopilotActions(tag(Action.REPLACE), 0);
+    }
+  }
+
+  AutopilotStatus status() {
+    Progress now = progress;
+    return new AutopilotStatus(
+        List.copyOf(host.list().votersOf(group)),
+        host.isPaused(),
+        host.settings.bootstrap(),
+        Optional.ofNullable(now.nextStep()),
+        Optional.ofNullable(now.blockedBy()));
+  }
+
+  /** Returns the request to be made a member, or null if this replica needs none. */
+  HostMessage.@Nullable Applicant application() {
+    boolean applies = isRoot ? runtime.view().leader() == null : runtime.bootstrapId() == null;
+    return applies && runtime.removedAt().isEmpty() && !runtime.lifecycle().isStopping()
+        ? new HostMessage.Applicant(group, runtime.observer().incarnation(), runtime.bootstrapId())
+        : null;
+  }
+
+  /** Whether this replica leads a placed group, and has invited a host or is filling a replica. */
+  boolean isMoving() {
+    return !isRoot
+        && leads()
+        && (host.now() - invitedUntilNanos < 0
+            || runtime.membership().members().stream()
+                .anyMatch(
+                    member ->
+                        member.role() != Member.Role.VOTER
+                            && host.hosts.reports().containsKey(member.id())));
+  }
+
+  private boolean leads() {
+    return runtime.view().role() == NodeRole.LEADER;
+  }
+
+  /** Plans again, and takes the next step if there is one. Does not wake a quiescent group. */
+  void check() {
+    if (!leads()) {
+      silentSinceNanos.clear();
+      backoffs.clear();
+      settledInputs = List.of();
+      describeWaiting();
+      return;
+    }
+    Membership membership = runtime.membership();
+    List<Object> inputs = List.of(membership, host.list(), host.reportsVersion());
+    if (isBusy || inputs.equals(settledInputs)) {
+      return;
+    }
+    // If no step is due even with every member unreachable, the core need not be asked.
+    if (plan(membership, member -> ServingProblem.UNREACHABLE).isEmpty()) {
+      settledInputs = inputs;
+      silentSinceNanos.clear();
+      publish(null, null);
+    } else {
+      isBusy = true;
+      runtime.statusOnRaftStage(core -> host.execute(() -> onStatus(core)));
+    }
+  }
+
+  private void describeWaiting() {
+    FoundingStatus bootstrap = runtime.bootstrapStatus();
+    if (runtime.removedAt().isPresent() && isRoot) {
+      publish("join the group", "this replica was removed: restart with an empty directory");
+    } else if (runtime.removedAt().isPresent()) {
+      publish("destroy this removed replica", "no leader has confirmed its quorum yet");
+    } else if (bootstrap.state() == Founding.State.COMPLETE) {
+      publish(null, null);
+    } else {
+      Set<NodeId> initial = new TreeSet<>(List.of(host.self));
+      bootstrap.others().forEach(other -> initial.add(other.id()));
+      boolean isOutdated =
+          isRoot && initial.size() > 1 && !initial.equals(host.list().hosts().keySet());
+      publish(
+          "form or join the group",
+          bootstrap.text()
+              + (isOutdated ? ". To bootstrap with the new list of hosts, restart this host" : ""));
+    }
+  }
+
+  private List<Step> plan(
+      Membership membership, Function<Member, @Nullable ServingProblem> problem) {
+    long limit = host.settings.dropAfter().toNanos();
+    long now = host.now();
+    return AutopilotPlanner.plan(
+        host.list(),
+        new AutopilotPlanner.View(
+            group,
+            isRoot,
+            runtime.bootstrapId(),
+            membership,
+            problem,
+            member -> now - silentSinceNanos.getOrDefault(member, now) >= limit,
+            host.hosts.reports(),
+            host.hosts::disagreement));
+  }
+
+  private void onStatus(CoreStatus core) {
+    isBusy = false;
+    Membership membership = core.effective();
+    if (!leads() || core.role() != NodeRole.LEADER) {
+      return;
+    } else if (membership.isJoint() || core.membershipIndex() != core.committed().id().index()) {
+      publish("finish the membership change at index " + core.membershipIndex(), null);
+      return;
+    }
+    List<Member> silent =
+        membership.members().stream()
+            .filter(member -> problem(core, member) == ServingProblem.UNREACHABLE)
+            .toList();
+    silentSinceNanos.keySet().retainAll(silent);
+    silent.forEach(member -> silentSinceNanos.putIfAbsent(member, host.now()));
+    backoffs.values().removeIf(backoff -> host.now() - backoff.untilNanos() >= 0);
+
+    List<Step> steps = plan(membership, member -> problem(core, member));
+    Step next = steps.stream().filter(step -> obstacle(step) == null).findFirst().orElse(null);
+    if (next != null) {
+      start(next, core.membershipIndex());
+    } else if (steps.isEmpty()) {
+      publish(null, null);
+    } else {
+      publish(steps.get(0).description(), obstacle(steps.get(0)));
+    }
+  }
+
+  private static @Nullable ServingProblem problem(CoreStatus core, Member member) {
+    for (CoreStatus.Replication peer : core.peers()) {
+      if (member.is(peer.to())) {
+        return peer.problem();
+      }
+    }
+    return core.leaderProblem();
+  }
+
+  private @Nullable String obstacle(Step step) {
+    Backoff backoff = backoffs.get(step.description());
+    if (host.isPaused()) {
+      return "autopilot is paused";
+    } else if (step.blockedBy() != null) {
+      return step.blockedBy();
+    } else if (backoff != null) {
+      return backoff.reason();
+    }
+    return step.action() == Action.INVITE && !isMoving() && !host.mayStartMove()
+        ? host.self + " is moving other groups first"
+        : null;
+  }
+
+  private void start(Step step, long membershipIndex) {
+    publish(step.description(), null);
+    log.info("autopilot is starting to " + step.description());
+    if (step.action() == Action.INVITE) {
+      NodeId invitee = ((MemberChange.AddLearner) step.changes().get(0)).id();
+      invitedUntilNanos = host.now() + INVITATION_NANOS;
+      backOff(step, invitee + " has not created it yet: see its log", INVITATION_BACKOFF_NANOS);
+      host.invite(invitee, this);
+      return;
+    }
+    isBusy = true;
+    runtime
+        .adminRequests()
+        .changeMembers(
+            new AdminRequests.MembershipRequest(
+                step.changes(),
+                OptionalLong.of(membershipIndex),
+                false,
+                CHANGE_TIMEOUT_NANOS,
+                Long.MAX_VALUE,
+                catchUp -> {},
+                step.action() == Action.DROP),
+            outcome -> host.execute(() -> onOutcome(step, outcome)));
+  }
+
+  private void onOutcome(Step step, MembershipOutcome outcome) {
+    isBusy = false;
+    if (outcome instanceof MembershipOutcome.Done done) {
+      log.info("autopilot has finished: " + step.description(), "index", done.index());
+      runtime.metrics().countAutopilotActions(tag(step.action()), 1);
+      if (step.action() == Action.VOTERS) {
+        invitedUntilNanos = host.now();
+      }
+      check();
+    } else if (outcome instanceof MembershipOutcome.Refused refused
+        && refused.reason() != MembershipOutcome.Reason.NOT_CAUGHT_UP) {
+      log.info("autopilot cannot yet " + step.description() + ": " + refused.message());
+      backOff(step, refused.message(), BACKOFF_NANOS);
+    }
+  }
+
+  private void backOff(Step step, String reason, long nanos) {
+    backoffs.put(step.description(), new Backoff(reason, host.now() + nanos));
+  }
+
+  private static String tag(Action action) {
+    return action.name().toLowerCase(Locale.ROOT);
+  }
+
+  private void publish(@Nullable String nextStep, @Nullable String blockedBy) {
+    if ((blockedBy == null) != (progress.blockedBy() == null)) {
+      runtime.metrics().setAutopilotBlocked(blockedBy != null);
+    }
+    progress = new Progress(nextStep, blockedBy);
+  }
+}

@@ -1,0 +1,261 @@
+package io.bowline.raft.host.autopilot;
+
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.rebuild.MembershipPoll;
+import io.bowline.raft.host.rebuild.ReplacementService;
+import io.bowline.raft.host.rebuild.ReplicaReplacer;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.HostReplacement;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates and destroys this host's replicas of placed groups.
+ *
+ * <ul>
+ *   <li>It creates an empty replica when a leader invites this host, and when a peer's membership
+ *       lists a replica that this host has lost.
+ *   <li>It destroys a replica when a leader proves that the replica was removed. It also destroys a
+ *       replica that it created itself and that never joined, because that one holds no data.
+ * </ul>
+ *
+ * <p>Owned by {@link Autopilot}.
+ */
+final class PlacedReplicas implements ReplicaReplacer.LocalReplicas {
+  private static final GuardedLogger LOG = GuardedLogger.of(PlacedReplicas.class);
+  private static final long SEARCH_INTERVAL_NANOS = 60_000_000_000L;
+  private static final long POLL_NANOS = 10_000_000_000L;
+  private static final int MAX_POLLS = 8;
+
+  /** A replica that this process has created, and that does not serve yet. */
+  private record Incoming(Incarnation incarnation, long createdNanos) {}
+
+  private final Autopilot host;
+  private final ReplacementService replacements;
+  private final ReplicaStore store;
+  private final Map<GroupId, Incoming> incoming = new TreeMap<>();
+  private final Set<GroupId> beingCreated = new ConcurrentSkipListSet<>();
+  private final Map<GroupId, MembershipPoll> polls = new TreeMap<>();
+
+  /** Since when each replica has known no leader, or when its last poll began. */
+  private final Map<GroupId, Long> leaderlessSinceNanos = new TreeMap<>();
+
+  private boolean isSearching;
+  private long nextSearchNanos;
+  private volatile boolean hasReplacedAll;
+
+  PlacedReplicas(Autopilot host, ReplacementService replacements, ReplicaStore store) {
+    this.host = host;
+    this.replacements = replacements;
+    this.store = store;
+    this.nextSearchNanos = host.now();
+  }
+
+  /**
+   * Whether this process has yet to find that its placed groups have all their replicas here. Until
+   * then the host is not ready, so that an orchestrator stops no other host. Thread-safe.
+   */
+  boolean mayHaveLostReplicas() {
+    return store.exists() && !hasReplacedAll;
+  }
+
+  boolean isIncoming(GroupId group) {
+    return incoming.containsKey(group);
+  }
+
+  boolean acceptsReplicas() {
+    return store.isResumed()
+        && incoming.size() + beingCreated.size() < ReplicaReplacer.MAX_CONCURRENT;
+  }
+
+  void onInvitation(GroupId group) {
+    if (acceptsReplicas()
+        && host.list().votersOf(group).contains(host.self)
+        && store.incarnation(group) == null) {
+      var unused = join(group);
+    }
+  }
+
+  @Override
+  public @Nullable Incarnation incarnation(GroupId group) {
+    return store.incarnation(group);
+  }
+
+  /** Also called by the {@link ReplicaReplacer}, on its own thread. */
+  @Override
+  public CompletableFuture<String> join(GroupId group) {
+    if (host.isPaused() || !beingCreated.add(group)) {
+      return CompletableFuture.completedFuture("autopilot is paused, or is creating the replica");
+    }
+    boolean isNew = store.incarnation(group) == null;
+    CompletableFuture<String> result = store.join(group);
+    var unused = result.thenAccept(problem -> host.execute(() -> onCreated(group, isNew, problem)));
+    return result;
+  }
+
+  private void onCreated(GroupId group, boolean isNew, String problem) {
+    beingCreated.remove(group);
+    Incarnation created = store.incarnation(group);
+    report("create", group, problem);
+    if (isNew && problem.isEmpty() && created != null) {
+      incoming.put(group, new Incoming(created, host.now()));
+      host.sendReports();
+    }
+  }
+
+  /** Answers a host that is about to create a group. */
+  HostMessage find(HostMessage.FindReplica request) {
+    GroupId group = request.group();
+    if (!store.isResumed()) {
+      return new HostMessage.InProgress(request.requestId(), "the host has not called resumeAll");
+    } else if (request.digest() != host.list().digest()) {
+      return new HostMessage.InProgress(request.requestId(), "the host has another list of hosts");
+    }
+    if (!host.list().votersOf(group).contains(host.self)) {
+      // A delayed call that used an older list could otherwise form a second group here.
+      store.refuseEarlierRequests(group);
+    }
+    GroupController open = host.groups.get(group);
+    HostMessage.Created found =
+        new HostMessage.Created(open == null ? null : open.runtime.bootstrapId());
+    return new HostMessage.Reply(
+        request.requestId(), "", store.incarnation(group) == null ? null : found);
+  }
+
+  void tick() {
+    host.roots().forEach(root -> root.runtime.setHostReplacing(mayHaveLostReplicas()));
+    if (!store.isResumed()) {
+      return; // an intact replica could still look lost
+    }
+    if (!isSearching && host.now() - nextSearchNanos >= 0 && !host.roots().isEmpty()) {
+      searchForLostReplicas();
+    }
+    incoming.entrySet().removeIf(one -> hasArrivedOrIsAbandoned(one.getKey(), one.getValue()));
+    polls.entrySet().removeIf(one -> checkPoll(one.getKey(), one.getValue()));
+    startPolls();
+  }
+
+  private void searchForLostReplicas() {
+    isSearching = true;
+    nextSearchNanos = host.now() + SEARCH_INTERVAL_NANOS;
+    List<GroupId> roots = host.roots().stream().map(root -> root.group).toList();
+    var unused =
+        replacements
+            .replace(
+                null,
+                group -> !roots.contains(group),
+                host.addresses(),
+                this,
+                SEARCH_INTERVAL_NANOS,
+                progress -> {})
+            .result()
+            .thenAccept(result -> host.execute(() -> onSearchEnded(result)));
+  }
+
+  private void onSearchEnded(HostReplacement result) {
+    isSearching = false;
+    hasReplacedAll |= result.isDone();
+    String problem =
+        result.problems().entrySet().stream()
+            .map(one -> "group " + one.getKey() + ": " + one.getValue())
+            .findFirst()
+            .orElse(null);
+    for (GroupController root : host.roots()) {
+      root.runtime.setHostReplacing(mayHaveLostReplicas());
+      root.runtime.guard().failures().update(Work.PLACEMENT, problem);
+    }
+  }
+
+  private boolean hasArrivedOrIsAbandoned(GroupId group, Incoming replica) {
+    GroupController open = host.groups.get(group);
+    if (open == null || open.runtime.removedAt().isPresent()) {
+      return true;
+    } else if (open.runtime.bootstrapId() != null) {
+      return open.runtime.observer().notServingReason() == null;
+    }
+    boolean isAbandoned =
+        host.now() - replica.createdNanos() >= host.settings.dropAfter().toNanos()
+            && !host.isPaused();
+    if (isAbandoned) {
+      destroy(group, null, replica.incarnation());
+    }
+    return isAbandoned;
+  }
+
+  /**
+   * Asks the leaders about replicas that may have been removed. A replica that was down during its
+   * removal may know no current member, so every replica that stays without a leader asks in turn.
+   */
+  private void startPolls() {
+    long now = host.now();
+    leaderlessSinceNanos.keySet().retainAll(host.groups.keySet());
+    for (GroupController replica : host.groups.values()) {
+      if (replica.isRoot || replica.runtime.bootstrapId() == null || hasLeader(replica)) {
+        leaderlessSinceNanos.remove(replica.group);
+      } else {
+        boolean isRemoved = replica.runtime.removedAt().isPresent();
+        leaderlessSinceNanos.putIfAbsent(replica.group, isRemoved ? now - POLL_NANOS : now);
+      }
+    }
+    List<GroupId> due =
+        leaderlessSinceNanos.entrySet().stream()
+            .filter(one -> now - one.getValue() >= POLL_NANOS && !polls.containsKey(one.getKey()))
+            .sorted(Comparator.comparingLong(one -> one.getValue() - now))
+            .limit(MAX_POLLS - polls.size())
+            .map(Map.Entry::getKey)
+            .toList();
+    for (GroupId group : due) {
+      leaderlessSinceNanos.put(group, now);
+      MembershipPoll poll = replacements.askLeaders(group, () -> host.now() - now >= POLL_NANOS);
+      host.addresses().forEach(poll::addPeer);
+      polls.put(group, poll);
+    }
+  }
+
+  private static boolean hasLeader(GroupController replica) {
+    return replica.runtime.view().leader() != null && replica.runtime.removedAt().isEmpty();
+  }
+
+  /** Destroys the replica if the poll proves its removal. Returns whether the poll has ended. */
+  private boolean checkPoll(GroupId group, MembershipPoll poll) {
+    GroupController replica = host.groups.get(group);
+    FoundingId bootstrapId = replica == null ? null : replica.runtime.bootstrapId();
+    if (replica == null || bootstrapId == null || hasLeader(replica) || host.isPaused()) {
+      poll.stop();
+    } else if (poll.provesRemoval(group, bootstrapId, replica.runtime.observer().incarnation())) {
+      destroy(group, bootstrapId, replica.runtime.observer().incarnation());
+      poll.stop();
+    }
+    return poll.isStopped();
+  }
+
+  private void destroy(GroupId group, @Nullable FoundingId bootstrapId, Incarnation incarnation) {
+    var unused =
+        store
+            .destroy(group, bootstrapId, incarnation)
+            .thenAccept(problem -> host.execute(() -> report("destroy", group, problem)));
+  }
+
+  /** Counts the action in a root group, because the replica itself may not exist. */
+  private void report(String action, GroupId group, String problem) {
+    GuardedLogger log = LOG.withContext(host.self, group);
+    if (problem.isEmpty()) {
+      log.info("autopilot has finished: " + action + " this host's replica");
+      host.roots().stream()
+          .limit(1)
+          .forEach(root -> root.runtime.metrics().countAutopilotActions(action, 1));
+    } else {
+      log.warn(null, "autopilot cannot " + action + " this host's replica: " + problem);
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package io.bowline.raft.testkit.groups;
+
+import static io.bowline.raft.testkit.groups.AutopilotCluster.listOf;
+import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.GroupsOutcome;
+import io.bowline.raft.NodeStatus;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.groups.DamageCluster.Layout;
+import io.bowline.raft.testkit.simulation.Names;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests how autopilot creates, moves and destroys the replicas of placed groups. */
+class PlacementTest {
+  private final AutopilotCluster cluster = new AutopilotCluster(Layout.HOST_DIRECTORY, 13);
+  private final List<GroupId> placed = cluster.hosts.groups.keySet().stream().skip(1).toList();
+
+  @BeforeEach
+  void formTheRootGroup() {
+    cluster.settings = config -> config.withVoters(3).withDropAfter(Duration.ofSeconds(20));
+    cluster.form();
+  }
+
+  private GroupsOutcome<NodeId> create(GroupId group) {
+    GroupAdmin admin = GroupAdmin.of(cluster.host(1).host(), Duration.ofSeconds(5));
+    return cluster.hosts.get(() -> admin.create(group));
+  }
+
+  private void createAll() {
+    for (GroupId group : placed) {
+      assertThat(create(group).problems()).isEmpty();
+      cluster.hosts.write(group, "first");
+    }
+  }
+
+  /** Whether exactly the chosen hosts run the group's replicas, and all of them vote. */
+  private boolean isPlaced(GroupId group) {
+    NodeStatus status = cluster.leaderStatus(group);
+    List<NodeId> chosen = status.service().autopilot().orElseThrow().voters();
+    List<NodeId> running =
+        cluster.hosts.machines.stream().filter(one -> one.runs(group)).map(one -> one.id).toList();
+    List<Member> members = status.membership().members();
+    return running.equals(chosen)
+        && members.stream().map(Member::id).toList().equals(chosen)
+        && members.stream().allMatch(member -> member.role() == Member.Role.VOTER);
+  }
+
+  private void awaitPlacement() {
+    cluster.run(2);
+    for (GroupId group : placed) {
+      cluster.hosts.await(group + " is placed", () -> isPlaced(group));
+      cluster.hosts.write(group, "probe");
+    }
+  }
+
+  @Test
+  void replicasSpreadToNewHostsAndLeaveARetiredOne() {
+    createAll();
+    cluster.start(4, 5);
+    cluster.list(1, 2, 3, 4, 5);
+    awaitPlacement();
+    assertThat(cluster.host(5).host().groups()).hasSizeGreaterThan(4);
+
+    cluster.list(1, 3, 4, 5);
+    awaitPlacement();
+    assertThat(cluster.host(2).host().groups()).containsOnlyKeys(GROUP);
+  }
+
+  @Test
+  void hostThatWasDownDuringItsRetirementDestroysItsReplicasLater() {
+    createAll();
+    cluster.start(4);
+    cluster.host(3).crash();
+    cluster.list(1, 2, 4);
+    awaitPlacement();
+
+    cluster.start(3);
+    cluster.run(1);
+    cluster.hosts.await("n3 is empty", () -> cluster.host(3).host().groups().size() == 1);
+  }
+
+  @Test
+  void emptiedHostIsReadyOnlyAfterItHasReplacedAllItsReplicas() {
+    createAll();
+    cluster.wipe(2);
+    cluster.start(2);
+    cluster.awaitReady(2);
+
+    cluster.host(1).crash();
+    placed.forEach(group -> cluster.hosts.write(group, "needs n2"));
+    assertThat(cluster.host(2).host().groups()).hasSize(placed.size() + 1);
+  }
+
+  @Test
+  void createNeedsEveryHostAndFindsAnExistingGroup() {
+    GroupId group = placed.get(0);
+    cluster.lists[2] = listOf(1, 2, 3, 4);
+    cluster.run(2);
+    assertThat(create(group).problems()).containsOnlyKeys(Names.id(2));
+    assertThat(cluster.host(1).runs(group)).isFalse();
+
+    cluster.list(1, 2, 3);
+    assertThat(create(group).problems()).isEmpty();
+    FoundingId first = cluster.leaderStatus(group).founding().founding();
+    assertThat(create(group).problems()).isEmpty();
+    assertThat(cluster.leaderStatus(group).founding().founding()).isEqualTo(first);
+  }
+}
