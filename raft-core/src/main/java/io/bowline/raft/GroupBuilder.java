@@ -707,6 +707,7 @@ public final class GroupBuilder<C, R> {
             ReplicaDirectory.neighbourLevel(host.directories, group),
             host.services.receiveBudget,
             host.services.requestBudget,
+            host.services.load,
             host.services.sharedResources(config.electionTimeout(), usesSharedLog));
 
     BlockedCallDetector.Call call = environment.guard().watch("loading the stored state");

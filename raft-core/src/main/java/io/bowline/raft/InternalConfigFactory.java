@@ -44,6 +44,7 @@ final class InternalConfigFactory {
         snapshots.everyLogBytes(),
         snapshots.bytesPerSecond(),
         snapshots.maxPinnedLogBytes(),
+        snapshots.absentLogPercent(),
         snapshots.compression(),
         IDLE_NANOS);
   }

@@ -127,7 +127,8 @@ public final class RaftSettings {
             .orElse(Math.max(everyLogBytes, defaults.maxPinnedLogBytes())),
         reader
             .read("snapshot.compression", RaftSettings::parseCompression)
-            .orElse(defaults.compression()));
+            .orElse(defaults.compression()),
+        reader.count("snapshot.absent-log-percent").orElse(defaults.absentLogPercent()));
   }
 
   private static SnapshotCompression parseCompression(String text) {

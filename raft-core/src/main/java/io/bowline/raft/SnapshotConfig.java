@@ -10,26 +10,31 @@ import io.bowline.raft.model.SnapshotCompression;
  * @param everyLogBytes the minimum log growth between two snapshots; 4 KiB to 1 PiB. Each node adds
  *     up to 25% of jitter, and uses the size of its last snapshot instead if that is larger. The
  *     disk holds at most two snapshots, two such intervals of log, and four recycled log segments.
- *     A {@link SyncableState} that takes metadata snapshots ignores their size, so choose a value
- *     that outlasts a follower's restart: a follower that falls further behind needs the whole
- *     database
+ *     A {@link SyncableState} that takes metadata snapshots ignores their size
  * @param bytesPerSecond the combined rate limit for writing, verifying, restoring and sending
- *     snapshots; 64 KiB to 1 TiB
+ *     snapshots; 64 KiB to 1 TiB. It applies to installing a snapshot only while the host serves
+ *     other groups
  * @param maxPinnedLogBytes how much log the leader retains for a member that is receiving a
  *     snapshot, so that it can catch up afterwards; {@code everyLogBytes} to 1 PiB. Only log that
  *     would otherwise be deleted counts, and twice the snapshot's size is always allowed. Beyond
  *     this limit the transfer fails and is retried with exponential backoff
  * @param compression the compression for snapshots that this node writes; every node that restores
  *     them must support it
+ * @param absentLogPercent how much more log a leader with metadata snapshots retains for a member
+ *     that is absent or slow, in percent of the database's size; 0 to 1,000. A member that misses
+ *     more needs the whole database. All groups of a host together retain at most a quarter of the
+ *     free space that a full snapshot would leave on the volume
  */
 public record SnapshotConfig(
     long everyLogBytes,
     long bytesPerSecond,
     long maxPinnedLogBytes,
-    SnapshotCompression compression) {
+    SnapshotCompression compression,
+    int absentLogPercent) {
   private static final long MIN_LOG_BYTES = 4 << 10;
   private static final long MIN_BYTES_PER_SECOND = 64 << 10;
   private static final long MAX_LOG_BYTES = 1L << 50;
+  private static final int DEFAULT_ABSENT_LOG_PERCENT = 25;
 
   /**
    * Validates all settings.
@@ -38,6 +43,7 @@ public record SnapshotConfig(
    * @param bytesPerSecond see the record
    * @param maxPinnedLogBytes see the record
    * @param compression see the record
+   * @param absentLogPercent see the record
    * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every
    *     problem
    */
@@ -46,6 +52,7 @@ public record SnapshotConfig(
     problems.within("everyLogBytes", everyLogBytes, MIN_LOG_BYTES, MAX_LOG_BYTES);
     problems.within("bytesPerSecond", bytesPerSecond, MIN_BYTES_PER_SECOND, 1L << 40);
     problems.within("maxPinnedLogBytes", maxPinnedLogBytes, MIN_LOG_BYTES, MAX_LOG_BYTES);
+    problems.within("absentLogPercent", absentLogPercent, 0, 1_000);
     problems.unless(
         maxPinnedLogBytes >= everyLogBytes,
         "maxPinnedLogBytes=%d is less than everyLogBytes=%d, so a member could not "
@@ -61,6 +68,22 @@ public record SnapshotConfig(
           "compression.code", compression.code(), minCode, SnapshotCompression.MOST_CODE);
     }
     problems.throwIfAny();
+  }
+
+  /**
+   * Creates a configuration with the default {@code absentLogPercent} of 25.
+   *
+   * @param everyLogBytes see the record
+   * @param bytesPerSecond see the record
+   * @param maxPinnedLogBytes see the record
+   * @param compression see the record
+   */
+  public SnapshotConfig(
+      long everyLogBytes,
+      long bytesPerSecond,
+      long maxPinnedLogBytes,
+      SnapshotCompression compression) {
+    this(everyLogBytes, bytesPerSecond, maxPinnedLogBytes, compression, DEFAULT_ABSENT_LOG_PERCENT);
   }
 
   /**
@@ -82,7 +105,7 @@ public record SnapshotConfig(
    */
   public SnapshotConfig withEveryLogBytes(long bytes) {
     return new SnapshotConfig(
-        bytes, bytesPerSecond, Math.max(bytes, maxPinnedLogBytes), compression);
+        bytes, bytesPerSecond, Math.max(bytes, maxPinnedLogBytes), compression, absentLogPercent);
   }
 
   /**
@@ -92,7 +115,8 @@ public record SnapshotConfig(
    * @return a modified copy
    */
   public SnapshotConfig withBytesPerSecond(long bytes) {
-    return new SnapshotConfig(everyLogBytes, bytes, maxPinnedLogBytes, compression);
+    return new SnapshotConfig(
+        everyLogBytes, bytes, maxPinnedLogBytes, compression, absentLogPercent);
   }
 
   /**
@@ -102,7 +126,7 @@ public record SnapshotConfig(
    * @return a modified copy
    */
   public SnapshotConfig withMaxPinnedLogBytes(long bytes) {
-    return new SnapshotConfig(everyLogBytes, bytesPerSecond, bytes, compression);
+    return new SnapshotConfig(everyLogBytes, bytesPerSecond, bytes, compression, absentLogPercent);
   }
 
   /**
@@ -113,6 +137,18 @@ public record SnapshotConfig(
    * @return a modified copy
    */
   public SnapshotConfig withCompression(SnapshotCompression value) {
-    return new SnapshotConfig(everyLogBytes, bytesPerSecond, maxPinnedLogBytes, value);
+    return new SnapshotConfig(
+        everyLogBytes, bytesPerSecond, maxPinnedLogBytes, value, absentLogPercent);
+  }
+
+  /**
+   * Changes how much log is retained for an absent member.
+   *
+   * @param percent see {@link #absentLogPercent()}
+   * @return a modified copy
+   */
+  public SnapshotConfig withAbsentLogPercent(int percent) {
+    return new SnapshotConfig(
+        everyLogBytes, bytesPerSecond, maxPinnedLogBytes, compression, percent);
   }
 }

@@ -12,6 +12,7 @@ import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Problems;
+import io.bowline.raft.runtime.HostLoad;
 import io.bowline.raft.runtime.HostResources;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.ReceiveBudget;
@@ -21,6 +22,8 @@ import io.bowline.raft.runtime.log.CacheBudget;
 import io.bowline.raft.runtime.request.PendingRequestBudget;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +55,7 @@ public final class MultiGroupServices implements HostMessageSender {
 
   public final ReceiveBudget receiveBudget;
   public final PendingRequestBudget requestBudget;
+  public final HostLoad load = new HostLoad(ConcurrentHashMap.newKeySet(), new AtomicLong());
   public final ReplicaRequestSender groupRequests;
   public final ReplicaRequestGuard requestGuard;
   public final ReplacementService replacements;

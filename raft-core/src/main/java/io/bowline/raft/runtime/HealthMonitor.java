@@ -6,7 +6,6 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.apply.ApplyPipeline;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
-import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.log.LogWriter;
 import io.bowline.raft.runtime.observe.HealthState;
 import io.bowline.raft.runtime.observe.NoLeaderWarningTimer;
@@ -34,6 +33,7 @@ final class HealthMonitor {
   private final DeadlineTimer timer;
   private final NodeObserver observer;
   private final PeerAddresses peers;
+  private final NodeSetup setup;
   private final NoLeaderWarningTimer leaderless;
   private HealthState.@Nullable Problem reportedProblem = HealthState.Problem.NO_LEADER;
   private volatile boolean awaitsApply;
@@ -48,8 +48,7 @@ final class HealthMonitor {
    * @param describeVoters supplies the details for the warning that no leader is known
    */
   HealthMonitor(
-      long electionTimeoutNanos,
-      NodeEnvironment environment,
+      NodeSetup setup,
       ApplyPipeline apply,
       ApplyDelayEstimator delayEstimator,
       LogWriter writer,
@@ -57,14 +56,15 @@ final class HealthMonitor {
       NodeObserver observer,
       PeerAddresses peers,
       Supplier<List<String>> describeVoters) {
+    this.setup = setup;
+    this.electionTimeoutNanos = setup.core().electionTimeoutNanos();
     this.health = new HealthState(electionTimeoutNanos);
-    this.electionTimeoutNanos = electionTimeoutNanos;
     this.apply = apply;
     this.delayEstimator = delayEstimator;
     this.writer = writer;
     // The timer needs no action: firing it runs a loop iteration, and every iteration checks
     // health.
-    this.timer = new DeadlineTimer(environment, raftStage, () -> {});
+    this.timer = new DeadlineTimer(setup.environment(), raftStage, () -> {});
     this.observer = observer;
     this.peers = peers;
     this.leaderless =
@@ -158,6 +158,11 @@ final class HealthMonitor {
     if (problem != reportedProblem) {
       reportedProblem = problem;
       apply.watches().setServing(problem == null);
+      if (problem == null) {
+        setup.hostLoad().serving().add(setup.group());
+      } else {
+        setup.hostLoad().serving().remove(setup.group());
+      }
       observer.onHealthChanged(problem);
     }
   }

@@ -107,6 +107,7 @@ public final class NodeRuntime {
   private final SnapshotThrottle snapshotThrottle;
   private final SnapshotProgress snapshots;
   private final LogWriter writer;
+  private final LogCompactor compactor;
   private final ReplicatedState state;
   private final ApplyPipeline apply;
   private final SnapshotTransfer transfer;
@@ -169,10 +170,15 @@ public final class NodeRuntime {
     this.levels = new CompatibilityLevels(setup.applicationLevel(), setup.neighbourLevel());
     this.peers =
         new PeerAddresses(group, self, transport, environment.guard(), initial, setup.hints());
-    this.snapshotThrottle = new SnapshotThrottle(environment, config.snapshotBytesPerSecond());
+    this.snapshotThrottle =
+        new SnapshotThrottle(
+            environment,
+            config.snapshotBytesPerSecond(),
+            () -> setup.hostLoad().servesOtherThan(group));
 
     // Create the log stage, which writes to disk.
     this.writer = newLogStage();
+    this.compactor = new LogCompactor(this, writer);
 
     // Create the apply stage, which runs the state machine.
     this.state = newReplicatedState(initial);
@@ -324,8 +330,7 @@ public final class NodeRuntime {
 
   private HealthMonitor newHealthMonitor() {
     return new HealthMonitor(
-        setup.core().electionTimeoutNanos(),
-        environment,
+        setup,
         apply,
         admission.delayEstimator(),
         writer,
@@ -664,12 +669,12 @@ public final class NodeRuntime {
    * Discards the log prefix, up to {@code limit}, that neither a retained snapshot nor a snapshot
    * transfer needs.
    */
-  private void compactLog(long limit) {
+  private void compactLog(long limit, boolean mayRetain) {
     SnapshotFiles files = storage.snapshots();
     if (files != null) {
       long index = Math.min(limit, transfer.compactableIndex(files, state::logBytesAfter));
       files.discardFull(index);
-      writer.compact(index);
+      compactor.compact(index, mayRetain ? snapshots.databaseBytes().orElse(0) : 0);
     }
   }
 
@@ -923,6 +928,7 @@ public final class NodeRuntime {
       handshake.stop();
       snapshotThrottle.stop();
       snapshots.stop();
+      compactor.stop();
       adminRequests.stop(reason.unknownOutcome());
       lifecycle.cancelTimers();
       loop.stop(Objects.requireNonNull(lifecycle.refusal()), reason.unknownOutcome());

@@ -48,6 +48,7 @@ public record NodeSetup(
     IntSupplier neighbourLevel,
     ReceiveBudget receiveBudget,
     PendingRequestBudget requestBudget,
+    HostLoad hostLoad,
     @Nullable HostResources hostResources) {
 
   /** The ways in which a replica without a bootstrap record takes part in forming its group. */

@@ -24,7 +24,7 @@ class MailboxLincheckTest {
   private static final int INTERLEAVINGS = 500;
   private static final RuntimeConfig ONE_MESSAGE =
       new RuntimeConfig(
-          1, 1, 10_000, 1, 1, 1, 1_000_000_000, 0, 1, 1, 1, 1, SnapshotCompression.NONE, 0);
+          1, 1, 10_000, 1, 1, 1, 1_000_000_000, 0, 1, 1, 1, 1, 0, SnapshotCompression.NONE, 0);
 
   private final Mailbox.Received message =
       new Mailbox.Received(

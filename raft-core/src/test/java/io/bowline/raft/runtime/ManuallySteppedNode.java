@@ -36,9 +36,11 @@ import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.Transport;
 import io.bowline.raft.transport.TransportHandler;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +65,7 @@ public final class ManuallySteppedNode {
           SNAPSHOT_LOG_BYTES,
           SNAPSHOT_BYTES_PER_SECOND,
           MAX_PINNED_BYTES,
+          0,
           SnapshotCompression.NONE,
           100 * MILLI);
 
@@ -147,6 +150,7 @@ public final class ManuallySteppedNode {
             () -> Integer.MAX_VALUE,
             new ReceiveBudget(1 << 20),
             new PendingRequestBudget(1 << 20),
+            new HostLoad(new HashSet<>(), new AtomicLong()),
             null);
     this.runtime = new NodeRuntime(setup);
   }

@@ -43,7 +43,7 @@ public final class DatabaseScan {
   DatabaseScan(GuardedEnvironment environment, DatabaseDamage damage, long bytesPerSecond) {
     this.environment = environment;
     this.damage = damage;
-    this.throttle = new SnapshotThrottle(environment, bytesPerSecond);
+    this.throttle = new SnapshotThrottle(environment, bytesPerSecond, () -> true);
   }
 
   public boolean hasEnded() {

@@ -29,9 +29,9 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.InputStream;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
-import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -91,7 +91,7 @@ public final class ReplicatedState {
 
   /**
    * Creates the replicated state. {@code compact} is called after each snapshot, with the highest
-   * index up to which the state allows the log to be compacted.
+   * index up to which the log may be compacted, and whether to spare absent members' entries.
    */
   public ReplicatedState(
       GuardedEnvironment environment,
@@ -105,7 +105,7 @@ public final class ReplicatedState {
       DatabaseDamage damage,
       NodeMetrics metrics,
       IntConsumer sessionCount,
-      LongConsumer compact)
+      BiConsumer<Long, Boolean> compact)
       throws StorageException {
     this.environment = environment;
     this.applier = applier;

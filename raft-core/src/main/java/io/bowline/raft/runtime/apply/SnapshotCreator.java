@@ -68,7 +68,7 @@ final class SnapshotCreator {
   private final SnapshotPolicy policy;
   private final SnapshotPublisher publisher;
   private final DatabaseDamage damage;
-  private final long maxPinnedLogBytes;
+  private final RuntimeConfig config;
   private final Queue<Request> requests = new LinkedBlockingQueue<>(MAX_REQUESTS);
   private volatile Runnable wake = () -> {};
 
@@ -114,7 +114,7 @@ final class SnapshotCreator {
     this.progress = progress;
     this.publisher = publisher;
     this.damage = damage;
-    this.maxPinnedLogBytes = config.maxPinnedLogBytes();
+    this.config = config;
     this.policy =
         new SnapshotPolicy(
             config.snapshotLogBytes(), random, files.newestBytes(), environment.nanoTime());
@@ -160,6 +160,12 @@ final class SnapshotCreator {
     boolean isUnknown = base < last.index() && storage.bytesFrom(base + 1) == 0;
     policy.onRestored(
         older.isEmpty() ? 0 : files.bytesOf(older.get(0)), isUnknown ? -1 : logBytesUpToLast(base));
+    long oldest = older.size() < 2 ? 0 : older.get(older.size() - 1).index();
+    if (policy.usesMetadata()
+        && logBytesUpToLast(0) - logBytesUpToLast(oldest) > config.snapshotLogBytes()) {
+      // An earlier process retained this log as the leader. On a full disk, nothing else frees it.
+      request(SnapshotPurpose.COMPACTION, outcome -> {});
+    }
   }
 
   /** Estimates the size of the entries after {@code index}, up to the last applied one. */
@@ -288,7 +294,7 @@ final class SnapshotCreator {
       awaitsPeerSnapshot = !awaitsPeerSnapshot;
       if (awaitsPeerSnapshot) {
         policy.awaitPeerSnapshot(
-            maxPinnedLogBytes, progress.databaseBytes().orElse(0), files.freeBytes());
+            config.maxPinnedLogBytes(), progress.databaseBytes().orElse(0), files.freeBytes());
       } else {
         policy.stopAwaitingPeerSnapshot();
       }

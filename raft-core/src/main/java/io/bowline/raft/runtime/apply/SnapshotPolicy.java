@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
  *
  * <p>Owned by the apply stage. Not thread-safe.
  */
-final class SnapshotPolicy {
+public final class SnapshotPolicy {
   /** The feature level that allows metadata snapshots. */
   static final int METADATA_FEATURE_LEVEL = 3;
 
@@ -57,10 +57,26 @@ final class SnapshotPolicy {
   /**
    * The decisions for one snapshot. Immutable.
    *
+   * @param purposes those of the requests that it serves; empty if it is merely due
    * @param compactTo the highest index up to which the log may be compacted once it is published
    * @param positions the position of this snapshot and of the retained ones, by index
    */
-  record Plan(long index, Kind kind, long compactTo, NavigableMap<Long, Long> positions) {
+  record Plan(
+      long index,
+      Kind kind,
+      Set<SnapshotPurpose> purposes,
+      long compactTo,
+      NavigableMap<Long, Long> positions) {
+    /** Full snapshots already keep a log as large as the state. A compaction must free the log. */
+    boolean mayRetainLog() {
+      return kind != Kind.FULL && !purposes.contains(SnapshotPurpose.COMPACTION);
+    }
+
+    /** A copy for a peer replaces nothing here, and both ends verify each chunk in transit. */
+    boolean needsReadBack() {
+      return kind != Kind.COPY || !purposes.equals(Set.of(SnapshotPurpose.PEER));
+    }
+
     long position() {
       return positionAt(index);
     }
@@ -165,8 +181,23 @@ final class SnapshotPolicy {
    * peer's snapshot needs room too.
    */
   void awaitPeerSnapshot(long maxPinnedBytes, long databaseBytes, long freeBytes) {
-    long room = Math.max(0, freeBytes - databaseBytes) / 4;
+    long room = roomForLog(databaseBytes, freeBytes);
     postponedBytes = Math.min(Math.max(maxPinnedBytes, 2 * databaseBytes), room);
+  }
+
+  /**
+   * Returns how much more log a leader may retain for an absent member. The {@code othersBytes}
+   * that the host's other groups retain count against this volume, because they may be on it.
+   */
+  public static long absentLogLimit(
+      int percent, long databaseBytes, long freeBytes, long othersBytes) {
+    long wanted = (long) (databaseBytes / 100.0 * percent);
+    return Math.min(wanted, roomForLog(databaseBytes, freeBytes) - othersBytes);
+  }
+
+  /** Leaves room for a full snapshot, and for a shared log's garbage and its cleaning. */
+  private static long roomForLog(long databaseBytes, long freeBytes) {
+    return Math.max(0, freeBytes - databaseBytes) / 4;
   }
 
   void stopAwaitingPeerSnapshot() {
@@ -210,7 +241,7 @@ final class SnapshotPolicy {
       }
     }
     known.put(index, position);
-    return new Plan(index, kind, compactTo, known);
+    return new Plan(index, kind, purposes, compactTo, known);
   }
 
   /** Records a snapshot of {@code bytes} that was published at {@code endNanos}. */

@@ -37,8 +37,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,14 +78,11 @@ final class SnapshotPublisher {
   private final SnapshotThrottle throttle;
   private final SnapshotProgress progress;
   private final DatabaseDamage damage;
-  private final LongConsumer compact;
+  private final BiConsumer<Long, Boolean> compact;
   private final NodeMetrics metrics;
   private volatile HaltHandler halt = (reason, cause) -> {};
 
-  /**
-   * Creates the instance. {@code compact} is called after each snapshot, with the highest index up
-   * to which the state allows the log to be compacted.
-   */
+  /** Creates the instance. {@code compact} receives the compaction that a {@link Plan} allows. */
   SnapshotPublisher(
       SnapshotFiles files,
       GuardedEnvironment environment,
@@ -93,7 +90,7 @@ final class SnapshotPublisher {
       SnapshotThrottle throttle,
       SnapshotProgress progress,
       DatabaseDamage damage,
-      LongConsumer compact,
+      BiConsumer<Long, Boolean> compact,
       NodeMetrics metrics) {
     this.files = files;
     this.environment = environment;
@@ -291,6 +288,11 @@ final class SnapshotPublisher {
     private long writeFile(SnapshotMeta meta, Contents contents, SnapshotProgress.Operation work)
         throws Exception {
       requireWanted();
+      if (plan.kind() == Kind.COPY) {
+        // The synced database already allows the compaction, and the copy may take an hour.
+        files.publishMetadata(meta, false);
+        compact.accept(plan.compactTo(), plan.mayRetainLog());
+      }
       SnapshotPace pace =
           bytes -> {
             requireWanted();
@@ -302,7 +304,7 @@ final class SnapshotPublisher {
           writeState(contents.state(), new AbandonableStream(out));
         }
         work.restart(writer.bytes());
-        writer.publish();
+        writer.publish(plan.needsReadBack());
         return writer.bytes();
       }
     }
@@ -336,7 +338,7 @@ final class SnapshotPublisher {
       String what =
           plan.kind().isFull() ? "snapshot taken" : "database synced and metadata snapshot taken";
       log.info(what, "index", at, "bytes", bytes, "millis", nanos / 1_000_000);
-      compact.accept(plan.compactTo());
+      compact.accept(plan.compactTo(), plan.mayRetainLog());
     }
 
     /** Fails the first write after the snapshot is abandoned, even if no chunk is full yet. */

@@ -135,7 +135,7 @@ final class SnapshotRestorer {
         progress.begin(Kind.RESTORING, null, last.index(), files.bytesOf(last));
     SnapshotReader reader;
     try {
-      reader = retryingShortages(() -> files.open(last, work.tracking(throttle)));
+      reader = retryingShortages(() -> files.open(last, work.tracking(throttle.forRecovery())));
     } catch (StorageException e) {
       work.end();
       if (!CorruptFileException.caused(e)) {

@@ -20,6 +20,7 @@ import io.bowline.raft.model.SnapshotCompression;
  * @param snapshotBytesPerSecond combined rate limit for writing, verifying, restoring and sending
  *     snapshots
  * @param maxPinnedLogBytes limit on the log retained for members that are receiving a snapshot
+ * @param absentLogPercent limit on the log retained for absent members, relative to the database
  * @param compression compression for the snapshots that this node takes
  * @param idleNanos the longest time after its last write until the storage is notified that it is
  *     idle (durability.md rule D-c)
@@ -37,5 +38,6 @@ public record RuntimeConfig(
     long snapshotLogBytes,
     long snapshotBytesPerSecond,
     long maxPinnedLogBytes,
+    int absentLogPercent,
     SnapshotCompression compression,
     long idleNanos) {}

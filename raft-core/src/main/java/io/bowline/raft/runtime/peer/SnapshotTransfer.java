@@ -203,7 +203,7 @@ public final class SnapshotTransfer {
       SnapshotFiles into, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     long offset;
     try {
-      offset = into.store(chunk, throttle);
+      offset = into.store(chunk, throttle.forRecovery());
       recordProgress(from, chunk, offset);
     } catch (IOException | RuntimeException | Error e) { // the queue must not stay blocked
       clearQueue();
@@ -270,7 +270,7 @@ public final class SnapshotTransfer {
     try {
       SnapshotMeta verified;
       try {
-        verified = into.complete(chunk.id(), work.tracking(throttle));
+        verified = into.complete(chunk.id(), work.tracking(throttle.forRecovery()));
       } finally {
         work.end();
       }

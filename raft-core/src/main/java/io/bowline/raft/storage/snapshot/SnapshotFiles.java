@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The snapshot store in {@code DIR/snapshots}. Each snapshot is one file, named after the index and
- * term of its last entry. A file is published under that name only after it has been fsynced, read
- * back and verified (durability.md rule F7). The newest two snapshots are retained, as is any
- * intact one that is being read.
+ * term of its last entry. A file is published under that name only after it has been fsynced and,
+ * unless it is a copy for a peer, read back and verified (durability.md rule F7). The newest two
+ * snapshots are retained, as is any intact one that is being read.
  *
  * <p>A <em>metadata snapshot</em> only describes a log prefix that the state machine's database has
  * synced (durability.md rule F8). It counts as one of the two. The newest <em>full</em> snapshot is
@@ -434,16 +434,13 @@ public final class SnapshotFiles {
     }
   }
 
-  /**
-   * Verifies the temporary file that the {@link SnapshotWriter} has fsynced, and gives it its final
-   * name.
-   */
-  void publish(SnapshotPace pace) throws IOException {
-    receiver.discardIfObsolete(publish(TEMP, pace).last());
+  /** Publishes the temporary file that the {@link SnapshotWriter} has fsynced. */
+  void publish(SnapshotPace pace, boolean verifies) throws IOException {
+    receiver.discardIfObsolete(publish(TEMP, pace, verifies).last());
   }
 
-  /** Reads back and verifies an fsynced temporary file, then gives it its final name. */
-  SnapshotMeta publish(String tempName, SnapshotPace pace) throws IOException {
+  /** Gives an fsynced temporary file its final name, after verifying it if asked to. */
+  SnapshotMeta publish(String tempName, SnapshotPace pace, boolean verifies) throws IOException {
     Path temp = directory.resolve(tempName);
     SnapshotMeta meta;
     boolean isMetadata;
@@ -452,7 +449,9 @@ public final class SnapshotFiles {
         back.requireFull(); // the leader's database is of no use to this node
       }
       isMetadata = back.isMetadataOnly();
-      back.verify();
+      if (verifies) {
+        back.verify();
+      }
       meta = back.meta();
     }
     String name = name(meta.last());
@@ -462,7 +461,11 @@ public final class SnapshotFiles {
       WholeFile.publish(disk, temp, directory.resolve(name));
       metadataOnly.put(name, isMetadata);
       damaged.remove(name);
-      verified.add(name);
+      if (verifies) {
+        verified.add(name);
+      } else {
+        verified.remove(name);
+      }
       ids.put(name, meta.id());
       if (!names.contains(name)) {
         names.add(name);

@@ -151,7 +151,7 @@ final class SnapshotReceiver {
     SnapshotMeta published = null;
     try {
       fsyncAndClose();
-      published = files.publish(TEMP, pace);
+      published = files.publish(TEMP, pace, /* verifies= */ true);
     } catch (IOException e) {
       files.warn("cannot verify or publish the leader's snapshot; requesting it again", e);
     } finally {

@@ -105,12 +105,17 @@ public final class SnapshotWriter implements Closeable {
    * @throws StorageException if any step fails; the temporary file is deleted
    */
   public void publish() throws StorageException {
+    publish(true);
+  }
+
+  /** Like {@link #publish()}, but may leave the verification to the snapshot's readers. */
+  public void publish(boolean verifies) throws StorageException {
     try {
       endSection();
       write(Kind.END, new SnapshotMetadataCodec.Totals(sessionBytes, stateBytes).encode());
       file.force();
       closeFile();
-      files.publish(pace);
+      files.publish(pace, verifies);
     } catch (IOException e) {
       throw StorageException.of("the snapshot at " + meta.last() + " cannot be written", e);
     } finally {

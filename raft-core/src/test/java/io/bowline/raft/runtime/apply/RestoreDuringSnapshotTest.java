@@ -62,12 +62,12 @@ class RestoreDuringSnapshotTest {
             setup.config(),
             first,
             levels,
-            new SnapshotThrottle(setup.environment(), 1 << 30),
+            new SnapshotThrottle(setup.environment(), 1 << 30, () -> true),
             node.runtime.snapshots(),
             node.runtime.damage(),
             setup.metrics(),
             count -> {},
-            index -> {});
+            (index, mayRetain) -> {});
     ApplyPipeline started =
         new ApplyPipeline(
             setup.environment(),

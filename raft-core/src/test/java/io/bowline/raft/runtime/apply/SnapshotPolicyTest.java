@@ -35,6 +35,37 @@ class SnapshotPolicyTest {
 
   @ParameterizedTest
   @CsvSource({
+    // percent, free bytes, retained by other groups, limit for a database of 1,000 bytes
+    "25, 9000, 0,    250",
+    "0,  9000, 0,    0",
+    "25, 1400, 0,    100",
+    "25, 1000, 0,    0",
+    "25, 9000, 1950, 50",
+  })
+  void limitsTheLogForAbsentMembers(int percent, long free, long others, long limit) {
+    assertThat(SnapshotPolicy.absentLogLimit(percent, 1_000, free, others)).isEqualTo(limit);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // metadata, purpose, may retain log, reads the file back
+    "false, PEER,       false, true",
+    "true,  PEER,       true,  false",
+    "true,  OPERATOR,   true,  true",
+    "true,  COMPACTION, false, true",
+  })
+  void purposeDecidesRetentionAndVerification(
+      boolean metadata, SnapshotPurpose purpose, boolean retains, boolean readsBack) {
+    policy.setUsesMetadata(metadata);
+
+    Plan plan = plan(9, 1, purpose);
+
+    assertThat(plan.mayRetainLog()).isEqualTo(retains);
+    assertThat(plan.needsReadBack()).isEqualTo(readsBack);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
     // metadata, purpose, seconds since the copy at index 5, kind, compaction limit
     "false, COMPACTION, 1, FULL,              9",
     "false, OPERATOR,   1, FULL,              9",

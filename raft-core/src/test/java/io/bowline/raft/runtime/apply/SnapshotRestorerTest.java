@@ -153,7 +153,7 @@ public class SnapshotRestorerTest {
           }
         },
         environment,
-        new SnapshotThrottle(environment, 1 << 30),
+        new SnapshotThrottle(environment, 1 << 30, () -> true),
         progress,
         SnapshotCompression.NONE,
         levels);

@@ -22,7 +22,8 @@ class SnapshotThrottleTest {
               return now;
             }
           },
-          MEBIBYTE);
+          MEBIBYTE,
+          () -> true);
 
   @Test
   void pauseIsProportionalToBytes() {
@@ -35,6 +36,13 @@ class SnapshotThrottleTest {
     // These bytes need a pause of 3.9 ms, which is below the 5 ms minimum and is carried forward.
     assertThat(throttle.pauseNanos(4 << 10)).isZero();
     assertThat(throttle.pauseNanos(4 << 10)).isBetween(7 * MILLI, 8 * MILLI);
+  }
+
+  @Test
+  void timeSpentOnTheIoShortensThePause() {
+    now += throttle.pauseNanos(MEBIBYTE / 4) + 20 * MILLI;
+
+    assertThat(throttle.pauseNanos(MEBIBYTE / 4)).isEqualTo(230 * MILLI);
   }
 
   @Test

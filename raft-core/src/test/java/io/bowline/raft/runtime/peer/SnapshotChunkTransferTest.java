@@ -55,7 +55,9 @@ class SnapshotChunkTransferTest {
               node.setup.environment(),
               ManuallySteppedNode.CONFIG,
               new SnapshotThrottle(
-                  node.setup.environment(), ManuallySteppedNode.SNAPSHOT_BYTES_PER_SECOND),
+                  node.setup.environment(),
+                  ManuallySteppedNode.SNAPSHOT_BYTES_PER_SECOND,
+                  () -> true),
               progress,
               () -> {},
               () -> {},

@@ -158,6 +158,7 @@ public class AdmissionControlTest {
         1,
         1,
         1,
+        0,
         SnapshotCompression.NONE,
         0);
   }

@@ -58,6 +58,7 @@ class FairShareLimiterTest {
             1,
             1,
             1,
+            0,
             SnapshotCompression.NONE,
             0);
     admission = new AdmissionControl(config, now::get);

@@ -4,6 +4,7 @@ import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.within;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.RaftListener;
@@ -12,6 +13,7 @@ import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
@@ -19,6 +21,7 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotWork;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.directory.HostRecovery;
@@ -38,6 +41,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -50,6 +55,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests groups whose databases are the only local copies of their compacted entries. */
@@ -57,6 +63,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class MetadataSnapshotTest {
   private static final int STATE_BYTES = 1 << 20;
   private static final int INTERVAL_BYTES = 30_000;
+  private static final int INTERVALS_PER_TENTH = 20;
+
+  /** Ten times the bytes that {@link #writeIntervals} writes for {@link #INTERVALS_PER_TENTH}. */
+  private static final long LARGE_BYTES = 10L * INTERVALS_PER_TENTH * 3 * INTERVAL_BYTES / 2;
 
   private final Map<Integer, SimulatedDatabase<String, Long>> databases = new TreeMap<>();
   private final Prng random = new Prng(1);
@@ -67,6 +77,8 @@ class MetadataSnapshotTest {
   private int groupCount = 1;
   private int restores;
   private boolean failsFullSnapshots;
+  private boolean reportsLargeSize;
+  private long freeBytes = Long.MAX_VALUE;
 
   /** A state that is much larger than the snapshot interval. */
   private record LargeState(HashingStateMachine state, BooleanSupplier failsToWrite)
@@ -107,21 +119,30 @@ class MetadataSnapshotTest {
   private void startEmpty(Layout layout, int level) {
     cluster = new DamageCluster(1, layout, 3, groupCount);
     cluster.initialMembers = members -> members.withFeatureLevel(level);
+    cluster.diskWrapper =
+        disk ->
+            new ForwardingDisk(disk) {
+              @Override
+              public long usableBytes(Path directory) {
+                return freeBytes;
+              }
+            };
     cluster.hostOptions = host -> host.rebuildFromPeers(Duration.ZERO);
     cluster.stateMachines =
         (group, slot) ->
             group != cluster.groups.get(GROUP)
                 ? new HashingStateMachine(group, slot)
-                : databases
-                    .computeIfAbsent(
-                        slot,
-                        any ->
-                            new SimulatedDatabase<>(
-                                () ->
-                                    new LargeState(
-                                        new HashingStateMachine(group, slot),
-                                        () -> failsFullSnapshots)))
-                    .recoverAfterCrash();
+                : withReportedSize(
+                    databases
+                        .computeIfAbsent(
+                            slot,
+                            any ->
+                                new SimulatedDatabase<>(
+                                    () ->
+                                        new LargeState(
+                                            new HashingStateMachine(group, slot),
+                                            () -> failsFullSnapshots)))
+                        .recoverAfterCrash());
     RaftListener counter =
         new RaftListener() {
           @Override
@@ -138,6 +159,24 @@ class MetadataSnapshotTest {
     cluster.groupOptions = group -> group.snapshots(config).listener(counter);
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
+  }
+
+  @SuppressWarnings("unchecked") // the proxy has the interfaces of its target
+  private Replica<String, Long> withReportedSize(Replica<String, Long> database) {
+    return (Replica<String, Long>)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            database.getClass().getInterfaces(),
+            (proxy, method, args) -> {
+              if (reportsLargeSize && method.getName().equals("estimatedSnapshotBytes")) {
+                return LARGE_BYTES;
+              }
+              try {
+                return method.invoke(database, args);
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
   }
 
   private void writeIntervals(int count) {
@@ -250,6 +289,123 @@ class MetadataSnapshotTest {
 
     assertThat(fullSnapshotsTaken).isOne();
     assertThat(restores).isOne();
+  }
+
+  /** Stops a member, and writes a tenth of the size that the databases report. */
+  private Machine missATenth(Machine absent) {
+    reportsLargeSize = true;
+    absent.crash();
+    writeIntervals(INTERVALS_PER_TENTH);
+    return absent;
+  }
+
+  private void assertReturnsWithSnapshots(Machine absent, int count) {
+    absent.start();
+    cluster.awaitHealthy();
+    assertThat(fullSnapshotsTaken).isEqualTo(count);
+    assertThat(restores).isEqualTo(count);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void followerThatMissesATenthOfTheDatabaseNeedsNoSnapshot(Layout layout) {
+    start(layout, 3);
+    Machine leader = cluster.leader(GROUP);
+    Machine absent = missATenth(follower());
+    long retained = leader.disk.bytes();
+
+    assertReturnsWithSnapshots(absent, 0);
+    cluster.simulation.run(Duration.ofSeconds(2));
+
+    assertThat(leader.disk.bytes()).isLessThan(retained - LARGE_BYTES / 15);
+  }
+
+  @Test
+  void formerLeaderThatMissesATenthOfTheDatabaseNeedsNoSnapshot() {
+    start(Layout.HOST_DIRECTORY, 3);
+
+    assertReturnsWithSnapshots(missATenth(cluster.leader(GROUP)), 0);
+  }
+
+  @Test
+  void logIsReleasedOnceItExceedsItsShareOfTheDatabase() {
+    config = config.withAbsentLogPercent(5);
+    start(Layout.GROUP_DIRECTORY, 3);
+
+    assertReturnsWithSnapshots(missATenth(follower()), 1);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void idleLeaderReleasesRetainedLogWhenSpaceIsShort(Layout layout) {
+    start(layout, 3);
+    Machine leader = cluster.leader(GROUP);
+    missATenth(follower());
+    long retained = leader.disk.bytes();
+
+    freeBytes = LARGE_BYTES + retained;
+    cluster.simulation.run(Duration.ofSeconds(2));
+
+    assertThat(leader.disk.bytes()).isLessThan(retained - LARGE_BYTES / 15);
+  }
+
+  @Test
+  void restartedLeaderReleasesRetainedLogWithoutAWrite() {
+    start(Layout.GROUP_DIRECTORY, 3);
+    Machine leader = cluster.leader(GROUP);
+    missATenth(follower());
+    long retained = leader.disk.bytes();
+    cluster.machines.forEach(Machine::crash);
+
+    leader.start();
+    cluster.simulation.run(Duration.ofSeconds(2));
+
+    assertThat(leader.disk.bytes()).isLessThan(retained - LARGE_BYTES / 15);
+  }
+
+  @Test
+  void logIsCompactedBeforeACopyIsWritten() {
+    start(Layout.GROUP_DIRECTORY, 3);
+    Machine leader = cluster.leader(GROUP);
+    long newest = files(leader).kept().get(0).index();
+    cluster.write(GROUP, "after the newest snapshot");
+    failsFullSnapshots = true;
+
+    cluster.get(leader.node(GROUP)::snapshot);
+
+    assertThat(files(leader).retainedFrom()).isEqualTo(newest);
+  }
+
+  /** The simulator skips pauses, so the last one is as long as all throttled passes together. */
+  @ParameterizedTest
+  @CsvSource({"1, 0", "2, 2"})
+  void installingASnapshotIsThrottledOnlyForTheHostsOtherGroups(int groups, int passes) {
+    groupCount = groups;
+    config = config.withBytesPerSecond(STATE_BYTES / 16);
+    start(Layout.HOST_DIRECTORY, 3);
+    Machine lost = follower();
+    lost.crash();
+    databases.remove(lost.slot);
+    long[] longestPause = {0};
+    cluster.environmentWrapper =
+        real ->
+            (NodeEnvironment)
+                Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {NodeEnvironment.class},
+                    (proxy, method, args) -> {
+                      if (method.getName().equals("pause")) {
+                        longestPause[0] = Math.max(longestPause[0], (long) args[0]);
+                      }
+                      return method.invoke(real, args);
+                    });
+    long start = cluster.simulation.now();
+
+    lost.start();
+    cluster.await("the state is restored", () -> restores == 1);
+
+    assertThat(longestPause[0] / 16e9).isCloseTo(passes, within(0.2));
+    assertThat((cluster.simulation.now() - start) / 16e9).as("the leader's passes").isLessThan(2.5);
   }
 
   @ParameterizedTest

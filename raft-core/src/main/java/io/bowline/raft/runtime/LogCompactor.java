@@ -1,0 +1,86 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.core.CoreStatus;
+import io.bowline.raft.runtime.apply.SnapshotPolicy;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.WakeupTimer;
+import io.bowline.raft.runtime.log.LogWriter;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+
+/**
+ * Compacts the log after a snapshot. A leader stops short of the entries that a member lacks, if
+ * {@link SnapshotPolicy#absentLogLimit} allows all of them, and then checks again every second.
+ *
+ * <p>Owned by the Raft stage, except for {@link #compact}.
+ */
+final class LogCompactor {
+  private static final long CHECK_NANOS = 1_000_000_000L;
+
+  private record Target(long index, long databaseBytes) {}
+
+  private final NodeRuntime node;
+  private final NodeSetup setup;
+  private final LogWriter writer;
+  private final WakeupTimer timer;
+  private volatile Target target = new Target(0, 0);
+
+  /** This group's part of {@link HostLoad#retainedLogBytes}. */
+  private long retainedBytes;
+
+  LogCompactor(NodeRuntime node, LogWriter writer) {
+    this.node = node;
+    this.setup = node.setup();
+    this.writer = writer;
+    Executor background = setup.environment().executor(Stage.BACKGROUND);
+    this.timer =
+        new WakeupTimer(setup.environment(), CHECK_NANOS, () -> background.execute(this::check));
+  }
+
+  /** Compacts up to the index. A database size of 0 retains nothing. Blocks on the disk. */
+  void compact(long index, long databaseBytes) {
+    target = new Target(index, databaseBytes);
+    if (databaseBytes == 0) {
+      writer.compact(index);
+    } else {
+      check();
+    }
+  }
+
+  private void check() {
+    long freeBytes = Objects.requireNonNull(setup.storage().snapshots()).freeBytes();
+    node.statusOnRaftStage(status -> compactFor(status, target, freeBytes));
+  }
+
+  private void compactFor(CoreStatus status, Target allowed, long freeBytes) {
+    if (node.lifecycle().isStopping()) {
+      return;
+    }
+    long othersBytes = setup.hostLoad().retainedLogBytes().addAndGet(-retainedBytes);
+    int percent = setup.config().absentLogPercent();
+    long limit =
+        SnapshotPolicy.absentLogLimit(percent, allowed.databaseBytes(), freeBytes, othersBytes);
+    long index = allowed.index();
+    retainedBytes = 0;
+    timer.resetIfDue();
+    for (CoreStatus.Replication peer : status.peers()) {
+      // A new leader has a match index of 0 for an absent member, and so retains its whole log.
+      if (peer.matchIndex() < index && !peer.state().equals("snapshot")) {
+        long lacking = node.logBytesFrom(peer.matchIndex() + 1); // 0 if the storage cannot tell
+        long extra = Math.max(1, lacking - node.logBytesFrom(allowed.index() + 1));
+        if (lacking > 0 && extra <= limit) {
+          index = peer.matchIndex();
+          retainedBytes = extra;
+          timer.arm();
+        }
+      }
+    }
+    setup.hostLoad().retainedLogBytes().addAndGet(retainedBytes);
+    writer.compact(index);
+  }
+
+  void stop() {
+    timer.cancel();
+    setup.hostLoad().retainedLogBytes().addAndGet(-retainedBytes);
+  }
+}
