@@ -23,6 +23,7 @@ import io.bowline.raft.runtime.BackupJob;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.StateHashCall;
 import io.bowline.raft.runtime.request.AdminRequests;
+import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.threads.StackSpaceProbe;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -474,6 +475,25 @@ public final class RaftAdmin {
    * @return the outcome of the backup
    */
   public CompletableFuture<BackupOutcome> backup(OutputStream sink) {
+    return backup(sink, null);
+  }
+
+  /**
+   * Writes an earlier backup again, byte for byte, so that the caller can resume its transfer.
+   *
+   * @param sink receives the whole backup, as in {@link #backup}
+   * @param head the first 88 bytes of the backup, or more
+   * @return the outcome; {@code NO_SNAPSHOT} if this node no longer has the backup's snapshot
+   * @throws IllegalArgumentException if the head is too short
+   */
+  public CompletableFuture<BackupOutcome> repeatBackup(OutputStream sink, byte[] head) {
+    if (head.length < BackupFormat.HEAD_BYTES) {
+      throw new IllegalArgumentException("head has " + head.length + " bytes: pass at least 88");
+    }
+    return backup(sink, head.clone());
+  }
+
+  private CompletableFuture<BackupOutcome> backup(OutputStream sink, byte @Nullable [] head) {
     StackSpaceProbe.require();
     CompletableFuture<BackupOutcome> result = new CompletableFuture<>();
     OptionalLong nanos =
@@ -481,7 +501,7 @@ public final class RaftAdmin {
             ? OptionalLong.empty()
             : OptionalLong.of(
                 Math.min(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.DAYS.toNanos(365)));
-    BackupJob.start(runtime, Objects.requireNonNull(sink, "sink"), nanos, result::complete);
+    BackupJob.start(runtime, Objects.requireNonNull(sink, "sink"), head, nanos, result::complete);
     return result;
   }
 

@@ -40,6 +40,7 @@ public final class BackupJob {
   private final NodeRuntime node;
   private final GuardedEnvironment environment;
   private final OutputStream sink;
+  private final byte @Nullable [] head;
   private final Consumer<BackupOutcome> receiver;
 
   // Guarded by this.
@@ -48,7 +49,12 @@ public final class BackupJob {
   private long writes;
   private boolean completed;
 
-  private BackupJob(NodeRuntime node, OutputStream sink, Consumer<BackupOutcome> receiver) {
+  private BackupJob(
+      NodeRuntime node,
+      OutputStream sink,
+      byte @Nullable [] head,
+      Consumer<BackupOutcome> receiver) {
+    this.head = head;
     this.node = node;
     this.environment = node.setup().environment();
     this.sink = sink;
@@ -58,17 +64,23 @@ public final class BackupJob {
   /**
    * Starts a backup from any thread. The receiver is called once, on the callback executor.
    *
+   * @param head the first bytes of an earlier backup to write again, or null for a new one
    * @param timeoutNanos limits the whole backup; if empty, it fails after a minute without progress
    */
   public static void start(
       NodeRuntime node,
       OutputStream sink,
+      byte @Nullable [] head,
       OptionalLong timeoutNanos,
       Consumer<BackupOutcome> receiver) {
-    BackupJob backup = new BackupJob(node, sink, receiver);
+    BackupJob backup = new BackupJob(node, sink, head, receiver);
     timeoutNanos.ifPresentOrElse(
         backup::scheduleTimeout, () -> backup.checkProgress(backup.progress(), 0));
-    node.snapshot(backup::onSnapshotOutcome);
+    if (head == null) {
+      node.snapshot(backup::onSnapshotOutcome);
+    } else {
+      node.callbacks().execute(() -> backup.startWriting(0));
+    }
   }
 
   private void scheduleTimeout(long nanos) {
@@ -126,14 +138,18 @@ public final class BackupJob {
           new NotWritten(
               Reason.NO_SNAPSHOT,
               "no snapshot could be taken (" + failure.reason() + "): " + failure.detail()));
-      return;
+    } else {
+      startWriting(((SnapshotOutcome.Taken) outcome).index());
     }
+  }
+
+  private void startWriting(long minIndex) {
     try {
       environment
           .spareCallbackExecutor()
           .execute(
               () -> {
-                BackupOutcome written = write(((SnapshotOutcome.Taken) outcome).index());
+                BackupOutcome written = write(minIndex);
                 node.callbacks().execute(() -> complete(written));
               });
     } catch (RuntimeException | Error e) {
@@ -154,6 +170,9 @@ public final class BackupJob {
   private BackupOutcome write(long index) {
     try {
       SnapshotReader snapshot = open(index);
+      if (snapshot == null) {
+        return new NotWritten(Reason.NO_SNAPSHOT, "the snapshot is gone: start a new backup");
+      }
       long bytes = BackupFormat.write(snapshot, part -> writeToSink(part, false));
       writeToSink(new byte[0], true);
       return new BackupOutcome.Written(snapshot.meta().last().index(), bytes);
@@ -164,17 +183,24 @@ public final class BackupJob {
     }
   }
 
-  private SnapshotReader open(long minIndex) throws IOException {
-    SnapshotFiles files = requireNonNull(node.setup().storage().snapshots());
-    List<EntryId> full = files.keptFull();
-    if (full.isEmpty() || full.get(0).index() < minIndex) {
-      throw new IOException("the snapshot was deleted before it could be opened: try again");
+  private @Nullable SnapshotReader open(long minIndex) throws IOException {
+    SnapshotFiles files = node.setup().storage().snapshots();
+    for (EntryId last : files == null ? List.<EntryId>of() : files.keptFull()) {
+      SnapshotReader opened = requireNonNull(files).open(last, SnapshotPace.FREE);
+      register(opened);
+      if (head == null ? last.index() >= minIndex : BackupFormat.beginsWith(opened, head)) {
+        return opened;
+      }
+      opened.close();
     }
-    SnapshotReader opened = files.open(full.get(0), SnapshotPace.FREE);
+    return null;
+  }
+
+  private void register(SnapshotReader opened) throws IOException {
     synchronized (this) {
       if (!completed) {
         reader = opened;
-        return opened;
+        return;
       }
     }
     opened.close();

@@ -6,10 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
+import io.bowline.raft.storage.snapshot.BackupFormat;
+import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests the timeouts of a backup in virtual time. */
@@ -33,7 +37,7 @@ class BackupJobTest {
           }
         };
     List<BackupOutcome> outcomes = new ArrayList<>();
-    BackupJob.start(node.runtime, slow, timeoutNanos, outcomes::add);
+    BackupJob.start(node.runtime, slow, null, timeoutNanos, outcomes::add);
     environment.run();
     assertThat(outcomes).hasSize(1);
     return outcomes.get(0);
@@ -51,13 +55,53 @@ class BackupJobTest {
     closed.close();
     List<BackupOutcome> outcomes = new ArrayList<>();
     for (OutputStream out : List.of(OutputStream.nullOutputStream(), closed)) {
-      BackupJob.start(node.runtime, out, OptionalLong.empty(), outcomes::add);
+      BackupJob.start(node.runtime, out, null, OptionalLong.empty(), outcomes::add);
       environment.advance(SECOND);
     }
     node.close();
 
     assertThat(outcomes).map(BackupOutcome.Written.class::isInstance).containsExactly(true, false);
     assertThat(environment.disk.open()).isZero();
+  }
+
+  private BackupOutcome write(ManuallySteppedNode node, OutputStream sink, byte @Nullable [] head) {
+    List<BackupOutcome> outcomes = new ArrayList<>();
+    BackupJob.start(node.runtime, sink, head, OptionalLong.empty(), outcomes::add);
+    environment.advance(SECOND);
+    return outcomes.get(0);
+  }
+
+  @Test
+  void backupIsRepeatedExactlyWhileItsSnapshotExists() throws Exception {
+    ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);
+    ByteArrayOutputStream first = new ByteArrayOutputStream();
+    ByteArrayOutputStream second = new ByteArrayOutputStream();
+    BackupOutcome outcome = write(node, first, null);
+    byte[] head = Arrays.copyOf(first.toByteArray(), BackupFormat.HEAD_BYTES);
+    node.propose(10);
+    node.snapshot();
+
+    assertThat(write(node, second, head)).isEqualTo(outcome);
+    assertThat(second.toByteArray()).isEqualTo(first.toByteArray());
+
+    node.propose(10);
+    node.snapshot();
+    assertThat(write(node, second, head)).asString().contains("NO_SNAPSHOT");
+    node.close();
+    assertThat(environment.disk.open()).isZero();
+  }
+
+  @Test
+  void anotherSnapshotOfTheSameEntryDoesNotRepeatABackup() throws Exception {
+    ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);
+    ByteArrayOutputStream first = new ByteArrayOutputStream();
+    write(node, first, null);
+
+    node.snapshot();
+
+    assertThat(write(node, OutputStream.nullOutputStream(), first.toByteArray()))
+        .asString()
+        .contains("NO_SNAPSHOT");
   }
 
   @Test

@@ -36,7 +36,16 @@ public final class BackupFormat {
   private static final int HEADER_CRC_AT = 20;
   private static final String TEMP = "backup.tmp";
 
+  /** A backup's first bytes identify it, because they include its snapshot's random ID. */
+  public static final int HEAD_BYTES = HEADER_BYTES + SnapshotChunkHeader.HEADER_BYTES;
+
   private BackupFormat() {}
+
+  /** Returns whether the backup of this snapshot begins with these {@link #HEAD_BYTES}. */
+  public static boolean beginsWith(SnapshotReader snapshot, byte[] head) throws IOException {
+    ByteBuffer expected = ByteBuffer.wrap(head, HEADER_BYTES, HEAD_BYTES - HEADER_BYTES);
+    return snapshot.chunk(0).view().slice().limit(expected.remaining()).equals(expected);
+  }
 
   /** Receives the bytes of a backup. */
   @FunctionalInterface

@@ -1,8 +1,11 @@
 package io.bowline.raft.cli;
 
+import com.google.protobuf.ByteString;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.storage.snapshot.BackupFormat;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -14,8 +17,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Downloads a backup to a temporary file, and renames the file once it is complete and fsynced. */
 final class BackupDownload {
+  private static final long RESUME_NANOS = 60_000_000_000L;
+  private static final long RETRY_MILLIS = 200;
+
   private final Path file;
   private @Nullable IOException failure;
+  private ByteString head = ByteString.EMPTY;
+  private long progressNanos;
 
   BackupDownload(Path file) {
     this.file = file.toAbsolutePath();
@@ -52,18 +60,20 @@ final class BackupDownload {
   private AdminOutcome downloadTo(AdminRequestRunner runner, Path tempFile)
       throws IOException, InterruptedException {
     try (FileChannel out = FileChannel.open(tempFile, StandardOpenOption.WRITE)) {
-      AdminOutcome outcome =
-          runner.run(
-              group -> AdminRequest.newBuilder().setBackup(true),
-              reply -> {
-                try {
-                  reply.getPart().writeTo(Channels.newOutputStream(out));
-                } catch (IOException e) {
-                  failure = e;
-                  throw e;
-                }
-                runner.setProgress(Table.formatBytes(out.position()) + " received");
-              });
+      GrpcAdmin.Receiver parts = reply -> append(runner, out, reply.getPart());
+      AdminOutcome outcome = runner.run(group -> AdminRequest.newBuilder().setBackup(true), parts);
+      while (mayResume(outcome)) {
+        Thread.sleep(RETRY_MILLIS);
+        AdminRequest.Builder rest =
+            AdminRequest.newBuilder().setResumeBackup(head).setBackupOffset(out.position());
+        AdminOutcome resumed = runner.run(group -> rest, parts);
+        if (resumed.getKind() == AdminOutcome.Kind.DONE) {
+          outcome = resumed;
+        } else if (resumed.getKind() == AdminOutcome.Kind.REFUSED
+            && !resumed.getReason().equals(AdminRequestRunner.NO_ANSWER)) {
+          break; // For example, the node has deleted the snapshot, or is of an older release.
+        }
+      }
       if (failure != null) {
         throw failure;
       } else if (outcome.getKind() == AdminOutcome.Kind.DONE && outcome.getBytes() != out.size()) {
@@ -78,5 +88,26 @@ final class BackupDownload {
       out.force(true);
       return outcome;
     }
+  }
+
+  private boolean mayResume(AdminOutcome outcome) {
+    return outcome.getKind() == AdminOutcome.Kind.UNKNOWN
+        && failure == null
+        && head.size() == BackupFormat.HEAD_BYTES
+        && System.nanoTime() - progressNanos < RESUME_NANOS;
+  }
+
+  private void append(AdminRequestRunner runner, FileChannel out, ByteString part)
+      throws IOException {
+    try {
+      part.writeTo(Channels.newOutputStream(out));
+    } catch (IOException e) {
+      failure = e;
+      throw e;
+    }
+    int missing = BackupFormat.HEAD_BYTES - head.size();
+    head = head.concat(part.substring(0, Math.min(part.size(), missing)));
+    progressNanos = System.nanoTime();
+    runner.setProgress(Table.formatBytes(out.position()) + " received");
   }
 }

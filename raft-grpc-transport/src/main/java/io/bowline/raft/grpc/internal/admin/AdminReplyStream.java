@@ -75,11 +75,11 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
     ended.complete(null);
   }
 
-  /**
-   * Returns a stream that sends backup data to the operator. Writes block while the queue is full.
-   */
-  OutputStream backupOutput() {
+  /** Returns a stream that sends a backup from {@code start} on. A full queue blocks it. */
+  OutputStream backupOutput(long start) {
     return new OutputStream() {
+      private long toSkip = Math.max(0, start);
+
       @Override
       public void write(int one) throws IOException {
         write(new byte[] {(byte) one});
@@ -87,14 +87,16 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
 
       @Override
       public void write(byte[] bytes, int offset, int length) throws IOException {
-        AdminReply.Builder part =
-            AdminReply.newBuilder().setPart(ByteString.copyFrom(bytes, offset, length));
-        while (!offer(part)) {
-          if (ended.isDone()) {
-            throw new IOException(
-                "the operator's stream has ended, so no further replies can be sent");
-          }
+        int skipped = (int) Math.min(toSkip, length);
+        toSkip -= skipped;
+        ByteString part = ByteString.copyFrom(bytes, offset + skipped, length - skipped);
+        while (!part.isEmpty()
+            && !ended.isDone()
+            && !offer(AdminReply.newBuilder().setPart(part))) {
           writable.acquireUninterruptibly();
+        }
+        if (ended.isDone()) {
+          throw new IOException("the operator's stream has ended");
         }
       }
     };

@@ -232,7 +232,13 @@ public final class AdminService {
                         : admin.transfer(NodeId.of(request.getTransfer())))
                     .thenApply(AdminCodec::toProto);
             case SNAPSHOT -> admin.snapshot().thenApply(AdminCodec::toProto);
-            case BACKUP -> admin.backup(stream.backupOutput()).thenApply(AdminCodec::toProto);
+            case BACKUP -> admin.backup(stream.backupOutput(0)).thenApply(AdminCodec::toProto);
+            case RESUME_BACKUP ->
+                admin
+                    .repeatBackup(
+                        stream.backupOutput(request.getBackupOffset()),
+                        request.getResumeBackup().toByteArray())
+                    .thenApply(AdminCodec::toProto);
             case HASH_STATE_AFTER ->
                 StateHashRunner.run(admin, request.getHashStateAfter(), stream);
             case CANCEL -> {
