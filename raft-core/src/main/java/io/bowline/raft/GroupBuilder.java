@@ -716,6 +716,9 @@ public final class GroupBuilder<C, R> {
         ReplicatedState.invalidateDurableState(adapter, opened);
       }
       NodeRuntime runtime = new NodeRuntime(setup);
+      if (stateMachine instanceof QueryableStateMachine<C, R> queryable) {
+        queryable.attachClock(runtime::estimateReplicatedTime);
+      }
       CommandValidator<C> validator =
           new CommandValidator<>(
               new CommandValidator.Rules<>(

@@ -27,12 +27,21 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
   private static final long SECOND = 1_000_000_000L;
   private static final int INTERRUPTS_BEFORE_WARNING = 10;
 
-  /** The leadership of one term. */
-  record Term<C, R>(RaftNode<C, R> node, long fencingToken, GuardedEnvironment environment)
+  /** The leadership of one term, as one run sees it. */
+  record Term<C, R>(
+      RaftNode<C, R> node,
+      long fencingToken,
+      GuardedEnvironment environment,
+      CompletableFuture<Throwable> failure)
       implements Leadership<C, R> {
     @Override
     public boolean isActive() {
-      return node.runtime().leads(fencingToken);
+      return !failure.isDone() && node.runtime().leads(fencingToken);
+    }
+
+    @Override
+    public void fail(Throwable cause) {
+      failure.complete(Objects.requireNonNull(cause, "cause"));
     }
 
     @Override
@@ -60,13 +69,17 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
   /** Whether a closed run's thread has yet to exit. */
   private volatile boolean awaitsThread;
 
-  /** The term in which a failed start waits for its retry, or 0. */
+  /** The term in which a failed run waits for its retry, or 0. */
   private volatile long delayedTerm;
 
-  /** The term whose failed start the node's status shows, or 0. */
+  /** The term whose failed run the node's status shows, or 0. */
   private volatile long failedTerm;
 
+  /** Completes if the latest run reports a failure. */
+  private volatile CompletableFuture<Throwable> runFailure = new CompletableFuture<>();
+
   private volatile boolean stopping;
+  private volatile Runnable cancelRetry = () -> {};
   private volatile Runnable cancelTimer = () -> {};
   private @Nullable AutoCloseable run;
 
@@ -119,7 +132,10 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
   @Override
   public boolean hasWork() {
     return !awaitsThread
-        && (runTerm != wantedTerm() || isFailureOutdated() || (stopping && !stopped.isDone()));
+        && (runTerm != wantedTerm()
+            || (runTerm != 0 && runFailure.isDone())
+            || isFailureOutdated()
+            || (stopping && !stopped.isDone()));
   }
 
   private boolean isFailureOutdated() {
@@ -137,10 +153,13 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
     long wanted = wantedTerm();
     if (run != null && runTerm != wanted) {
       close(run);
+    } else if (run != null && runFailure.isDone()) {
+      close(run);
+      retryLater(wanted, "a leader task failed; restarting it in a second", runFailure.join());
     } else if (run == null && wanted != 0) {
       start(wanted);
     } else if (isLastStep) {
-      cancelTimer.run();
+      cancelRetry.run();
       stopped.complete(null);
     }
     if (isFailureOutdated()) {
@@ -150,20 +169,27 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
   }
 
   private void start(long term) {
-    cancelTimer.run();
+    cancelRetry.run();
+    runFailure = new CompletableFuture<>();
+    CompletableFuture<?> unused = runFailure.thenRun(this::wake);
     try {
       run =
           Objects.requireNonNull(
-              task.start(new Term<>(node, term, environment)),
+              task.start(new Term<>(node, term, environment, runFailure)),
               "LeaderTask.start returned null. Return an AutoCloseable that ends the run");
       runTerm = term;
     } catch (Exception | Error e) {
-      delayedTerm = term;
-      failedTerm = term;
-      guard.failures().record(Work.LEADER_TASK, name, FailureTracker.describe(e));
-      cancelTimer = environment.schedule(environment.nanoTime() + SECOND, this::allowRetry);
-      guard.reportFailure("a leader task failed to start; retrying every second", e);
+      runFailure.complete(e);
+      retryLater(term, "a leader task failed to start; retrying every second", e);
     }
+  }
+
+  private void retryLater(long term, String warning, Throwable cause) {
+    delayedTerm = term;
+    failedTerm = term;
+    guard.failures().record(Work.LEADER_TASK, name, FailureTracker.describe(cause));
+    cancelRetry = environment.schedule(environment.nanoTime() + SECOND, this::allowRetry);
+    guard.reportFailure(warning, cause);
   }
 
   private void allowRetry() {

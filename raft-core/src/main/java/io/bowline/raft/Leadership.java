@@ -25,9 +25,21 @@ public interface Leadership<C, R> {
    * Returns whether the node still believes that it leads this term. A paused or isolated node can
    * be wrong, so use this to end loops, and the {@link #fencingToken} for safety.
    *
-   * @return true until the node steps down, halts or closes, and false from then on
+   * @return true until the node steps down, halts or closes, or the run {@linkplain #fail fails},
+   *     and false from then on
    */
   boolean isActive();
+
+  /**
+   * Ends this run of a task after a failure, such as a refused proposal. The failure is logged and
+   * shown in the node's status, and the task is closed. It starts again a second later, if the node
+   * still leads. A call after the run has ended does nothing.
+   *
+   * @param cause the failure; not null
+   */
+  default void fail(Throwable cause) {
+    throw new UnsupportedOperationException("this Leadership cannot restart its task", cause);
+  }
 
   /**
    * Returns the node, for reading the state. Its own {@code propose} is not tied to this term.

@@ -3,6 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * A state machine whose queries have their own request and reply types. Callers pass a {@link
@@ -31,6 +32,16 @@ public interface QueryableStateMachine<C, R> extends StateMachine<C, R> {
   default List<CommandType<?, ?>> commandTypes() {
     return List.of();
   }
+
+  /**
+   * Receives the clock with which a query can tell how much of a TTL is left. Called once, when the
+   * node opens. The default does nothing.
+   *
+   * @param clock estimates the current {@linkplain CommittedBatch#timeNanos replicated time}, as
+   *     the time of the last applied entry plus the local time since. Thread-safe. It differs
+   *     between replicas and can step back, so {@code apply} must not use it
+   */
+  default void attachClock(LongSupplier clock) {}
 
   /** Refuses a query that names no {@link QueryType}. Override it to answer such queries too. */
   @Override

@@ -22,6 +22,7 @@ import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MembershipOutcome;
@@ -315,6 +316,21 @@ public final class RaftNode<C, R> implements AutoCloseable {
   public <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request, ReadMode mode) {
     Objects.requireNonNull(type, "type");
     return startRead(adapter.typedQueries().prepare(type, request), mode, deadline());
+  }
+
+  /**
+   * Runs a typed query on this replica's current state, however stale that is. It needs no leader.
+   *
+   * @param type the query; refused with {@link Refusal.Invalid} if it has no handler
+   * @param request passed to the handler directly, without being encoded or copied
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return the outcome, as described for {@link #read(Object, ReadMode)}
+   */
+  public <Q, A> CompletableFuture<Outcome<A>> readStale(QueryType<Q, A> type, Q request) {
+    // Without a bootstrap ID, a read in any mode is refused, with the reason.
+    FoundingId id = runtime.bootstrapId();
+    return read(type, request, id == null ? ReadMode.anyMember() : new ReadMode.AtLeast(id, 0));
   }
 
   /**

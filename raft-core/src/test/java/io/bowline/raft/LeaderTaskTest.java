@@ -83,6 +83,23 @@ class LeaderTaskTest {
   }
 
   @Test
+  void runThatReportsAFailureIsClosedAndStartsAgainInTheSameTerm() throws Exception {
+    RaftNode<String, Long> node = open(this::record);
+
+    leaderships.get(0).fail(new IOException("no broker"));
+    environment.run();
+    assertThat(events).containsExactly("start 1", "close 1");
+    assertThat(failures(node)).singleElement().asString().contains("no broker");
+
+    environment.advance(SECOND);
+    leaderships.get(0).fail(new IOException("a late report of the ended run"));
+    environment.run();
+    assertThat(events).containsExactly("start 1", "close 1", "start 1");
+    assertThat(leaderships).map(Leadership::isActive).containsExactly(false, true);
+    assertThat(failures(node)).isEmpty();
+  }
+
+  @Test
   void isClosedWhenTheNodeHalts() throws Exception {
     RaftNode<String, Long> node = open(this::record);
 

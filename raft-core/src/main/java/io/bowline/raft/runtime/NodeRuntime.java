@@ -766,6 +766,11 @@ public final class NodeRuntime {
     return levels.application();
   }
 
+  /** Estimates the current replicated time, in nanoseconds. */
+  public long estimateReplicatedTime() {
+    return state.estimateTime();
+  }
+
   /** The feature level as of the last applied entry. */
   public int featureLevel() {
     return levels.feature();

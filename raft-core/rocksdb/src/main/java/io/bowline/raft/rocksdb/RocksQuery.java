@@ -3,7 +3,7 @@ package io.bowline.raft.rocksdb;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.QueryType;
-import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * A query type and the function that answers it from the tables. Immutable.
@@ -56,14 +56,16 @@ public final class RocksQuery<Q, A> {
     return new RocksQuery<>(type, answerer, true);
   }
 
-  QueryType.Handler<Q, A> handler(Engine engine) {
+  QueryType.Handler<Q, A> handler(Engine engine, LongSupplier clock) {
     return onView
-        ? type.handledOnView(engine::openView, this::answer)
-        : type.handledBy(request -> answer(engine.latest(), request, () -> false));
+        ? type.handledOnView(
+            engine::openView,
+            (view, request, cancelled) -> answer(new RocksView(view, cancelled, clock), request))
+        : type.handledBy(
+            request -> answer(new RocksView(engine.latest(), () -> false, clock), request));
   }
 
-  private A answer(Engine.Reader reader, Q request, BooleanSupplier cancelled) throws Exception {
-    RocksView view = new RocksView(reader, cancelled);
+  private A answer(RocksView view, Q request) throws Exception {
     try {
       return answerer.answer(view, request);
     } finally {

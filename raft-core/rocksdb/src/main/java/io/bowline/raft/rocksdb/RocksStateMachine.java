@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,8 @@ public sealed class RocksStateMachine<C, R>
 
   private final Engine engine;
   private final RocksApplication<C, R> application;
+
+  private volatile LongSupplier clock = RocksView.NO_CLOCK;
 
   /** Not null during {@link #apply}. */
   private volatile @Nullable OpenTransaction applying;
@@ -184,7 +187,7 @@ public sealed class RocksStateMachine<C, R>
 
   @Override
   public R query(C query) throws Exception {
-    RocksView view = new RocksView(engine.latest(), () -> false);
+    RocksView view = new RocksView(engine.latest(), () -> false, clock);
     try {
       return application.query(query, view);
     } finally {
@@ -195,8 +198,13 @@ public sealed class RocksStateMachine<C, R>
   @Override
   public List<QueryType.Handler<?, ?>> queryHandlers() {
     return application.queries().stream()
-        .<QueryType.Handler<?, ?>>map(query -> query.handler(engine))
+        .<QueryType.Handler<?, ?>>map(query -> query.handler(engine, () -> clock.getAsLong()))
         .toList();
+  }
+
+  @Override
+  public void attachClock(LongSupplier nodeClock) {
+    clock = nodeClock;
   }
 
   @Override

@@ -97,6 +97,7 @@ public final class RocksTransaction extends RocksView {
   }
 
   /** Returns the command's {@linkplain CommittedBatch#timeNanos replicated time}. */
+  @Override
   public long timeNanos() {
     requireUsable();
     return batch.timeNanos();

@@ -11,6 +11,7 @@ import java.util.Spliterator;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +22,14 @@ import org.jspecify.annotations.Nullable;
  * is a {@link io.bowline.raft.disk.StorageException}.
  */
 public sealed class RocksView permits RocksTransaction {
+  static final LongSupplier NO_CLOCK =
+      () -> {
+        throw new IllegalStateException("only a node's commands, timers and queries have a time");
+      };
+
   private final Engine.Reader reader;
   private final BooleanSupplier cancelled;
+  private final LongSupplier clock;
 
   /** The uncommitted writes, which hide the stored values. An empty value is a deletion. */
   final NavigableMap<byte[], Optional<byte[]>> changes = KeySpan.newMap();
@@ -33,9 +40,24 @@ public sealed class RocksView permits RocksTransaction {
   private boolean finished;
 
   RocksView(Engine.Reader reader, BooleanSupplier cancelled) {
+    this(reader, cancelled, NO_CLOCK);
+  }
+
+  RocksView(Engine.Reader reader, BooleanSupplier cancelled, LongSupplier clock) {
+    this.clock = clock;
     this.reader = reader;
     this.cancelled = cancelled;
     changes.putAll(reader.deferred().changes());
+  }
+
+  /**
+   * Returns the replicated time, the clock of {@link TimerTable}'s deadlines. A command gets its
+   * exact time. A query gets an estimate, which can be past a deadline whose timer has not fired;
+   * see {@link io.bowline.raft.QueryableStateMachine#attachClock}.
+   */
+  public long timeNanos() {
+    requireUsable();
+    return clock.getAsLong();
   }
 
   /** Returns the key's value, or empty if the table does not contain the key. */

@@ -191,6 +191,24 @@ class RocksServiceTest {
     cluster.settle();
   }
 
+  @Test
+  void querySeesTimePassInAnIdleGroup() {
+    QueryType<Long, Long> left = QueryType.of("left", Codec.int64(), Codec.int64());
+    scripts.add(tx -> A.schedule(tx, 1L, Duration.ofSeconds(30)));
+    SimulatedCluster cluster = SimulatedCluster.of(3);
+    SimulatedService<Command, Reply> notes =
+        cluster.serve(
+            simulated(
+                withTimers()
+                    .scan(left, (view, key) -> A.get(view, key).orElse(0) - view.timeNanos())));
+    notes.write(RUN, 0L);
+
+    cluster.letPass(Duration.ofSeconds(10));
+
+    assertThat(Duration.ofNanos(notes.read(left, 1L)))
+        .isBetween(Duration.ofSeconds(19), Duration.ofSeconds(21));
+  }
+
   private static ServiceUnderTest<Command, Reply, RocksStateMachine<Command, Reply>> simulated(
       RocksService version) {
     return ServiceUnderTest.of(version::inMemory).hashedBy(RocksStateMachine::stateHash);

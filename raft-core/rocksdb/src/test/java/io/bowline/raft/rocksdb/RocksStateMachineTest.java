@@ -230,7 +230,9 @@ class RocksStateMachineTest {
       changes.put(NAMES.encodeKey(1L), Optional.of(new byte[0]));
       engine.write(changes, List.of());
       @SuppressWarnings("unchecked")
-      var handler = (QueryType.OnView<Engine.View, String, Long>) query.handler(engine).answerer();
+      var handler =
+          (QueryType.OnView<Engine.View, String, Long>)
+              query.handler(engine, RocksView.NO_CLOCK).answerer();
 
       try (Engine.View view = handler.opener().call()) {
         changes.put(NAMES.encodeKey(2L), Optional.of(new byte[0]));

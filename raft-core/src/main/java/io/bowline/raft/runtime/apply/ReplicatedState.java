@@ -89,6 +89,9 @@ public final class ReplicatedState {
   private volatile boolean stopped;
   private boolean wasLost;
 
+  /** The replicated time of the last applied entry, minus the local time when it was applied. */
+  private volatile long timeOffset;
+
   /**
    * Creates the replicated state. {@code compact} is called after each snapshot, with the highest
    * index up to which the log may be compacted, and whether to spare absent members' entries.
@@ -244,11 +247,21 @@ public final class ReplicatedState {
 
   /** Records that the batch has been fully applied. */
   void onApplied(EntryBatch batch) {
+    setTime(batch.lastTime());
     replyHashes.onBatchApplied();
     stateHasher.onApplied(batch.lastIndex());
     if (snapshotCreator != null) {
       snapshotCreator.onApplied(batch);
     }
+  }
+
+  private void setTime(long replicatedTime) {
+    timeOffset = replicatedTime - environment.nanoTime();
+  }
+
+  /** Estimates the current replicated time. Thread-safe. */
+  public long estimateTime() {
+    return timeOffset + environment.nanoTime();
   }
 
   /** The hashes of the recent replies. Thread-safe. */
@@ -287,6 +300,7 @@ public final class ReplicatedState {
       // know them when it was constructed.
       sessions.settings(bootstrap.settings());
     }
+    setTime(persistedPrefix == null ? 0 : persistedPrefix.replicatedTime());
     long index = persistedPrefix == null ? 0 : persistedPrefix.last().index();
     if (restorer != null
         && (initialCompactedIndex > index
@@ -437,6 +451,7 @@ public final class ReplicatedState {
     if (restored == null) {
       return null;
     }
+    setTime(restored.meta().replicatedTime());
     sessions = restored.sessions();
     sessionCount.accept(sessions.size());
     if (stored != null) {

@@ -7,15 +7,18 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftMetrics;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.RaftSettings;
+import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Command;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Reply;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -23,6 +26,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -30,18 +34,20 @@ import org.springframework.boot.context.properties.ConfigurationPropertiesBindHa
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 
 /**
- * Opens a host, a node and a client for the application's {@link Replicated} bean. A host or client
- * bean that the application declares replaces the default.
+ * Opens a host, a node and a client for the application's service: a {@link StateMachineFactory}
+ * bean with typed commands, such as a {@code RocksService}, or a {@link Replicated} bean. A host or
+ * client bean that the application declares replaces the default.
  *
  * <p>Spring closes these beans after the web server's graceful shutdown, starting with the client.
  * In-flight requests therefore complete before a leader transfers its leadership.
  */
 @AutoConfiguration
-@ConditionalOnBean(Replicated.class)
+@Conditional(BowlineAutoConfiguration.ServiceDeclared.class)
 @EnableConfigurationProperties(BowlineProperties.class)
 @Import({
   Boot3HealthConfiguration.class,
@@ -50,6 +56,18 @@ import org.springframework.core.env.Environment;
 })
 public final class BowlineAutoConfiguration {
   BowlineAutoConfiguration() {}
+
+  static final class ServiceDeclared extends AnyNestedCondition {
+    ServiceDeclared() {
+      super(ConfigurationPhase.REGISTER_BEAN);
+    }
+
+    @ConditionalOnBean(Replicated.class)
+    static final class Plain {}
+
+    @ConditionalOnBean(StateMachineFactory.class)
+    static final class Typed {}
+  }
 
   /** A member must vote and replicate even if no bean or request ever asks for it. */
   @Bean
@@ -129,22 +147,28 @@ public final class BowlineAutoConfiguration {
       BowlineProperties properties,
       RaftSettings settings,
       RaftHost host,
-      Replicated<C, R> service,
+      ObjectProvider<Replicated<?, ?>> plain,
+      ObjectProvider<StateMachineFactory<?, ?>> typed,
       GroupHealth health,
       ListenerBeans listeners,
       List<LeaderTask<?, ?>> leaderTasks,
       ObjectProvider<GroupCustomizer> customizers)
       throws RaftException, IOException {
     GroupId id = GroupId.of(properties.group());
+    Replicated<C, R> service = (Replicated<C, R>) plain.getIfAvailable();
     if (TrainingRun.isActive()) {
-      return TrainingRun.closedNode(host, id, service);
+      return service == null
+          ? (RaftNode<C, R>)
+              TrainingRun.closedNode(host, id, Command.codec(List.of()), Reply.codec(List.of()))
+          : TrainingRun.closedNode(host, id, service.commands(), service.replies());
     }
     GroupBuilder<C, R> group =
-        settings
-            .applyTo(host.group(id, service.machine()))
-            .commands(service.commands())
-            .replies(service.replies())
-            .directory(properties.path());
+        service == null
+            ? host.group(id, (StateMachineFactory<C, R>) typed.getObject())
+            : host.group(id, service.machine())
+                .commands(service.commands())
+                .replies(service.replies());
+    settings.applyTo(group).directory(properties.path());
     leaderTasks.forEach(task -> group.whileLeader((LeaderTask<C, R>) task));
     customizers.orderedStream().forEach(customizer -> customizer.customize(group));
     listeners.createEarlyListeners();

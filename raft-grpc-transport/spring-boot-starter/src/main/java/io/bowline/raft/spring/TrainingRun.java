@@ -5,6 +5,7 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +38,8 @@ final class TrainingRun {
    * Returns a node that refuses every request. Opening it loads the classes that a real start
    * needs. It is closed and deleted immediately, because the JVM halts without destroying any bean.
    */
-  static <C, R> RaftNode<C, R> closedNode(RaftHost host, GroupId group, Replicated<C, R> service)
+  static <C, R> RaftNode<C, R> closedNode(
+      RaftHost host, GroupId group, Codec<C> commands, Codec<R> replies)
       throws RaftException, IOException {
     LoggerFactory.getLogger(TrainingRun.class)
         .info(
@@ -45,8 +47,8 @@ final class TrainingRun {
     Path directory = Files.createTempDirectory("bowline-training");
     try (RaftNode<C, R> node =
         host.group(group, new UnusedStateMachine<C, R>())
-            .commands(service.commands())
-            .replies(service.replies())
+            .commands(commands)
+            .replies(replies)
             .directory(directory)
             .join()) {
       return node;

@@ -7,17 +7,23 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.LeaderTask;
 import io.bowline.raft.Leadership;
+import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.RaftSettings;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandTooLargeException;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Reply;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -114,11 +120,16 @@ class BowlineAutoConfigurationTest {
   }
 
   private SpringApplicationBuilder application(String... properties) throws IOException {
+    return application(Service.class, properties);
+  }
+
+  private SpringApplicationBuilder application(Class<?> service, String... properties)
+      throws IOException {
     int port;
     try (ServerSocket free = new ServerSocket(0)) {
       port = free.getLocalPort();
     }
-    return new SpringApplicationBuilder(Service.class)
+    return new SpringApplicationBuilder(service)
         .properties(
             "spring.main.banner-mode=off",
             "bowline.cluster=test",
@@ -159,6 +170,50 @@ class BowlineAutoConfigurationTest {
             .sources(EarlyUser.class)
             .run()) {
       assertThat(context.getBean(EarlyUser.class).reply).isEqualTo(5);
+    }
+  }
+
+  static final class Lengths implements QueryableStateMachine<Command, Reply> {
+    static final CommandType<String, Long> LENGTH =
+        CommandType.of("length", Codec.utf8(), Codec.int64());
+
+    @Override
+    public void apply(CommittedBatch<Command, Reply> batch) {
+      while (batch.next()) {
+        batch.reply(LENGTH.reply((long) batch.command().request(LENGTH).length()));
+      }
+    }
+
+    @Override
+    public List<CommandType<?, ?>> commandTypes() {
+      return List.of(LENGTH);
+    }
+
+    @Override
+    public List<QueryType.Handler<?, ?>> queryHandlers() {
+      return List.of();
+    }
+  }
+
+  @EnableAutoConfiguration
+  static class TypedService {
+    @Bean
+    StateMachineFactory<Command, Reply> lengths() {
+      return files -> new Lengths();
+    }
+
+    @Bean
+    Long length(RaftClient<Command, Reply> client) throws InterruptedException {
+      return client.submitAndWait(Lengths.LENGTH, "four").orElseThrow();
+    }
+  }
+
+  @Test
+  void factoryBeanWithTypedCommandsNeedsNoCodecs() throws IOException {
+    try (var context =
+        application(TypedService.class, "bowline.start=bootstrap", "bowline.timeout=1m").run()) {
+      assertThat(context.getBean("length")).isEqualTo(4L);
+      assertThat(directory.resolve("raft")).isNotEmptyDirectory();
     }
   }
 

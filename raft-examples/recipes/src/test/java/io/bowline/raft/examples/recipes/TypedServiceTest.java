@@ -119,6 +119,17 @@ class TypedServiceTest {
   }
 
   @Test
+  void memberReadsItsOwnReplicaWithoutAQuorum() throws Exception {
+    try (var cluster = LocalCluster.start(2, node -> node.group(SERVICE))) {
+      cluster.client().submitAndWait(ADD, "a").orElseThrow();
+      NodeId survivor = cluster.leader();
+      cluster.isolate(survivor);
+
+      assertThat(cluster.node(survivor).readStale(COUNT, "a").get().orElseThrow()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void groupOpensTheDatabaseOnlyAfterItsChecksAndClosesIt() throws Exception {
     Path home = directory.resolve("counts");
     try (RaftHost host = openHost()) {

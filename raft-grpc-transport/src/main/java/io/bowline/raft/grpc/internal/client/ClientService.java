@@ -224,7 +224,7 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
         + bytes
         + " bytes is over the client's limit of "
         + limit
-        + ": return less, or raise GrpcClientTransport.Builder.maxReplyBytes";
+        + ": return less, or raise GrpcClientTransport.Builder.maxReplyBytes. Instead of RaftNode.openClient(), pass such a transport to RaftNode.clientBuilder().transport";
   }
 
   @Override

@@ -22,6 +22,9 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
   private long lastToken;
   private boolean running;
 
+  /** Whether the latest run has reported a failure, so that it may start again in its term. */
+  private boolean failed;
+
   public ObservedLeaderTask(
       LeaderTask<C, R> task, LeaderCommands<C> commands, ProtocolChecks protocol, Life life) {
     this.task = task;
@@ -48,10 +51,14 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
   public AutoCloseable start(Leadership<C, R> leadership) throws Exception {
     long token = leadership.fencingToken();
     require(!running, "started a leader task before it closed the previous run");
-    require(token > lastToken, "started a leader task again with the token " + token);
+    require(
+        token > lastToken || (failed && token == lastToken),
+        "started a leader task again with the token " + token);
     require(
         protocol.committedTerm() >= token,
         "started a leader task before an entry of its term " + token + " committed");
+    lastToken = token - 1; // A start that throws is repeated.
+    failed = false;
     AutoCloseable run;
     try {
       run = Objects.requireNonNull(task.start(new ObservedLeadership(leadership)));
@@ -90,6 +97,12 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
     @Override
     public boolean isActive() {
       return leadership.isActive();
+    }
+
+    @Override
+    public void fail(Throwable cause) {
+      failed |= isActive();
+      leadership.fail(cause);
     }
 
     @Override

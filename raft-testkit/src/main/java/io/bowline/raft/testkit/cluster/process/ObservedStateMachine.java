@@ -20,6 +20,7 @@ import io.bowline.raft.testkit.simulation.ProcessDied;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,6 +113,13 @@ public class ObservedStateMachine<C, R> implements QueryableStateMachine<C, R> {
   @Override
   public List<QueryType.Handler<?, ?>> queryHandlers() {
     return queries.handlers();
+  }
+
+  @Override
+  public void attachClock(LongSupplier clock) {
+    if (replica instanceof QueryableStateMachine<?, ?> queryable) {
+      queryable.attachClock(clock);
+    }
   }
 
   /** Checks that a closed node has closed the views of its reads. */
