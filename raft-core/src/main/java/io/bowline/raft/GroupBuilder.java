@@ -284,8 +284,8 @@ public final class GroupBuilder<C, R> {
     check(autopilot == null ? List.of("open() needs RaftHost.Builder.autopilot") : List.of(), null);
     HostList list = Objects.requireNonNull(autopilot).list();
     Membership listed = list.initialMembers(list.hosts().keySet());
-    if (directory != null) {
-      host.requireParent(directory);
+    if (home != null) {
+      host.requireParent(home);
     }
     return openOrRebuild(
         listed,

@@ -176,7 +176,7 @@ public final class RaftHost implements AutoCloseable {
    * @param service opens the state machine, as a {@code RocksService} does
    * @param <C> the command and query type
    * @param <R> the reply type
-   * @return a builder whose {@code bootstrap}, {@code join} or {@code resume} method opens the node
+   * @return a builder that opens the node
    */
   public <C, R> GroupBuilder<C, R> group(GroupId group, StateMachineFactory<C, R> service) {
     return new GroupBuilder<>(this, group, null, Objects.requireNonNull(service, "service"));

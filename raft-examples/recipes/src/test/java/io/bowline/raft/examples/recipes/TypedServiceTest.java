@@ -3,6 +3,7 @@ package io.bowline.raft.examples.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.LeaderTask;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
@@ -28,6 +29,9 @@ import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.rocksdb.TimerTable;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -153,6 +157,30 @@ class TypedServiceTest {
   }
 
   @Test
+  void autopilotCreatesTheDirectoryButNeverItsParent() throws Exception {
+    InetAddress loopback = InetAddress.getByName("127.0.0.1");
+    try (ServerSocket a = new ServerSocket(0, 1, loopback);
+        ServerSocket b = new ServerSocket(0, 1, loopback);
+        ServerSocket c = new ServerSocket(0, 1, loopback);
+        RaftHost host =
+            hostBuilder()
+                .autopilot(
+                    AutopilotConfig.of(
+                        "a=127.0.0.1:%d,b=127.0.0.1:%d,c=127.0.0.1:%d"
+                            .formatted(a.getLocalPort(), b.getLocalPort(), c.getLocalPort())))
+                .open()) {
+      Path volume = directory.resolve("volume");
+      var group = host.group(GROUP, SERVICE).directory(volume.resolve("counts"));
+      assertThatThrownBy(group::open).hasMessageContaining(volume + " does not exist");
+      assertThat(volume).doesNotExist();
+
+      Files.createDirectory(volume);
+      group.open();
+      assertThat(volume.resolve("counts/database")).isNotEmptyDirectory();
+    }
+  }
+
+  @Test
   void plainCommandInTheLogHaltsTheNodeWithTheRemedy() throws Exception {
     try (RaftHost host = openHost()) {
       try (var plain =
@@ -174,11 +202,14 @@ class TypedServiceTest {
   }
 
   private static RaftHost openHost() throws RaftException {
+    return hostBuilder().open();
+  }
+
+  private static RaftHost.Builder hostBuilder() {
     return RaftHost.builder()
         .cluster(ClusterId.of("test"))
         .node(NodeId.of("n1"))
-        .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
-        .open();
+        .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build());
   }
 
   private static Membership alone(RaftHost host) {
