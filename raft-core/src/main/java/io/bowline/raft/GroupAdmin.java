@@ -68,7 +68,8 @@ public final class GroupAdmin {
   /**
    * Creates a group on the hosts that autopilot chooses, unless it exists already. The call first
    * asks every host, because after a change of the list the group may live on other hosts than the
-   * chosen ones. It creates nothing while a host is silent or has another list.
+   * chosen ones. It creates nothing while a host is silent, has another list, or does not serve the
+   * group that {@link GroupBuilder#open} opened.
    *
    * @param group the group ID
    * @return the outcome for each host; safe to repeat
@@ -80,10 +81,11 @@ public final class GroupAdmin {
     }
     long start = environment.nanoTime();
     HostList list = autopilot.list();
+    Set<NodeId> hosts = autopilot.knownHosts();
     Map<NodeId, CompletableFuture<Reply>> found =
         sendToAll(
-            autopilot.knownHosts(),
-            requestId -> new HostMessage.FindReplica(requestId, group, list.digest()),
+            hosts,
+            requestId -> new HostMessage.FindReplica(requestId, group, list.digest(hosts)),
             start);
     return allOf(found).thenCompose(ended -> createUnlessFound(group, list, found, start));
   }

@@ -61,6 +61,7 @@ public final class Autopilot extends Actor {
   private final NodeEnvironment environment;
   private final Transport transport;
   private final GuardedLogger log;
+  private final ReplacementService replacements;
   private final PlacedReplicas placed;
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicInteger queuedMessages = new AtomicInteger();
@@ -101,11 +102,13 @@ public final class Autopilot extends Actor {
     this.sender = sender;
     this.log = LOG.withContext(self, null);
     this.hosts = new HostTracker(self, environment::nanoTime);
+    this.replacements = replacements;
     this.placed = new PlacedReplicas(this, replacements, store);
   }
 
   /** Starts the ticks, after the transport has started. */
   public void start() {
+    replacements.setPlacement(placed);
     execute(this::tick);
   }
 
@@ -209,9 +212,10 @@ public final class Autopilot extends Actor {
     return groups.values().stream().filter(group -> group.isRoot).toList();
   }
 
-  /** Returns the listed hosts and the members of the root groups. Thread-safe. */
+  /** Returns this host, the listed hosts and the members of the root groups. Thread-safe. */
   public Set<NodeId> knownHosts() {
     Set<NodeId> known = new TreeSet<>(list.hosts().keySet());
+    known.add(self);
     for (GroupController root : roots()) {
       root.runtime.membership().members().forEach(member -> known.add(member.id()));
     }
@@ -238,7 +242,9 @@ public final class Autopilot extends Actor {
     }
     List<Applicant> applicants =
         groups.values().stream()
-            .sorted(Comparator.comparing(group -> !group.isRoot && !placed.isIncoming(group.group)))
+            .sorted(
+                Comparator.comparing((GroupController group) -> !group.isRoot)
+                    .thenComparing(group -> !placed.isIncoming(group.group)))
             .map(GroupController::application)
             .filter(Objects::nonNull)
             .limit(HostReport.MAX_APPLICANTS)

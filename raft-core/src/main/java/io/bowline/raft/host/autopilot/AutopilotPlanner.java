@@ -97,8 +97,8 @@ final class AutopilotPlanner {
    */
   static List<Step> plan(HostList list, View view) {
     AutopilotPlanner planner = new AutopilotPlanner(list, view);
-    view.membership().members().forEach(planner::planSuccessor);
     view.reports().forEach(planner::planApplicant);
+    view.membership().members().forEach(planner::planSuccessor);
     planner.target.forEach(planner::planInvitation);
     planner.planVoters();
     view.membership().members().forEach(planner::planMember);
@@ -113,10 +113,10 @@ final class AutopilotPlanner {
     if (voter.equals(successor)) {
       return;
     }
-    if (isReachable(successor)) {
-      replace(voter, inability(successor));
-    } else if (isReachable(voter) || !target.contains(id)) {
+    if (!isReachable(successor) && (isReachable(voter) || !target.contains(id))) {
       drop(id, "the unfinished replacement of " + id, null);
+    } else {
+      replace(voter, inability(successor));
     }
   }
 

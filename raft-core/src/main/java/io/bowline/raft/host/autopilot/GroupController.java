@@ -97,8 +97,9 @@ final class GroupController {
 
   /** Returns the request to be made a member, or null if this replica needs none. */
   HostMessage.@Nullable Applicant application() {
-    boolean applies = isRoot ? runtime.view().leader() == null : runtime.bootstrapId() == null;
-    return applies && runtime.removedAt().isEmpty() && !runtime.lifecycle().isStopping()
+    return runtime.view().leader() == null
+            && runtime.removedAt().isEmpty()
+            && !runtime.lifecycle().isStopping()
         ? new HostMessage.Applicant(group, runtime.observer().incarnation(), runtime.bootstrapId())
         : null;
   }
@@ -133,7 +134,8 @@ final class GroupController {
     if (isBusy || inputs.equals(settledInputs)) {
       return;
     }
-    // If no step is due even with every member unreachable, the core need not be asked.
+    // The health of members decides which step is due, but never whether one is. So the core need
+    // not be asked if there is none with every member unreachable.
     if (plan(membership, member -> ServingProblem.UNREACHABLE).isEmpty()) {
       settledInputs = inputs;
       silentSinceNanos.clear();

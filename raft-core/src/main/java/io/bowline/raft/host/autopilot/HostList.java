@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -135,6 +136,11 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
     StringBuilder text = new StringBuilder(PLACEMENT_VERSION + " " + voters + " " + featureLevel);
     hosts.forEach((id, host) -> text.append(' ').append(id).append('=').append(host.zone()));
     return hash(text.toString());
+  }
+
+  /** Like {@link #digest()}, but also covers a sorted set of hosts. */
+  public long digest(Set<NodeId> others) {
+    return hash(digest() + " " + others);
   }
 
   /** FNV-1a, followed by MurmurHash3's finalizer, because FNV ranks similar names alike. */

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by {@link Autopilot}.
  */
-final class PlacedReplicas implements ReplicaReplacer.LocalReplicas {
+final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, ReplacementService.Placement {
   private static final GuardedLogger LOG = GuardedLogger.of(PlacedReplicas.class);
   private static final long SEARCH_INTERVAL_NANOS = 60_000_000_000L;
   private static final long POLL_NANOS = 10_000_000_000L;
@@ -67,6 +67,17 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas {
    */
   boolean mayHaveLostReplicas() {
     return store.exists() && !hasReplacedAll;
+  }
+
+  @Override
+  public boolean isPlaced(GroupId group) {
+    GroupController open = host.groups.get(group);
+    return open != null && !open.isRoot;
+  }
+
+  @Override
+  public boolean isOpeningGroups() {
+    return store.exists() && !store.isResumed();
   }
 
   boolean isIncoming(GroupId group) {
@@ -118,8 +129,14 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas {
     GroupId group = request.group();
     if (!store.isResumed()) {
       return new HostMessage.InProgress(request.requestId(), "the host has not called resumeAll");
-    } else if (request.digest() != host.list().digest()) {
-      return new HostMessage.InProgress(request.requestId(), "the host has another list of hosts");
+    } else if (host.roots().stream()
+        .noneMatch(root -> root.runtime.observer().notServingReason() == null)) {
+      // Only the root group knows the unlisted hosts, which may hold the group.
+      return new HostMessage.InProgress(
+          request.requestId(), "the host's root group does not serve");
+    } else if (request.digest() != host.list().digest(host.knownHosts())) {
+      return new HostMessage.InProgress(
+          request.requestId(), "the host knows other hosts than the caller did");
     }
     if (!host.list().votersOf(group).contains(host.self)) {
       // A delayed call that used an older list could otherwise form a second group here.
@@ -148,23 +165,18 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas {
   private void searchForLostReplicas() {
     isSearching = true;
     nextSearchNanos = host.now() + SEARCH_INTERVAL_NANOS;
-    List<GroupId> roots = host.roots().stream().map(root -> root.group).toList();
     var unused =
         replacements
-            .replace(
-                null,
-                group -> !roots.contains(group),
-                host.addresses(),
-                this,
-                SEARCH_INTERVAL_NANOS,
-                progress -> {})
+            .replacePlaced(host.addresses(), this, SEARCH_INTERVAL_NANOS)
             .result()
             .thenAccept(result -> host.execute(() -> onSearchEnded(result)));
   }
 
   private void onSearchEnded(HostReplacement result) {
     isSearching = false;
-    hasReplacedAll |= result.isDone();
+    // A group that has had no leader all this time is down already, or left over from a destroy.
+    Set<String> kinds = Set.copyOf(result.problems().values());
+    hasReplacedAll |= result.isDone() || kinds.equals(Set.of(ReplicaReplacer.NO_LEADER));
     String problem =
         result.problems().entrySet().stream()
             .map(one -> "group " + one.getKey() + ": " + one.getValue())

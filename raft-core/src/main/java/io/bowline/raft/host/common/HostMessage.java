@@ -96,7 +96,8 @@ public sealed interface HostMessage {
    * Asks whether the receiver stores a replica of the group. If so, the reply has a {@link
    * Created}.
    *
-   * @param digest identifies the sender's list of hosts, which the receiver's must equal
+   * @param digest identifies the sender's list and the hosts that it asks; the receiver's must be
+   *     equal
    */
   record FindReplica(long requestId, GroupId group, long digest) implements Request {}
 
@@ -169,11 +170,13 @@ public sealed interface HostMessage {
    * A group's committed membership and its log index, as known to the sender.
    *
    * @param nonce repeats the request's nonce
-   * @param groupCount the number of reports that answer the query; 0 after {@link ReplaceReplica}
+   * @param groupCount the number of reports that answer the query; 0 after {@link ReplaceReplica},
+   *     and while a sender under autopilot is still opening its groups
    * @param hasQuorum whether a quorum answered this leader after the query arrived, and no
    *     membership change is in flight
    * @param problem why a requested replacement was refused; otherwise empty
    * @param bootstrapId tells groups of the same name apart; null from older releases
+   * @param isPlaced whether autopilot places the group on the sender
    */
   record MembershipReport(
       Nonce nonce,
@@ -184,7 +187,8 @@ public sealed interface HostMessage {
       String problem,
       long index,
       Membership membership,
-      @Nullable FoundingId bootstrapId)
+      @Nullable FoundingId bootstrapId,
+      boolean isPlaced)
       implements Replacement {}
 
   /** Asks a leader to replace the sender's lost replica with the one that the sender now runs. */

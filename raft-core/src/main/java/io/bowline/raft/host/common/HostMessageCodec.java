@@ -43,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Membership query: nonce (16), whether to confirm the quorum (1), flag (1) and optional
  *       group.
  *   <li>Membership report: nonce (16), group, number of reports (4), is leader (1), has quorum (1),
- *       error text, index (8), committed membership, bootstrap ID.
+ *       error text, index (8), committed membership, bootstrap ID, and 1 (1) if the group is
+ *       placed.
  *   <li>Replace the sender's replica: nonce (16), group, lost incarnation (16).
  *   <li>Check that a replica has bootstrapped: request ID, group, whether it must know a leader
  *       (1).
@@ -151,6 +152,9 @@ public final class HostMessageCodec {
       out.writeLong(report.index());
       out.write(report.membership().encode());
       writeBootstrapId(out, report.bootstrapId());
+      if (report.isPlaced() && report.bootstrapId() != null) {
+        out.writeByte(1);
+      }
     } else if (message instanceof HostMessage.ReplaceReplica replace) {
       writeHeader(out, 14, replace.nonce().bootId(), replace.nonce().issuedNanos());
       out.writeUTF(replace.group().value());
@@ -342,7 +346,8 @@ public final class HostMessageCodec {
         in.readUTF(),
         in.readLong(),
         membership(in),
-        optionalBootstrapId(in));
+        optionalBootstrapId(in),
+        in.read() == 1);
   }
 
   private static HashReport hashReport(DataInputStream in) throws IOException {

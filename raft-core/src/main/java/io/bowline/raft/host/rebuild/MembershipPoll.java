@@ -101,6 +101,8 @@ public final class MembershipPoll {
   private final Map<GroupId, String> problems = new TreeMap<>();
   private final Map<NodeId, Set<GroupId>> reportedBy = new TreeMap<>();
   private final Set<NodeId> fullyReported = new TreeSet<>();
+  private final Set<GroupId> placed = new TreeSet<>();
+  private boolean needsWholeAnswers;
   private long firstReportNanos;
 
   // Used only by tick.
@@ -187,6 +189,9 @@ public final class MembershipPoll {
       firstReportNanos = environment.nanoTime();
     }
     historyOf(report).add(from, report);
+    if (report.isPlaced()) {
+      placed.add(group);
+    }
     if (!report.problem().isEmpty()) {
       problems.put(group, report.problem());
     }
@@ -270,9 +275,19 @@ public final class MembershipPoll {
     return problems.remove(group);
   }
 
+  synchronized boolean isPlaced(GroupId group) {
+    return placed.contains(group);
+  }
+
+  /** Makes {@link #isComplete} wait for every peer that has begun to answer. */
+  synchronized void needsWholeAnswers() {
+    needsWholeAnswers = true;
+  }
+
   /** Whether every peer has reported all its groups, or one has and the others had time to. */
   public synchronized boolean isComplete() {
     return !fullyReported.isEmpty()
+        && (!needsWholeAnswers || fullyReported.containsAll(reportedBy.keySet()))
         && (fullyReported.containsAll(addresses.keySet())
             || environment.nanoTime() - firstReportNanos >= SILENT_PEER_NANOS);
   }

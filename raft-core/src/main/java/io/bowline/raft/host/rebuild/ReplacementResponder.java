@@ -26,6 +26,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves a peer that has lost its data. It reports the memberships of this host's groups and, where
@@ -54,6 +55,9 @@ final class ReplacementResponder {
   private final Set<NodeId> peersBeingAnswered = ConcurrentHashMap.newKeySet();
   private final Set<GroupId> groupsBeingChanged = ConcurrentHashMap.newKeySet();
 
+  /** Null unless the host runs with autopilot. */
+  volatile ReplacementService.@Nullable Placement placement;
+
   ReplacementResponder(
       NodeEnvironment environment, HostMessageSender sender, OpenGroups openGroups) {
     this.environment = environment;
@@ -68,10 +72,13 @@ final class ReplacementResponder {
         report(from, query, replica, 1);
       }
     } else if (openGroups.peerHosts().contains(from) && peersBeingAnswered.add(from)) {
+      ReplacementService.Placement placed = placement;
+      boolean isOpening = placed != null && placed.isOpeningGroups();
       reportSlice(
           from,
           query,
           openGroups.replicas().stream().filter(one -> concerns(from, one)).toList(),
+          isOpening,
           0);
     }
   }
@@ -83,16 +90,18 @@ final class ReplacementResponder {
         && (membership.member(peer) != null || !membership.removed().isEmpty());
   }
 
-  private void reportSlice(NodeId to, MembershipQuery query, List<Replica> all, int first) {
+  private void reportSlice(
+      NodeId to, MembershipQuery query, List<Replica> all, boolean isOpening, int first) {
     int end = Math.min(all.size(), first + GROUPS_PER_SLICE);
-    all.subList(first, end).forEach(replica -> report(to, query, replica, all.size()));
+    all.subList(first, end)
+        .forEach(replica -> report(to, query, replica, isOpening ? 0 : all.size()));
     if (end == all.size()) {
       peersBeingAnswered.remove(to);
     } else {
       Runnable unused =
           environment.schedule(
               environment.nanoTime() + SLICE_INTERVAL_NANOS,
-              () -> reportSlice(to, query, all, end));
+              () -> reportSlice(to, query, all, isOpening, end));
     }
   }
 
@@ -121,6 +130,7 @@ final class ReplacementResponder {
       int groupCount,
       boolean hasQuorum,
       String problem) {
+    ReplacementService.Placement placed = placement;
     replica
         .runtime()
         .statusOnRaftStage(
@@ -138,7 +148,8 @@ final class ReplacementResponder {
                       problem.substring(0, Math.min(problem.length(), MAX_PROBLEM_LENGTH)),
                       index,
                       core.committed().membership(),
-                      replica.runtime().bootstrapId()));
+                      replica.runtime().bootstrapId(),
+                      placed != null && placed.isPlaced(replica.group())));
             });
   }
 

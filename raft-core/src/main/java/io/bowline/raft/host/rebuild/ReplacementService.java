@@ -33,6 +33,14 @@ public final class ReplacementService {
   private static final long TICK_NANOS = 100_000_000L;
   private static final long ANNOUNCE_INTERVAL_NANOS = 1_000_000_000L;
 
+  /** The knowledge of autopilot that peers need to find their lost replicas. Thread-safe. */
+  public interface Placement {
+    boolean isPlaced(GroupId group);
+
+    /** Whether this host may store groups that it has not opened yet. */
+    boolean isOpeningGroups();
+  }
+
   private final NodeId self;
   private final NodeEnvironment environment;
   private final Transport transport;
@@ -120,6 +128,31 @@ public final class ReplacementService {
             self, environment, poll, openGroups, local, known, selection, timeoutNanos, progress);
     start(poll, replacer::tick);
     return replacer;
+  }
+
+  /** Starts replacing the lost replicas of the groups that the peers report as placed. */
+  public ReplicaReplacer replacePlaced(
+      Map<NodeId, String> peers, ReplicaReplacer.LocalReplicas local, long timeoutNanos) {
+    MembershipPoll poll = newPoll(null, false);
+    poll.needsWholeAnswers();
+    peers.forEach(poll::addPeer);
+    ReplicaReplacer replacer =
+        new ReplicaReplacer(
+            self,
+            environment,
+            poll,
+            openGroups,
+            local,
+            null,
+            poll::isPlaced,
+            timeoutNanos,
+            now -> {});
+    start(poll, replacer::tick);
+    return replacer;
+  }
+
+  public void setPlacement(Placement placement) {
+    responder.placement = placement;
   }
 
   /** Sends this host's address to a peer that may have lost it. */

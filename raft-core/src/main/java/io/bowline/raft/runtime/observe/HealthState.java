@@ -22,7 +22,9 @@ public final class HealthState {
     APPLY_STUCK("a call of the state machine has not returned within an election timeout"),
     COMMIT_STALLED("the leader cannot replicate its entries to a quorum"),
     BEHIND("the node has not yet applied the entries that were committed when it started"),
-    REPLACING("a lost replica of this node, or under autopilot of its host, may still be a voter");
+    REPLACING(
+        "a lost replica of this node is still a voter, or autopilot has not finished checking"
+            + " this host's replicas, which it starts after resumeAll");
 
     private final String description;
 

@@ -50,7 +50,16 @@ class HostMessageCodecTest {
           new HostMessage.MembershipQuery(NONCE, true, null),
           new HostMessage.MembershipQuery(NONCE, false, GROUP),
           new HostMessage.MembershipReport(
-              NONCE, GROUP, 2, true, false, "no", 7, Membership.of(Member.voter(N1, "h:1")), null),
+              NONCE,
+              GROUP,
+              2,
+              true,
+              false,
+              "no",
+              7,
+              Membership.of(Member.voter(N1, "h:1")),
+              null,
+              false),
           new HostMessage.MembershipReport(
               NONCE,
               GROUP,
@@ -60,7 +69,8 @@ class HostMessageCodecTest {
               "no",
               7,
               Membership.of(Member.voter(N1, "h:1")),
-              new FoundingId(5, 6)),
+              new FoundingId(5, 6),
+              true),
           new HostMessage.CheckReplica(1, GROUP, true),
           hashes(null, 0),
           hashes(new HashReport.State(8, -1, 9), HashReport.MAX_WINDOWS),
@@ -150,12 +160,15 @@ class HostMessageCodecTest {
     FoundingId id = new FoundingId(5, 6);
     Membership members = Membership.of(Member.voter(N1, "h:1"));
     byte[] oldReport =
-        bytes(new HostMessage.MembershipReport(NONCE, GROUP, 1, true, true, "", 7, members, null));
+        bytes(
+            new HostMessage.MembershipReport(
+                NONCE, GROUP, 1, true, true, "", 7, members, null, false));
 
     assertThat(oldReport).endsWith(members.encode());
     assertThat(
             bytes(
-                new HostMessage.MembershipReport(NONCE, GROUP, 1, true, true, "", 7, members, id)))
+                new HostMessage.MembershipReport(
+                    NONCE, GROUP, 1, true, true, "", 7, members, id, true)))
         .startsWith(oldReport);
     assertThat(
             HexFormat.of()

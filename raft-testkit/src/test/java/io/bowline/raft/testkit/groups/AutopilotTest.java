@@ -215,4 +215,21 @@ class AutopilotTest {
     assertThat(cluster.host(1).refusal.reason()).isEqualTo(RaftException.Reason.NO_DIRECTORY);
     assertThat(cluster.host(1).disk.bytes()).isZero();
   }
+
+  @Test
+  void replacementFinishesAlthoughCatchUpOutlastsOneAttempt() {
+    cluster.form();
+    for (int i = 0; i < 20; i++) {
+      cluster.hosts.write(GROUP, "x".repeat(15_000));
+    }
+    cluster.wipe(3);
+    cluster.hosts.network.limitBandwidth(0, 2, 15_000);
+    cluster.hosts.network.limitBandwidth(1, 2, 15_000);
+    cluster.start(3);
+    cluster.run(14);
+    assertThat(cluster.plan().nextStep()).contains("replace the lost replica of n3");
+
+    cluster.awaitReady(3);
+    assertThat(cluster.members()).isEqualTo("n1 n2 n3");
+  }
 }

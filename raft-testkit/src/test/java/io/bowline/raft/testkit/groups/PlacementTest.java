@@ -12,7 +12,9 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
+import io.bowline.raft.testkit.groups.DamageCluster.Machine;
 import io.bowline.raft.testkit.simulation.Names;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -112,5 +114,50 @@ class PlacementTest {
     FoundingId first = cluster.leaderStatus(group).founding().founding();
     assertThat(create(group).problems()).isEmpty();
     assertThat(cluster.leaderStatus(group).founding().founding()).isEqualTo(first);
+  }
+
+  @Test
+  void createRefusesWhileTheRootGroupDoesNotServe() {
+    for (int host = 1; host <= 3; host++) {
+      cluster.wipe(host);
+    }
+    cluster.start(1, 2, 3);
+
+    assertThat(create(placed.get(0)).problems().values())
+        .hasSize(3)
+        .allMatch(problem -> problem.contains("root group does not serve"));
+  }
+
+  @Test
+  void groupThatTheApplicationOpensItselfIsNotTakenForLost() {
+    GroupId own = placed.get(0);
+    for (int host = 1; host <= 3; host++) {
+      Machine machine = cluster.host(host);
+      machine.attempt(machine.describe(machine.host(), own).directory(Path.of("/data/own"))::open);
+    }
+    cluster.hosts.get(cluster.host(1).node(own).admin()::bootstrap);
+    cluster.hosts.write(own, "first");
+
+    cluster.start(2);
+    cluster.awaitReady(2);
+
+    assertThat(cluster.host(2).runs(own)).isFalse();
+  }
+
+  @Test
+  void leftoverOfADestroyedGroupIsReportedButDoesNotKeepAHostUnready() {
+    GroupId group = placed.get(0);
+    assertThat(create(group).problems()).isEmpty();
+    FoundingId id = cluster.leaderStatus(group).founding().founding();
+    GroupAdmin admin = GroupAdmin.of(cluster.host(1).host(), Duration.ofSeconds(5));
+    cluster.hosts.get(() -> admin.destroy(group, id, List.of(Names.id(0), Names.id(1))));
+    cluster.run(5);
+
+    cluster.start(1);
+    cluster.awaitReady(1);
+
+    assertThat(cluster.status(1).service().failures())
+        .singleElement()
+        .satisfies(failure -> assertThat(failure.lastError()).contains(group.value()));
   }
 }

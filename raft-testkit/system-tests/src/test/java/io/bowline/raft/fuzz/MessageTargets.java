@@ -149,7 +149,8 @@ final class MessageTargets {
                       List.of(new HashReport.Window(7, 8, 9)))),
               new HostMessage.Reply(2, "", new HostMessage.Created(id)),
               new HostMessage.MembershipQuery(nonce, false, GROUP),
-              new HostMessage.MembershipReport(nonce, GROUP, 2, true, false, "no", 7, MEMBERS, id))
+              new HostMessage.MembershipReport(
+                  nonce, GROUP, 2, true, false, "no", 7, MEMBERS, id, true))
           .map(HostMessages::bytes)
           .toList();
     }
