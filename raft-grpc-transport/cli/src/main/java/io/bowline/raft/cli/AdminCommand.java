@@ -87,6 +87,26 @@ final class AdminCommand extends MembershipChangeCommands {
 
   @Command(
       description =
+          "Forms a new group under autopilot, once all listed hosts run. Safe to repeat while any"
+              + " of them has its data; otherwise it forms an empty group.")
+  int bootstrap() throws InterruptedException {
+    try (GrpcAdmin admin = remote.connect()) {
+      return remote.printOutcome(new AdminRequestRunner(remote, admin, timeout).bootstrap());
+    }
+  }
+
+  @Command(description = "Pauses autopilot on all hosts. A change that has started still finishes.")
+  int pause() {
+    return runOnHost(requests -> requests.setPaused(true));
+  }
+
+  @Command(description = "Resumes autopilot on all hosts.")
+  int resume() {
+    return runOnHost(requests -> requests.setPaused(false));
+  }
+
+  @Command(
+      description =
           "Transfers leadership to voter ID, or by default to the first voter that is ready.")
   int transfer(
       @Parameters(

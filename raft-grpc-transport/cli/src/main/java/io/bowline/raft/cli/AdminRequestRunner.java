@@ -18,6 +18,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,10 @@ final class AdminRequestRunner {
   private final long startNanos = System.nanoTime();
   private volatile String progressMessage = "";
   private boolean limitsOnlyRetries;
+  private Set<String> retriedReasons = Set.of("NOT_LEADER", "NOT_READY");
+
+  /** The host that forms the group, once another host has named it in refusing a bootstrap. */
+  private String firstHost = "";
 
   /** Outcome of an earlier attempt whose change may have been applied, or null if there is none. */
   private @Nullable AdminOutcome unknownOutcome;
@@ -90,6 +95,12 @@ final class AdminRequestRunner {
     progressMessage = line;
   }
 
+  /** Asks the first listed host to form the group, and waits for hosts that are still starting. */
+  AdminOutcome bootstrap() throws InterruptedException {
+    retriedReasons = Set.of("NOT_LEADER", "NOT_SERVED", NO_ANSWER);
+    return run(group -> AdminRequest.newBuilder().setBootstrap(true), part -> {});
+  }
+
   /**
    * Builds the request from the leader's status and sends it. A membership change carries the log
    * index of the membership that it expects to replace. If its outcome is unknown, the retry
@@ -99,8 +110,7 @@ final class AdminRequestRunner {
       throws InterruptedException {
     while (true) {
       AdminOutcome outcome = attempt(request, parts);
-      boolean retryable =
-          unknownOutcome != null || Set.of("NOT_LEADER", "NOT_READY").contains(outcome.getReason());
+      boolean retryable = unknownOutcome != null || retriedReasons.contains(outcome.getReason());
       if (!retryable || remote.only || remainingTime().toMillis() < 2 * RETRY_DELAY_MILLIS) {
         return unknownOutcome == null ? outcome : unknownOutcome;
       }
@@ -155,7 +165,7 @@ final class AdminRequestRunner {
               + "it: run bowline admin status without --group to list the groups");
     }
     GroupCondition group = new GroupCondition(survey, groups.values().iterator().next());
-    Survey.Seen target = group.reports().get(0);
+    Survey.Seen target = group.reportOf(firstHost).orElse(group.reports().get(0));
     AdminRequest.Builder builder =
         request.apply(target.group()).setGroup(target.group().getGroup());
     builder.setWithinMillis(limitsOnlyRetries ? 0 : Math.max(1_000, remainingTime().toMillis()));
@@ -165,7 +175,10 @@ final class AdminRequestRunner {
       builder.getChangeBuilder().setAt(expectedMembershipIndex);
     }
     AdminOutcome outcome = send(target, builder.build(), parts);
-    if (builder.hasChange() && !Set.of("NOT_LEADER", "NOT_READY").contains(outcome.getReason())) {
+    if (builder.hasBootstrap()) {
+      firstHost = outcome.getLeader();
+      return outcome;
+    } else if (builder.hasChange() && !retriedReasons.contains(outcome.getReason())) {
       unknownOutcome = outcome.getKind() == AdminOutcome.Kind.UNKNOWN ? outcome : null;
     }
     return explain(outcome, group, builder.getChange().getStepsList());
@@ -242,8 +255,12 @@ final class AdminRequestRunner {
               .hosts()
               .stream()
               .flatMap(host -> host.getGroupsList().stream())
-              .flatMap(view -> view.getSnapshotWorkList().stream())
-              .map(StatusTables::formatSnapshotProgress)
+              .flatMap(
+                  view ->
+                      request.hasBootstrap()
+                          ? Stream.of(view.getTrouble())
+                          : view.getSnapshotWorkList().stream()
+                              .map(StatusTables::formatSnapshotProgress))
               .findFirst()
               .or(
                   () ->

@@ -61,6 +61,9 @@ final class ClusterDiagnosis {
         .forEach(answer -> diagnosis.reportUnreachable(answer, groups));
     diagnosis.checkHosts(survey);
     groups.forEach(diagnosis::checkGroup);
+    if (StatusTables.isPaused(survey)) {
+      diagnosis.report(Rank.ADVICE, "autopilot is paused and repairs nothing: run admin resume");
+    }
     return diagnosis.findings.values().stream().flatMap(List::stream).distinct().toList();
   }
 
@@ -131,7 +134,9 @@ final class ClusterDiagnosis {
       remedy =
           "another member reports contact with it, so check the route from this machine, or add another address for it to --nodes";
     } else if (groups.stream().allMatch(GroupCondition::hasLeader)) {
-      remedy = "start it, or replace the member";
+      boolean isManaged = groups.stream().anyMatch(group -> group.best().hasAutopilot());
+      remedy =
+          "start it, or " + (isManaged ? "take it off the list of hosts" : "replace the member");
     } else {
       // Replacing a member is a membership change, which needs a leader.
       remedy = "start it";
@@ -260,15 +265,17 @@ final class ClusterDiagnosis {
     reportIf(
         Rank.AVAILABILITY,
         voters == 1,
-        "group %s has only one voter, so it survives no failure: add two more",
-        id);
+        "group %s has only one voter, so it survives no failure: %s",
+        id,
+        group.remedy("add two more", "start the other listed hosts"));
     reportIf(
         Rank.AVAILABILITY,
         voters != 1 && best.getMayFail() < 1,
         "group %s loses its quorum if one more of its %d voters fails: bring back "
-            + "any unreachable or lagging voters, or add a voter",
+            + "any unreachable or lagging voters, or %s",
         id,
-        voters);
+        voters,
+        group.remedy("add a voter", "list other hosts in their place"));
     List<String> alreadyExplained =
         group.reports().stream()
             .filter(seen -> GroupCondition.isHalted(seen.group()) || !group.isMember(seen))
@@ -378,13 +385,21 @@ final class ClusterDiagnosis {
     String label = seen.host().getNode() + " of group " + own.getGroup();
     boolean isMember = group.isMember(seen);
     boolean isRunning = !GroupCondition.isHalted(own);
+    StatusTables.formatNextStep(own).ifPresent(step -> report(Rank.ADVICE, label + ": " + step));
+    reportIf(
+        Rank.ADVICE,
+        own.getAutopilot().getAlwaysBootstraps(),
+        "%s forms an empty group if all hosts lose their data: unset bowline.autopilot.bootstrap",
+        seen.host().getNode());
     if (isRunning && !isMember) {
+      String remedy =
+          own.hasAutopilot() && group.best().hasAutopilot()
+              ? "the leader's autopilot adds or retires it"
+              : "add it with bowline admin add, or stop it";
       Optional<String> lostData = group.describeLostData(seen);
       report(
           lostData.isPresent() ? Rank.CAUSE : Rank.ADVICE,
-          label
-              + " is running but is not a member: "
-              + lostData.orElse("add it with bowline admin add, or stop it"));
+          label + " is running but is not a member: " + lostData.orElse(remedy));
     }
     reportIf(
         Rank.SYMPTOM,

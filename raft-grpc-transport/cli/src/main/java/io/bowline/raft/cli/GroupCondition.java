@@ -49,6 +49,15 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     return isLeading(best());
   }
 
+  Optional<Survey.Seen> reportOf(String node) {
+    return reports.stream().filter(seen -> seen.host().getNode().equals(node)).findFirst();
+  }
+
+  /** Chooses a remedy. The leader decides, because only it changes the membership. */
+  String remedy(String byHand, String underAutopilot) {
+    return best().hasAutopilot() ? underAutopilot : byHand;
+  }
+
   /** Returns the IDs of the halted nodes by the reason for the halt. */
   Map<String, Set<String>> haltedNodes() {
     Map<String, Set<String>> nodes = new TreeMap<>();
@@ -92,15 +101,15 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
         .map(
             member ->
                 "its data directory is new or was renewed. "
-                    + (hasLeader() ? "Run " : "Once the group has a leader, run ")
-                    + String.join(
-                        " ",
-                        "bowline admin replace",
-                        id,
-                        id,
-                        member.getAddress(),
-                        "--group",
-                        best().getGroup()));
+                    + (seen.group().hasAutopilot() && best().hasAutopilot()
+                        ? "Autopilot replaces the lost replica while the group has a leader"
+                        : describeReplace(member)));
+  }
+
+  private String describeReplace(MemberView lost) {
+    return (hasLeader() ? "Run" : "Once the group has a leader, run")
+        + " bowline admin replace %1$s %1$s %2$s --group %3$s"
+            .formatted(lost.getId(), lost.getAddress(), best().getGroup());
   }
 
   /** Returns whether another node leads, and a majority of the voters serves without this node. */

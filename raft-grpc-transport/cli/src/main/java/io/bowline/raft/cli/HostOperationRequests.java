@@ -9,6 +9,7 @@ import io.bowline.raft.grpc.proto.HostProgress;
 import io.bowline.raft.grpc.proto.ReplaceHostRequest;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,6 +44,25 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
     return send(target.get(), AdminRequest.newBuilder().setDrain(drained), "groups drained");
   }
 
+  /** Tells every host, because one that has just started may not know of an earlier pause. */
+  AdminOutcome setPaused(boolean paused) {
+    if (!remote.group.isEmpty()) {
+      throw remote.usageError("--group " + remote.group + ": omit it, because a pause covers all");
+    }
+    Survey survey = remote.survey(admin);
+    if (survey.hosts().isEmpty()) {
+      return AdminRequestRunner.noResponse(survey);
+    }
+    return survey.groups().values().stream()
+        .flatMap(List::stream)
+        .filter(seen -> seen.group().hasAutopilot())
+        .map(Survey.Seen::address)
+        .distinct()
+        .map(address -> send(address, AdminRequest.newBuilder().setPauseAutopilot(paused), ""))
+        .max(Comparator.comparing(AdminOutcome::getKind))
+        .orElse(AdminRequestRunner.refused("INVALID", "no node that answers runs autopilot"));
+  }
+
   private static AdminOutcome notReached(String id) {
     return AdminRequestRunner.refused(
         "NOT_REACHED",
@@ -66,10 +86,9 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
     }
     List<Survey.Seen> reports = survey.groups().getOrDefault(remote.group, List.of());
     String own =
-        reports.stream()
-            .filter(seen -> seen.host().getNode().equals(id))
+        new GroupCondition(survey, reports)
+            .reportOf(id)
             .map(seen -> seen.group().getFounding())
-            .findFirst()
             .orElse("");
     String bootstrapId = confirmed;
     if (bootstrapId == null && !reports.isEmpty()) {

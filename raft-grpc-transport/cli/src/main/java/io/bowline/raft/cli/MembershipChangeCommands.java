@@ -8,9 +8,11 @@ import io.bowline.raft.grpc.proto.SettingsView;
 import io.bowline.raft.grpc.proto.Wish;
 import io.bowline.raft.grpc.proto.WishStep;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +27,9 @@ import picocli.CommandLine.ScopeType;
 abstract class MembershipChangeCommands {
   private static final String ADDRESS_HELP =
       "The node's address. Required unless the ID is given as ID=HOST:PORT.";
+
+  private static final Set<WishStep.Kind> UNDONE_BY_AUTOPILOT =
+      EnumSet.range(WishStep.Kind.ADD, WishStep.Kind.REMOVE_LEARNER);
 
   /** Options shared by all membership and settings changes. */
   static final class ChangeOptions {
@@ -58,6 +63,8 @@ abstract class MembershipChangeCommands {
           "Timeout of the operation, such as 90 (seconds) or 10m. Default: 60s, which for a backup counts from its last progress.")
   Duration timeout = Duration.ofSeconds(60);
 
+  private boolean hasWarned;
+
   /** Returns whether the command line has {@code --within}, before or after the subcommand. */
   final boolean isTimeoutGiven() {
     return Stream.iterate(
@@ -90,9 +97,23 @@ abstract class MembershipChangeCommands {
     }
     return remote.printOutcome(
         sendToLeader(
-            group ->
-                AdminRequest.newBuilder()
-                    .setChange(change.clone().addAllSteps(steps.apply(group)))));
+            group -> {
+              List<WishStep> all = steps.apply(group);
+              warnOfAutopilot(group, all);
+              return AdminRequest.newBuilder().setChange(change.clone().addAllSteps(all));
+            }));
+  }
+
+  private void warnOfAutopilot(GroupView group, List<WishStep> steps) {
+    boolean isUndone =
+        steps.stream().map(WishStep::getKind).anyMatch(UNDONE_BY_AUTOPILOT::contains);
+    if (group.hasAutopilot() && isUndone && !hasWarned) {
+      hasWarned = true;
+      remote.printProgress(
+          "warning: unless it is paused, autopilot will undo a change that departs from the voters "
+              + group.getAutopilot().getVotersList()
+              + ". Edit the list of hosts instead");
+    }
   }
 
   private static WishStep.Builder step(WishStep.Kind kind, String id) {

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /** Prints node status and group membership as tables or JSON. */
 final class StatusTables {
@@ -51,6 +52,9 @@ final class StatusTables {
     survey.hosts().stream()
         .filter(HostView::getDrained)
         .forEach(host -> notes.add(formatDrain(host)));
+    if (isPaused(survey)) {
+      notes.add("autopilot is paused");
+    }
     nodes.print();
     notes.forEach(EscapingPrinter::println);
     return ConnectionOptions.DONE;
@@ -83,6 +87,7 @@ final class StatusTables {
   private static void addNotes(List<String> notes, Survey.Seen seen) {
     GroupView view = seen.group();
     String label = view.getGroup() + " " + seen.host().getNode();
+    formatNextStep(view).ifPresent(step -> notes.add(label + ": " + step));
     view.getFailuresList().forEach(failure -> notes.add(label + ": " + formatFailure(failure)));
     view.getSnapshotWorkList()
         .forEach(work -> notes.add(label + ": " + formatSnapshotProgress(work)));
@@ -143,6 +148,23 @@ final class StatusTables {
         known ? seen.getApplied() : "",
         known ? seen.getLagEntries() + " (" + Table.formatBytes(seen.getLagBytes()) + ")" : "",
         seen.hasTransfer() ? formatSnapshotProgress(seen.getTransfer()) : seen.getTrouble());
+  }
+
+  static boolean isPaused(Survey survey) {
+    return survey.hosts().stream()
+        .flatMap(host -> host.getGroupsList().stream())
+        .anyMatch(view -> view.getAutopilot().getPaused());
+  }
+
+  /** Returns nothing if autopilot is idle, or if the replica's health already says as much. */
+  static Optional<String> formatNextStep(GroupView view) {
+    String step = view.getAutopilot().getNextStep();
+    String blocker = view.getAutopilot().getBlockedBy();
+    if (step.isEmpty() || (!blocker.isEmpty() && blocker.equals(view.getTrouble()))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "autopilot will " + step + (blocker.isEmpty() ? "" : ", but waits because " + blocker));
   }
 
   static String formatDrain(HostView host) {

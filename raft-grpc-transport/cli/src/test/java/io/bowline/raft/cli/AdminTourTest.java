@@ -94,6 +94,9 @@ class AdminTourTest {
     tour.assertSucceeds("status", "leader", "follower", "n3");
     tour.assertSucceeds("members --watch 2", "replicate", "n3");
     tour.run("doctor", 0, "findings");
+    tour.run("admin bootstrap", 1, "does not run under autopilot");
+    tour.run("admin pause", 1, "no node that answers runs autopilot");
+    tour.run("admin resume", 1, "no node that answers runs autopilot");
     tour.assertSucceeds("view --port 0 --watch 1", "http://localhost:");
     CompletableFuture<CommandOutput> events = tour.runAsync("admin events --watch 20");
     // Give the events command time to subscribe; it does not signal when it is ready.

@@ -128,7 +128,8 @@ public final class AdminService {
             request.hasStatus()
                 || request.hasEvents()
                 || request.hasReplaceHost()
-                || request.hasDrain();
+                || request.hasDrain()
+                || request.hasPauseAutopilot();
         GroupId named =
             allowsAllGroups && request.getGroup().isEmpty() ? null : GroupId.of(request.getGroup());
         String denialReason = denialReason(named);
@@ -148,8 +149,8 @@ public final class AdminService {
               request,
               group -> named == null ? denialReason(group) == null : group.equals(named),
               stream);
-        } else if (request.hasDrain()) {
-          setDrained(named);
+        } else if (request.hasDrain() || request.hasPauseAutopilot()) {
+          executeOnHost(named);
         } else if (request.hasDestroy()) {
           logRequest(named);
           HostOperationRunner.destroy(served, request, stream);
@@ -177,19 +178,25 @@ public final class AdminService {
       }
     }
 
-    private void setDrained(@Nullable GroupId named) {
+    private void executeOnHost(@Nullable GroupId named) {
+      String operation = request.hasDrain() ? "a drain" : "a pause";
       if (named != null) {
         throw new IllegalArgumentException(
-            "group=" + named + ": a drain covers the whole host, so name no group");
+            "group=" + named + ": " + operation + " covers the whole host, so name no group");
       }
       if (served.groups().keySet().stream().anyMatch(group -> denialReason(group) != null)) {
-        String reason = caller + " needs access to every group of a host to drain or undrain it";
+        String reason =
+            caller + " needs access to every group of a host to start or end " + operation;
         context.warnings.warnUntrusted("refused an operator", reason);
         stream.finish(AdminCodec.refused("NOT_ALLOWED", reason));
         return;
       }
       logRequest(null);
-      HostOperationRunner.setDrained(served, request, stream);
+      if (request.hasDrain()) {
+        HostOperationRunner.setDrained(served, request, stream);
+      } else {
+        HostOperationRunner.setPaused(served, request.getPauseAutopilot(), stream);
+      }
     }
 
     private void logRequest(@Nullable GroupId group) {
@@ -204,15 +211,18 @@ public final class AdminService {
 
     /**
      * Returns why the request is denied, or null if it is allowed. A caller with a node's
-     * certificate may only request status, leadership transfer and draining from that same node.
-     * This lets a shutdown script move leadership away without an admin certificate.
+     * certificate may only request status, leadership transfer, draining and bootstrap from that
+     * same node. This lets a script on the host do those without an admin certificate.
      */
     private @Nullable String denialReason(@Nullable GroupId group) {
       if (caller.role() == Caller.Role.NODE
           && !(context.accessControl.isNamed(caller, served.node().value())
-              && (request.hasStatus() || request.hasTransfer() || request.hasDrain()))) {
+              && (request.hasStatus()
+                  || request.hasTransfer()
+                  || request.hasDrain()
+                  || request.hasBootstrap()))) {
         return caller
-            + " may only request status and leadership transfer from its own node, or drain it: use a "
+            + " may only request status, bootstrap and transfer from its own node, or drain it: use a "
             + "certificate for bowline://CLUSTER/admin/NAME";
       }
       return group == null ? null : context.accessControl.denialReason(caller, group);
@@ -231,6 +241,11 @@ public final class AdminService {
                         ? admin.transfer()
                         : admin.transfer(NodeId.of(request.getTransfer())))
                     .thenApply(AdminCodec::toProto);
+            case BOOTSTRAP -> {
+              CompletableFuture<MembershipOutcome> call = admin.bootstrap();
+              stream.onEnd(() -> call.cancel(false));
+              yield call.thenApply(AdminCodec::toProto);
+            }
             case SNAPSHOT -> admin.snapshot().thenApply(AdminCodec::toProto);
             case BACKUP -> admin.backup(stream.backupOutput(0)).thenApply(AdminCodec::toProto);
             case RESUME_BACKUP ->

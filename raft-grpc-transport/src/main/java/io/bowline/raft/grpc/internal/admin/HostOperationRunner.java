@@ -53,6 +53,15 @@ final class HostOperationRunner {
         call.thenAccept(result -> stream.finish(outcome(host.node(), result)));
   }
 
+  static void setPaused(RaftHost host, boolean paused, AdminReplyStream stream) {
+    try {
+      host.setAutopilotPaused(paused);
+      stream.finish(AdminCodec.done(paused ? "autopilot is paused" : "autopilot has resumed"));
+    } catch (IllegalStateException e) {
+      stream.finish(AdminCodec.refused("INVALID", String.valueOf(e.getMessage())));
+    }
+  }
+
   static void destroy(RaftHost host, AdminRequest request, AdminReplyStream stream) {
     GroupId group = GroupId.of(request.getGroup());
     CompletableFuture<?> unused =

@@ -6,6 +6,7 @@ import io.bowline.raft.RaftConfig;
 import io.bowline.raft.ServiceStatus;
 import io.bowline.raft.SnapshotStatus;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
+import io.bowline.raft.grpc.proto.AutopilotView;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.MemberView;
 import io.bowline.raft.grpc.proto.RefusedView;
@@ -13,10 +14,12 @@ import io.bowline.raft.grpc.proto.ReplicationView;
 import io.bowline.raft.grpc.proto.ScrubView;
 import io.bowline.raft.grpc.proto.SettingsView;
 import io.bowline.raft.grpc.proto.SnapshotWorkView;
+import io.bowline.raft.model.AutopilotStatus;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.ScrubStatus;
 import io.bowline.raft.model.SnapshotWork;
 import java.lang.reflect.RecordComponent;
@@ -87,6 +90,7 @@ final class StatusCodec {
         .setCommitNanos(service.commitTime().toNanos())
         .setApplicationLevel(service.applicationLevel());
     service.divergedFrom().forEach((peer, what) -> view.putDivergedFrom(peer.value(), what));
+    service.autopilot().map(StatusCodec::toProto).ifPresent(view::setAutopilot);
     for (ServiceStatus.Failure failure : service.failures()) {
       view.addFailuresBuilder()
           .setWork(failure.work())
@@ -109,6 +113,15 @@ final class StatusCodec {
         throw new LinkageError("cannot read the components of RaftConfig", e);
       }
     }
+  }
+
+  private static AutopilotView.Builder toProto(AutopilotStatus status) {
+    return AutopilotView.newBuilder()
+        .addAllVoters(status.voters().stream().map(NodeId::value).toList())
+        .setPaused(status.paused())
+        .setAlwaysBootstraps(status.alwaysBootstraps())
+        .setNextStep(status.nextStep().orElse(""))
+        .setBlockedBy(status.blockedBy().orElse(""));
   }
 
   private static MemberView.Builder toProto(Member member) {
