@@ -10,18 +10,32 @@ package io.bowline.raft.grpc.internal.client;
 final class LaneCredit {
   static final int MAX_WINDOW_BYTES = 16 << 20;
 
-  /** The window holds the deliveries of about this time. It cannot fill a longer round trip. */
-  private static final double HORIZON_NANOS = 600e6;
+  private static final double MIN_HORIZON_NANOS = 600e6;
+  private static final double MAX_HORIZON_NANOS = 4e9;
+
+  /** The window stops growing if a round trip, with its waits for a CPU, reaches the horizon. */
+  private static final int HORIZON_ROUND_TRIPS = 7;
+
+  /** The window holds the deliveries of about this time. 0 until the first batch arrives. */
+  private double horizonNanos;
 
   private long windowBytes = LaneWindow.INITIAL_BYTES;
 
-  /** The delivered bytes, decaying exponentially over {@link #HORIZON_NANOS}. */
+  /** The delivered bytes, decaying exponentially over {@link #horizonNanos}. */
   private double recentBytes;
 
   private long updatedAt;
 
   LaneCredit(long now) {
     this.updatedAt = now;
+  }
+
+  /** The first batch answers the node's hello, so its delay is at least the round trip. */
+  void onReceived(long now) {
+    if (horizonNanos == 0) {
+      double wanted = (double) HORIZON_ROUND_TRIPS * (now - updatedAt);
+      horizonNanos = Math.min(Math.max(wanted, MIN_HORIZON_NANOS), MAX_HORIZON_NANOS);
+    }
   }
 
   /**
@@ -31,7 +45,7 @@ final class LaneCredit {
    * @param shareBytes the largest window that the host's memory budget allows this lane
    */
   int onDelivered(int bytes, long shareBytes, long now) {
-    recentBytes = recentBytes * Math.exp((updatedAt - now) / HORIZON_NANOS) + bytes;
+    recentBytes = recentBytes * Math.exp((updatedAt - now) / horizonNanos) + bytes;
     updatedAt = now;
     long wanted = Math.min((long) recentBytes, Math.min(shareBytes, MAX_WINDOW_BYTES));
     long change = Math.max(-bytes, Math.max(wanted, LaneWindow.INITIAL_BYTES) - windowBytes);

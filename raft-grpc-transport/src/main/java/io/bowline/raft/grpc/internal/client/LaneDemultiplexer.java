@@ -183,6 +183,7 @@ final class LaneDemultiplexer {
       if (!window.tryAcquire(batch.length())) {
         throw new IOException("lane " + id + " exceeded its flow-control window");
       } else if (!ended) {
+        credits.onReceived(context.nanoTime());
         waiting.add(batch);
         inbound.addReceived(LaneWindow.cost(batch.length()));
         deliverWaiting();

@@ -3,6 +3,8 @@ package io.bowline.raft.grpc.internal.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Counts the bytes that a client may send in each round trip. */
 class LaneCreditTest {
@@ -22,6 +24,7 @@ class LaneCreditTest {
       batches++;
     }
     now += roundTripMillis * MILLI;
+    credits.onReceived(now);
     for (int i = 0; i < batches; i++) {
       now += millisPerBatch * MILLI;
       window.release(credits.onDelivered(LaneWindow.cost(BATCH_BYTES), shareBytes, now));
@@ -39,6 +42,25 @@ class LaneCreditTest {
   @Test
   void farClientReachesTheLargestWindowWithinSevenRoundTrips() {
     assertThat(afterRoundTrips(7, 80, 0)).isBetween(15L * MIB, 16L * MIB);
+  }
+
+  /** Batches arrive evenly, as on a link that the window does not fill, or on a busy node. */
+  @ParameterizedTest
+  @CsvSource({"80, 80", "400, 400", "400, 700", "1000, 1000"})
+  void windowOpensInAFewRoundTripsAtAnyDistance(long helloMillis, long roundTripMillis) {
+    now = helloMillis * MILLI;
+    credits.onReceived(now);
+    long batches = 3;
+    for (int trip = 0; trip < 8; trip++) {
+      long credit = 0;
+      for (int i = 0; i < batches; i++) {
+        now += roundTripMillis * MILLI / batches;
+        credit += credits.onDelivered(BATCH_BYTES, shareBytes, now);
+      }
+      batches = Math.round((double) credit / BATCH_BYTES);
+    }
+
+    assertThat(batches * BATCH_BYTES).as("bytes per round trip").isGreaterThan(10_000_000);
   }
 
   @Test
