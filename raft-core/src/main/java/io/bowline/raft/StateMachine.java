@@ -2,6 +2,7 @@ package io.bowline.raft;
 
 /**
  * The application state that Raft replicates (Raft paper §2). It is called by one thread at a time.
+ * Most services declare a {@code RocksService} instead of implementing this interface.
  *
  * <p>It must be deterministic: the same commands in the same order must produce the same state and
  * replies on every replica. Do not depend on clocks, random numbers or anything else that is local

@@ -33,16 +33,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * try (GrpcClientTransport transport = GrpcClientTransport.builder().tls(tls).build();
- *     RaftClient<String, Long> client =
+ *     var client =
  *         RaftClient.builder()
  *             .group(GroupId.of("visits"))
- *             .commands(Codec.utf8())
- *             .replies(Codec.int64())
  *             .addresses(List.of("host1:7101", "host2:7101", "host3:7101"))
  *             .transport(transport)
  *             .open()) {
- *   long count = client.submitAndWait("ada").orElseThrow();
- *   Outcome<Long> read = client.queryAndWait("ada");
+ *   long count = client.submitAndWait(Visits.VISIT, "ada").orElseThrow();
+ *   Outcome<Long> read = client.readAndWait(Visits.COUNT, "ada");
  * }
  * }</pre>
  *

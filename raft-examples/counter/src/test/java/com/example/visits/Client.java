@@ -2,23 +2,20 @@ package com.example.visits;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.grpc.GrpcClientTransport;
-import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import java.util.List;
 
 final class Client {
   public static void main(String[] guests) throws InterruptedException {
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
-        RaftClient<String, Long> client =
+        var client =
             RaftClient.builder()
                 .group(GroupId.of("visits"))
-                .commands(Codec.utf8())
-                .replies(Codec.int64())
                 .addresses(List.of("127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"))
                 .transport(transport)
                 .open()) {
       for (String guest : guests) {
-        System.out.println(guest + ": " + client.submitAndWait(guest).orElseThrow());
+        System.out.println(guest + ": " + client.submitAndWait(Visits.VISIT, guest).orElseThrow());
       }
     }
   }

@@ -1,10 +1,8 @@
 package com.example.visits;
 
-import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
@@ -29,11 +27,8 @@ final class Server {
             .rebuildFromPeers() // Repairs a corrupt directory at startup.
             .open()) {
       transport.serveAdmin(host); // Enables the admin API, which the CLI uses.
-      GroupBuilder<String, Long> group =
-          host.group(GroupId.of("visits"), new Visits())
-              .commands(Codec.utf8())
-              .replies(Codec.int64())
-              .directory(Path.of("data", id.value()));
+      var group =
+          host.group(GroupId.of("visits"), Visits.SERVICE).directory(Path.of("data", id.value()));
       switch (args[2]) {
         case "bootstrap" -> group.bootstrap(INITIAL_MEMBERS);
         case "resume" -> group.resume();

@@ -1,62 +1,23 @@
 package com.example.visits;
 
-import io.bowline.raft.CommittedBatch;
-import io.bowline.raft.Snapshottable;
-import io.bowline.raft.StateMachine;
-import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Codec;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.util.Map;
-import java.util.TreeMap;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.rocksdb.KeyCodec;
+import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.Table;
 
-/** Counts visits. A command or query is a guest's name, and the reply is that guest's count. */
-final class Visits implements StateMachine<String, Long>, Snapshottable {
-  private final Map<String, Long> counts = new TreeMap<>();
+/** Counts visits. A request is a guest's name, and the reply is that guest's count. */
+final class Visits {
+  static final CommandType<String, Long> VISIT =
+      CommandType.of("visit", Codec.utf8(), Codec.int64());
+  static final QueryType<String, Long> COUNT = QueryType.of("count", Codec.utf8(), Codec.int64());
+  static final Table<String, Long> COUNTS = Table.of("counts", KeyCodec.utf8(), Codec.int64());
 
-  @Override
-  public void apply(CommittedBatch<String, Long> batch) {
-    while (batch.next()) {
-      batch.reply(counts.merge(batch.command(), 1L, Long::sum));
-    }
-  }
+  static final RocksService SERVICE =
+      RocksService.create()
+          .command(VISIT, (guest, tx) -> tx.merge(COUNTS, guest, 1L, Long::sum))
+          .lookup(COUNT, (view, guest) -> view.get(COUNTS, guest).orElse(0L));
 
-  @Override
-  public Long query(String guest) {
-    return counts.getOrDefault(guest, 0L);
-  }
-
-  @Override
-  public StateSnapshot snapshot() {
-    // Copy now, because the lambda runs on another thread while apply() continues.
-    Map<String, Long> copy = new TreeMap<>(counts);
-    return stream -> {
-      DataOutputStream out = new DataOutputStream(stream);
-      out.writeInt(copy.size());
-      for (Map.Entry<String, Long> entry : copy.entrySet()) {
-        byte[] guest = Codec.utf8().encode(entry.getKey());
-        out.writeInt(guest.length);
-        out.write(guest);
-        out.writeLong(entry.getValue());
-      }
-    };
-  }
-
-  @Override
-  public void restore(InputStream stream) throws IOException {
-    DataInputStream in = new DataInputStream(stream);
-    counts.clear();
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      byte[] guest = in.readNBytes(in.readInt());
-      counts.put(Codec.utf8().decode(ByteBuffer.wrap(guest)), in.readLong());
-    }
-  }
-
-  /** Lets the simulator compare replicas. */
-  long stateHash() {
-    return counts.hashCode();
-  }
+  private Visits() {}
 }

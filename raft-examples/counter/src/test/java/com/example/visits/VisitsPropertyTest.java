@@ -1,6 +1,6 @@
 package com.example.visits;
 
-import io.bowline.raft.model.Codec;
+import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.faults.FaultSchedule;
@@ -20,9 +20,10 @@ class VisitsPropertyTest {
   void countsEachVisitOnceAcrossCrashes(@ForAll("crashes") FaultSchedule faults) {
     RaftProperty.run(
         RunPlan.of(1).withNodes(3).withClients(2).withMaxOperations(200).withSchedule(faults),
-        ServiceUnderTest.of(Visits::new, Codec.utf8(), Codec.int64())
-            .asking(random -> "ada")
-            .explainedBy(0L, (count, guest) -> count + 1, (count, guest) -> count));
+        ServiceUnderTest.of(Visits.SERVICE::inMemory)
+            .recoveredBy(RocksStateMachine::afterCrash)
+            .asking(random -> Visits.VISIT.command("ada"))
+            .explainedBy(0L, (n, visit) -> n + 1, (n, visit) -> Visits.VISIT.reply(n)));
   }
 
   @Provide

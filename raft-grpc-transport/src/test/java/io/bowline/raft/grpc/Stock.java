@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Both versions of the service that docs/guide/state-machine.md upgrades. */
+/** Both versions of the service that docs/guide/low-level.md upgrades. */
 final class Stock implements StateMachine<Stock.Command, Long> {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
   @JsonSubTypes({

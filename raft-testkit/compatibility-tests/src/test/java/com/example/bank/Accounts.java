@@ -2,41 +2,31 @@ package com.example.bank;
 
 import io.bowline.raft.codec.JacksonCodec;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.rocksdb.KeyCodec;
-import io.bowline.raft.rocksdb.RocksApplication;
-import io.bowline.raft.rocksdb.RocksQuery;
-import io.bowline.raft.rocksdb.RocksTransaction;
+import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.Table;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-class Accounts implements RocksApplication<Accounts.Deposit, Long> {
+class Accounts {
   record Deposit(String account, long cents) {
     Deposit {
-      Objects.requireNonNull(account, "account"); // Refuses the command before it is proposed.
+      Objects.requireNonNull(account, "account"); // Keeps a bad request out of the log.
     }
   }
 
-  static final Codec<Deposit> COMMANDS = JacksonCodec.of(Deposit.class).withStableDecoding();
+  static final CommandType<Deposit, Long> DEPOSIT =
+      CommandType.of("deposit", JacksonCodec.of(Deposit.class).withStableDecoding(), Codec.int64());
   static final QueryType<String, Long> GET = QueryType.of("get", Codec.utf8(), Codec.int64());
   static final QueryType<String, Long> SUM = QueryType.of("sum", Codec.utf8(), Codec.int64());
-  static final Table<String, Long> BALANCES = Table.of("balances", KeyCodec.utf8(), Codec.int64());
+  static final Table<String, Long> CENTS = Table.of("cents", KeyCodec.utf8(), Codec.int64());
 
-  @Override
-  public Long apply(Deposit deposit, RocksTransaction tx) {
-    long balance = tx.get(BALANCES, deposit.account()).orElse(0L) + deposit.cents();
-    tx.put(BALANCES, deposit.account(), balance);
-    return balance;
-  }
-
-  @Override
-  public List<RocksQuery<?, ?>> queries() {
-    return List.of(
-        RocksQuery.lookup(GET, (view, account) -> view.get(BALANCES, account).orElse(0L)),
-        RocksQuery.scan(
-            SUM,
-            (view, prefix) -> view.scan(BALANCES, prefix).mapToLong(Map.Entry::getValue).sum()));
-  }
+  static final RocksService SERVICE =
+      RocksService.create()
+          .command(DEPOSIT, (in, tx) -> tx.merge(CENTS, in.account(), in.cents(), Long::sum))
+          .lookup(GET, (view, account) -> view.get(CENTS, account).orElse(0L))
+          .scan(
+              SUM, (view, prefix) -> view.scan(CENTS, prefix).mapToLong(Map.Entry::getValue).sum());
 }

@@ -1,6 +1,6 @@
 /**
- * Keeps a group's state in RocksDB. Implement {@link io.bowline.raft.rocksdb.RocksApplication}, and
- * pass it to {@link io.bowline.raft.rocksdb.RocksStateMachine#open}. See docs/guide/database.md.
+ * Replicated services on RocksDB. Start with {@link io.bowline.raft.rocksdb.RocksService}, and see
+ * docs/guide/state-machine.md.
  */
 @NullMarked
 package io.bowline.raft.rocksdb;

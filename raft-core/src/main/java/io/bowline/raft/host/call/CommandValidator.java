@@ -169,7 +169,7 @@ public final class CommandValidator<C> {
               + level
               + ", so a new kind of command could halt older members. Pass the older codec to"
               + " GroupBuilder.legacyCommands, or raise the level; see"
-              + " docs/guide/state-machine.md");
+              + " docs/guide/low-level.md");
     }
   }
 

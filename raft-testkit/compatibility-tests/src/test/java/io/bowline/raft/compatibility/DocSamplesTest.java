@@ -73,6 +73,8 @@ class DocSamplesTest {
         io.opentelemetry.api.OpenTelemetry openTelemetry;
 
         static class Visits implements StateMachine<String, Long> {
+          static CommandType<String, Long> VISIT;
+          static QueryType<String, Long> COUNT;
           public native void apply(CommittedBatch<String, Long> batch);
           public native Long query(String guest);
         }

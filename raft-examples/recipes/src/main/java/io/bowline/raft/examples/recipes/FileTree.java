@@ -1,76 +1,91 @@
 package io.bowline.raft.examples.recipes;
 
-import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.RocksTransaction;
+import io.bowline.raft.rocksdb.RocksView;
+import io.bowline.raft.rocksdb.Table;
+import java.util.Map;
+import java.util.Optional;
 
 /** A file system namespace that maps paths to blobs stored elsewhere (docs/cookbook/README.md). */
-class FileTree extends TextMachine<FileTree.State> {
-  /**
-   * The value stored in place of a blob name when a path is a directory. No blob can have this
-   * name, because blob names contain no spaces.
-   */
+class FileTree {
+  /** Stands for a blob if the path is a directory. No blob has this name, because of its space. */
   static final String DIRECTORY = "a directory";
 
-  static final class State {
-    /** Blob names by absolute path. The root is the empty path and is not stored. */
-    final TreeMap<String, String> blobs = new TreeMap<>();
-  }
-
-  FileTree() {
-    super(State.class, new State());
-  }
-
-  @Override
-  String execute(TextRequest command) throws TextRequest.InvalidRequestException {
-    return switch (command.verb()) {
-      case "mkdir" -> create(path(command, 1), DIRECTORY);
-      case "link" -> link(path(command, 1), command.argument(2));
-      case "move" -> move(path(command, 1), path(command, 2));
-      case "remove" -> remove(path(command, 1));
-      default -> throw command.unknown("mkdir PATH, link PATH BLOB, move FROM TO, remove PATH");
-    };
-  }
-
-  private static String path(TextRequest words, int at) throws TextRequest.InvalidRequestException {
-    String path = words.argument(at);
-    if (!path.startsWith("/") || path.endsWith("/") || path.contains("//")) {
-      throw new TextRequest.InvalidRequestException(
-          "'" + path + "' is not an absolute path such as /a/b");
+  record Target(String path) {
+    Target {
+      requirePath(path);
     }
-    return path;
   }
 
-  boolean hasParent(String path) {
+  record Link(String path, String blob) {
+    Link {
+      requirePath(path);
+      Recipes.requireNames(blob);
+    }
+  }
+
+  record Move(String from, String to) {
+    Move {
+      requirePath(from);
+      requirePath(to);
+    }
+  }
+
+  static final CommandType<Target, String> MKDIR =
+      Recipes.command("mkdir", Target.class, String.class);
+  static final CommandType<Link, String> LINK = Recipes.command("link", Link.class, String.class);
+  static final CommandType<Move, String> MOVE = Recipes.command("move", Move.class, String.class);
+  static final CommandType<Target, String> REMOVE =
+      Recipes.command("remove", Target.class, String.class);
+
+  /** Lists the entries whose paths have a prefix. */
+  static final QueryType<String, String> LIST = Recipes.query("list", String.class, String.class);
+
+  /** Blob names by absolute path. The root is the empty path and is not stored. */
+  static final Table<String, String> BLOBS = Recipes.table("blobs", String.class);
+
+  RocksService service() {
+    return RocksService.create()
+        .command(MKDIR, (in, tx) -> create(in.path(), DIRECTORY, tx))
+        .command(LINK, FileTree::link)
+        .command(MOVE, FileTree::move)
+        .command(REMOVE, this::remove)
+        .scan(LIST, (view, prefix) -> view.scan(BLOBS, prefix).toList().toString());
+  }
+
+  private static void requirePath(String path) {
+    Recipes.requireNames(path);
+    if (!path.startsWith("/") || path.endsWith("/") || path.contains("//")) {
+      throw new IllegalArgumentException("'" + path + "' is not an absolute path such as /a/b");
+    }
+  }
+
+  static boolean hasParent(RocksView view, String path) {
     String parent = path.substring(0, path.lastIndexOf('/'));
-    return parent.isEmpty() || DIRECTORY.equals(state.blobs.get(parent));
+    return parent.isEmpty() || view.get(BLOBS, parent).equals(Optional.of(DIRECTORY));
   }
 
-  /**
-   * Returns all descendants of a directory. They are the keys from {@code path + "/"} up to {@code
-   * path + "0"}, because '0' is the character after '/'.
-   */
-  SortedMap<String, String> descendants(String path) {
-    return state.blobs.subMap(path + "/", path + "0");
-  }
-
-  private String create(String path, String blob) {
-    if (!hasParent(path)) {
+  private static String create(String path, String blob, RocksTransaction tx) {
+    if (!hasParent(tx, path)) {
       return "no directory above " + path;
     }
-    return state.blobs.putIfAbsent(path, blob) == null ? "ok" : "exists";
+    if (tx.get(BLOBS, path).isPresent()) {
+      return "exists";
+    }
+    tx.put(BLOBS, path, blob);
+    return "ok";
   }
 
-  /**
-   * Points a path at a blob. The reply names the replaced blob, if any, so that the caller can
-   * delete it.
-   */
-  private String link(String path, String blob) {
-    String before = state.blobs.get(path);
-    if (before == null || before.equals(DIRECTORY)) {
-      return create(path, blob);
+  /** The reply names the replaced blob, if any, so that the caller can delete it. */
+  private static String link(Link in, RocksTransaction tx) {
+    String before = tx.get(BLOBS, in.path()).orElse(DIRECTORY);
+    if (before.equals(DIRECTORY)) {
+      return create(in.path(), in.blob(), tx);
     }
-    state.blobs.put(path, blob);
+    tx.put(BLOBS, in.path(), in.blob());
     return "ok, was " + before;
   }
 
@@ -78,47 +93,38 @@ class FileTree extends TextMachine<FileTree.State> {
    * Moves a subtree in one command, so readers never see a partial move and concurrent moves cannot
    * form a cycle.
    */
-  private String move(String from, String to) {
-    String blob = state.blobs.get(from);
-    if (blob == null || to.startsWith(from + "/")) {
+  private static String move(Move in, RocksTransaction tx) {
+    String blob = tx.get(BLOBS, in.from()).orElse(null);
+    if (blob == null || in.to().startsWith(in.from() + "/")) {
       return blob == null ? "absent" : "into itself";
     }
-    String created = create(to, blob);
+    String created = create(in.to(), blob, tx);
     if (created.equals("ok")) {
-      state.blobs.remove(from);
-      for (String path : List.copyOf(descendants(from).keySet())) {
-        state.blobs.put(to + path.substring(from.length()), state.blobs.remove(path));
+      tx.delete(BLOBS, in.from());
+      for (Map.Entry<String, String> child : tx.scan(BLOBS, in.from() + "/").toList()) {
+        tx.delete(BLOBS, child.getKey());
+        tx.put(BLOBS, in.to() + child.getKey().substring(in.from().length()), child.getValue());
       }
     }
     return created;
   }
 
-  String remove(String path) {
-    if (!descendants(path).isEmpty()) {
-      return "not empty";
-    }
-    String before = state.blobs.remove(path);
-    return before == null ? "absent" : "ok, was " + before;
-  }
-
-  @Override
-  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
-    if (!query.verb().equals("list")) {
-      throw query.unknown("list PATH");
-    }
-    return descendants(query.argument(1).equals("/") ? "" : path(query, 1)).toString();
+  String remove(Target in, RocksTransaction tx) {
+    return tx.scan(BLOBS, in.path() + "/").findFirst().isPresent()
+        ? "not empty"
+        : tx.remove(BLOBS, in.path()).map(before -> "ok, was " + before).orElse("absent");
   }
 
   public static void main(String[] args) {
-    try (RecipeDemo files = new RecipeDemo(FileTree::new)) {
-      files.write("mkdir /draft");
+    try (RecipeDemo files = new RecipeDemo(new FileTree().service())) {
+      files.write(MKDIR, new Target("/draft"));
       // A real application would store the blob's content elsewhere before linking a path to it.
-      files.write("link /draft/report blob-17");
-      files.write("link /draft/report blob-18");
-      files.write("remove /draft");
-      files.write("move /draft /draft/old");
-      files.write("move /draft /final");
-      files.read("list /");
+      files.write(LINK, new Link("/draft/report", "blob-17"));
+      files.write(LINK, new Link("/draft/report", "blob-18"));
+      files.write(REMOVE, new Target("/draft"));
+      files.write(MOVE, new Move("/draft", "/draft/old"));
+      files.write(MOVE, new Move("/draft", "/final"));
+      files.read(LIST, "/");
     }
   }
 }

@@ -1,73 +1,73 @@
 package io.bowline.raft.examples.recipes;
 
-import java.util.TreeMap;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.RocksTransaction;
+import io.bowline.raft.rocksdb.Table;
+import java.util.Objects;
 
 /** A key-value store with compare-and-set and watches (docs/cookbook/README.md). */
-class KeyValueStore extends TextMachine<KeyValueStore.State> {
-  /** A value and the revision at which it was written. An absent key has revision 0. */
+class KeyValueStore {
+  /** Writes the text, or deletes the key if it is empty, provided that the key has the revision. */
+  record Cas(String key, long revision, String text) {
+    Cas {
+      Recipes.requireNames(key);
+      Objects.requireNonNull(text, "text");
+    }
+  }
+
+  /** Whether the command took effect, and the key's revision after it. */
+  record Result(boolean swapped, long revision) {}
+
+  record Since(String key, long revision) {}
+
+  /** A text and the revision at which it was written. An absent key has revision 0. */
   record Value(long revision, String text) {}
 
-  static final class State {
-    long revision;
-    final TreeMap<String, Value> values = new TreeMap<>();
+  static final Value ABSENT = new Value(0, "");
+
+  static final CommandType<Cas, Result> CAS = Recipes.command("cas", Cas.class, Result.class);
+
+  /** A watch waits until the key has another revision than the caller saw. */
+  static final QueryType<Since, Value> GET =
+      Recipes.query("get", Since.class, Value.class)
+          .waitingOn(Since::key, (since, value) -> value.revision() != since.revision());
+
+  private static final Table<String, Value> VALUES = Recipes.table("values", Value.class);
+
+  RocksService service() {
+    return RocksService.create()
+        .command(CAS, this::compareAndSet)
+        .lookup(GET, (view, since) -> view.get(VALUES, since.key()).orElse(ABSENT));
   }
 
-  KeyValueStore() {
-    super(State.class, new State());
-  }
-
-  @Override
-  String execute(TextRequest command) throws TextRequest.InvalidRequestException {
-    return switch (command.verb()) {
-      case "put" -> put(command.argument(1), command.argument(2));
-      case "cas" -> compareAndSet(command.argument(1), command.number(2), command.argument(3));
-      case "delete" -> delete(command.argument(1));
-      default -> throw command.unknown("put KEY VALUE, cas KEY REVISION VALUE, delete KEY");
-    };
-  }
-
-  private String put(String key, String text) {
-    state.values.put(key, new Value(++state.revision, text));
-    signal(key);
-    return "ok " + state.revision;
+  private Result compareAndSet(Cas in, RocksTransaction tx) {
+    long current = tx.get(VALUES, in.key()).orElse(ABSENT).revision();
+    if (!matches(in.revision(), current)) {
+      return new Result(false, current);
+    }
+    tx.signal(in.key());
+    if (in.text().isEmpty()) {
+      tx.delete(VALUES, in.key());
+      return new Result(true, 0);
+    }
+    long revision = Recipes.next(tx, "revision");
+    tx.put(VALUES, in.key(), new Value(revision, in.text()));
+    return new Result(true, revision);
   }
 
   /** Compares revisions, because a value can change and change back. */
-  String compareAndSet(String key, long expected, String text) {
-    return revisionOf(key) == expected ? put(key, text) : "conflict " + revisionOf(key);
-  }
-
-  private String delete(String key) {
-    signal(key);
-    return state.values.remove(key) == null ? "absent" : "ok " + ++state.revision;
-  }
-
-  private long revisionOf(String key) {
-    return state.values.getOrDefault(key, new Value(0, "")).revision();
-  }
-
-  @Override
-  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
-    return switch (query.verb()) {
-      case "get" -> get(query.argument(1));
-      case "changed" ->
-          revisionOf(query.argument(1)) == query.number(2) ? NONE : get(query.argument(1));
-      default -> throw query.unknown("get KEY, changed KEY REVISION");
-    };
-  }
-
-  private String get(String key) {
-    Value value = state.values.get(key);
-    return value == null ? "absent" : value.revision() + " " + value.text();
+  boolean matches(long expected, long current) {
+    return expected == current;
   }
 
   public static void main(String[] args) {
-    try (RecipeDemo store = new RecipeDemo(KeyValueStore::new)) {
-      store.write("cas colour 0 red");
-      store.read("changed colour 1");
-      store.write("cas colour 1 green");
-      store.await("changed colour 1");
-      store.write("cas colour 1 blue");
+    try (RecipeDemo store = new RecipeDemo(new KeyValueStore().service())) {
+      store.write(CAS, new Cas("colour", 0, "red"));
+      store.write(CAS, new Cas("colour", 1, "green"));
+      store.await(GET, new Since("colour", 1));
+      store.write(CAS, new Cas("colour", 1, "blue"));
     }
   }
 }

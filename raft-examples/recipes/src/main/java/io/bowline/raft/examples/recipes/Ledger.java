@@ -1,72 +1,70 @@
 package io.bowline.raft.examples.recipes;
 
-import java.util.TreeMap;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.RocksTransaction;
+import io.bowline.raft.rocksdb.RocksView;
+import io.bowline.raft.rocksdb.Table;
+import java.util.Map;
 
 /** A double-entry ledger whose balances always sum to zero (docs/cookbook/README.md). */
-class Ledger extends TextMachine<Ledger.State> {
+class Ledger {
   /** The source of deposits and target of withdrawals. Only this account may be negative. */
   static final String WORLD = "world";
 
-  /** Limits the money in circulation, so that no balance overflows. */
+  /** Limits an amount and the money in circulation, so that no balance overflows. */
   private static final long MAX_CENTS = 1_000_000_000_000_000L;
 
-  static final class State {
-    long lastBooking;
-    final TreeMap<String, Long> cents = new TreeMap<>();
+  record Transfer(String from, String to, long cents) {
+    Transfer {
+      Recipes.requireNames(from, to);
+      if (cents < 0 || cents > MAX_CENTS) {
+        throw new IllegalArgumentException("cents=" + cents + " is not within 0 to " + MAX_CENTS);
+      }
+    }
   }
 
-  Ledger() {
-    super(State.class, new State());
-  }
+  /** Replies with the number of the booking, or 0 if the payer's balance is too low. */
+  static final CommandType<Transfer, Long> TRANSFER =
+      Recipes.command("transfer", Transfer.class, Long.class);
 
-  @Override
-  String execute(TextRequest command) throws TextRequest.InvalidRequestException {
-    if (!command.verb().equals("transfer")) {
-      throw command.unknown("transfer FROM TO CENTS");
-    }
-    String from = command.argument(1);
-    String to = command.argument(2);
-    long amount = command.number(3);
-    // Check the balance during apply, because a balance that the client read earlier may be stale.
-    long minBalance = from.equals(WORLD) ? -MAX_CENTS : 0;
-    if (balance(from) - amount < minBalance) {
-      return "uncovered: " + from + " has " + balance(from);
-    }
-    book(from, to, amount);
-    return "booking " + ++state.lastBooking;
+  static final QueryType<String, Long> BALANCE = Recipes.query("balance", String.class, Long.class);
+
+  /** Adds the balances of the accounts with a prefix. */
+  static final QueryType<String, Long> SUM = Recipes.query("sum", String.class, Long.class);
+
+  static final Table<String, Long> CENTS = Recipes.table("cents", Long.class);
+
+  RocksService service() {
+    return RocksService.create()
+        .command(TRANSFER, this::transfer)
+        .lookup(BALANCE, (view, account) -> view.get(CENTS, account).orElse(0L))
+        .scan(SUM, Ledger::sum);
   }
 
   /** Debits and credits in one command, so no replica, snapshot or read sees half a transfer. */
-  void book(String from, String to, long amount) {
-    state.cents.merge(from, -amount, Long::sum);
-    state.cents.merge(to, amount, Long::sum);
+  long transfer(Transfer in, RocksTransaction tx) {
+    long left = tx.merge(CENTS, in.from(), -in.cents(), Long::sum);
+    if (left < (in.from().equals(WORLD) ? -MAX_CENTS : 0)) {
+      tx.rollback();
+      return 0;
+    }
+    tx.merge(CENTS, in.to(), in.cents(), Long::sum);
+    return Recipes.next(tx, "booking");
   }
 
-  long balance(String account) {
-    return state.cents.getOrDefault(account, 0L);
-  }
-
-  long sum() {
-    return state.cents.values().stream().mapToLong(Long::longValue).sum();
-  }
-
-  @Override
-  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
-    return switch (query.verb()) {
-      case "balance" -> Long.toString(balance(query.argument(1)));
-      case "audit" -> state.lastBooking + " bookings, sum " + sum();
-      default -> throw query.unknown("balance ACCOUNT, audit");
-    };
+  static long sum(RocksView view, String prefix) {
+    return view.scan(CENTS, prefix).mapToLong(Map.Entry::getValue).sum();
   }
 
   public static void main(String[] args) {
-    try (RecipeDemo ledger = new RecipeDemo(Ledger::new)) {
-      ledger.write("transfer world ann 1000");
-      ledger.write("transfer ann bob 700");
-      ledger.write("transfer ann eve 700");
-      ledger.write("transfer ann bob -5");
-      ledger.read("balance ann");
-      ledger.read("audit");
+    try (RecipeDemo ledger = new RecipeDemo(new Ledger().service())) {
+      ledger.write(TRANSFER, new Transfer(WORLD, "ann", 1000));
+      ledger.write(TRANSFER, new Transfer("ann", "bob", 700));
+      ledger.write(TRANSFER, new Transfer("ann", "eve", 700));
+      ledger.read(BALANCE, "ann");
+      ledger.read(SUM, "");
     }
   }
 }

@@ -1,103 +1,111 @@
 package io.bowline.raft.examples.recipes;
 
-import java.util.TreeMap;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.rocksdb.KeyCodec;
+import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.RocksTransaction;
+import io.bowline.raft.rocksdb.Table;
+import io.bowline.raft.rocksdb.TimerTable;
+import java.time.Duration;
 
-/**
- * Expiring locks with fencing tokens, also usable for leader election (docs/cookbook/README.md).
- */
-class Locks extends TextMachine<Locks.State> {
+/** Fair, expiring locks with fencing tokens, also for leader election (docs/cookbook/README.md). */
+class Locks {
+  /** Takes or renews a lock. If another owner holds it, waits in line for {@code waitMillis}. */
+  record Acquire(String lock, String owner, long leaseMillis, long waitMillis) {
+    Acquire {
+      Recipes.requireNames(lock, owner);
+    }
+  }
+
+  record Release(String lock, long token) {
+    Release {
+      Recipes.requireNames(lock);
+    }
+  }
+
+  record Claim(String lock, String owner) {}
+
   record Hold(String owner, long token) {}
 
-  static final class State {
-    /**
-     * The most recently issued fencing token. All locks share this counter, so tokens keep
-     * increasing even though nothing is stored about a released lock.
-     */
-    long lastToken;
+  static final Hold FREE = new Hold("", 0);
 
-    final TreeMap<String, Hold> holds = new TreeMap<>();
+  /** Replies with the lock's holder, which may be another owner. */
+  static final CommandType<Acquire, Hold> ACQUIRE =
+      Recipes.command("acquire", Acquire.class, Hold.class);
+
+  static final CommandType<Release, Boolean> RELEASE =
+      Recipes.command("release", Release.class, Boolean.class);
+
+  /** A watch waits until the lock has been handed to the owner. */
+  static final QueryType<Claim, Hold> HOLDER =
+      Recipes.query("holder", Claim.class, Hold.class)
+          .waitingOn(
+              claim -> WaitingList.id(claim.lock(), claim.owner()),
+              (claim, hold) -> hold.owner().equals(claim.owner()));
+
+  static final Table<String, Hold> HOLDS = Recipes.table("holds", Hold.class);
+  private static final TimerTable<String> LEASES = TimerTable.of("leases", KeyCodec.utf8());
+
+  RocksService service() {
+    return RocksService.create()
+        .command(ACQUIRE, this::acquire)
+        .command(RELEASE, this::release)
+        .lookup(HOLDER, (view, claim) -> view.get(HOLDS, claim.lock()).orElse(FREE))
+        .timers(LEASES, this::handOver)
+        .timers(WaitingList.TIMEOUTS, WaitingList::leave);
   }
 
-  /**
-   * An external resource protected by a lock. It rejects outdated fencing tokens, because a client
-   * can check that it holds the lock, pause until the lock has expired, and then write.
-   */
-  static final class FencedResource {
-    private long highest;
-
-    synchronized boolean admits(long token) {
-      highest = Math.max(highest, token);
-      return token == highest;
+  private Hold acquire(Acquire in, RocksTransaction tx) {
+    Hold hold = tx.get(HOLDS, in.lock()).orElse(FREE);
+    if (hold.owner().equals(in.owner())) {
+      LEASES.schedule(tx, in.lock(), Duration.ofMillis(in.leaseMillis()));
+      return hold;
     }
-  }
-
-  Locks() {
-    super(State.class, new State());
-  }
-
-  @Override
-  String execute(TextRequest in) throws TextRequest.InvalidRequestException {
-    return switch (in.verb()) {
-      case "acquire" -> acquire(in.argument(1), in.argument(2), in.number(3));
-      case "release" -> release(in.argument(1), in.number(2));
-      default -> throw in.unknown("acquire LOCK OWNER MILLIS, release LOCK TOKEN");
-    };
-  }
-
-  /** Acquires a lock, or renews it with the same token. */
-  private String acquire(String lock, String owner, long millis) {
-    Hold hold = state.holds.computeIfAbsent(lock, free -> new Hold(owner, nextToken()));
-    if (!hold.owner().equals(owner)) {
-      return "held by " + hold.owner();
-    }
-    schedule(lock, millis);
-    return "token " + hold.token();
-  }
-
-  @Override
-  void onTimer(String lock) {
-    state.holds.remove(lock);
-    signal(lock);
-  }
-
-  long nextToken() {
-    return ++state.lastToken;
+    var waiter = new WaitingList.Waiter(in.owner(), in.leaseMillis());
+    WaitingList.join(tx, in.lock(), waiter, in.waitMillis());
+    return hold.equals(FREE) ? handOver(in.lock(), tx) : hold;
   }
 
   /**
    * Releases a lock if the fencing token matches. Matching by owner instead would let a delayed
    * request release a lock that the same owner has since acquired again.
    */
-  private String release(String lock, long token) {
-    Hold hold = state.holds.get(lock);
-    if (hold == null || hold.token() != token) {
-      return "stale";
+  private boolean release(Release in, RocksTransaction tx) {
+    boolean held = tx.get(HOLDS, in.lock()).filter(hold -> hold.token() == in.token()).isPresent();
+    if (held) {
+      handOver(in.lock(), tx);
     }
-    timers.remove(lock);
-    onTimer(lock);
-    return "released";
+    return held;
   }
 
-  @Override
-  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
-    query.requireVerb("free");
-    return state.holds.containsKey(query.argument(1)) ? NONE : "free";
+  /** Gives the lock to the first waiter, or else frees it. */
+  private Hold handOver(String lock, RocksTransaction tx) {
+    tx.delete(HOLDS, lock);
+    LEASES.remove(tx, lock);
+    WaitingList.Waiter next = WaitingList.poll(tx, lock).orElse(null);
+    if (next == null) {
+      return FREE;
+    }
+    Hold hold = new Hold(next.name(), nextToken(tx));
+    tx.put(HOLDS, lock, hold);
+    LEASES.schedule(tx, lock, Duration.ofMillis(next.leaseMillis()));
+    return hold;
   }
 
-  static long token(String reply) {
-    return Long.parseLong(reply.substring("token ".length()));
+  /** All locks share one counter, so tokens keep rising although a free lock stores nothing. */
+  long nextToken(RocksTransaction tx) {
+    return Recipes.next(tx, "token");
   }
 
   public static void main(String[] args) {
-    try (RecipeDemo locks = new RecipeDemo(Locks::new)) {
-      long ann = token(locks.write("acquire leader ann 200"));
-      locks.await("free leader"); // Ann does not renew her lock.
-      long bob = token(locks.write("acquire leader bob 60000"));
-      locks.write("acquire leader ann 60000");
-
-      FencedResource disk = new FencedResource();
-      System.out.println("bob may write: " + disk.admits(bob));
-      System.out.println("ann may write: " + disk.admits(ann));
+    try (RecipeDemo locks = new RecipeDemo(new Locks().service())) {
+      locks.write(ACQUIRE, new Acquire("leader", "ann", 60_000, 0));
+      locks.write(ACQUIRE, new Acquire("leader", "bob", 200, 60_000));
+      locks.write(ACQUIRE, new Acquire("leader", "eve", 60_000, 60_000));
+      locks.write(RELEASE, new Release("leader", 1));
+      locks.await(HOLDER, new Claim("leader", "eve")); // Bob does not renew his lock.
+      locks.write(RELEASE, new Release("leader", 2));
     }
   }
 }

@@ -1,141 +1,167 @@
 package io.bowline.raft.examples.recipes;
 
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.rocksdb.KeyCodec;
+import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.RocksTransaction;
+import io.bowline.raft.rocksdb.RocksView;
+import io.bowline.raft.rocksdb.Table;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /** A partitioned message queue with consumer groups (docs/cookbook/README.md). */
-class MessageQueue extends TextMachine<MessageQueue.State> {
+class MessageQueue {
   static final int PARTITIONS = 4;
   static final int MAX_MESSAGES = 10_000;
 
-  static final class Partition {
-    long end;
-    final TreeMap<Long, String> messages = new TreeMap<>();
+  record Send(String key, String text) {
+    Send {
+      Recipes.requireNames(key);
+      Objects.requireNonNull(text, "text");
+    }
   }
 
-  static final class Group {
-    final TreeSet<String> consumers = new TreeSet<>();
+  record Member(String group, String consumer) {
+    Member {
+      Recipes.requireNames(group, consumer);
+    }
+  }
 
-    /**
-     * For each partition, the offset of the first message that this consumer group has not yet
-     * marked as processed.
-     */
-    final long[] offsets = new long[PARTITIONS];
+  record Commit(String group, String consumer, int partition, long offset) {
+    Commit {
+      Recipes.requireNames(group, consumer);
+    }
+  }
 
-    boolean owns(String consumer, long partition) {
+  /** A consumer group, with the offset of its first unprocessed message in each partition. */
+  record Group(TreeSet<String> consumers, ArrayList<Long> offsets) {
+    boolean owns(String consumer, int partition) {
       return consumers.contains(consumer)
+          && partition >= 0
           && partition < PARTITIONS
           && partition % consumers.size() == consumers.headSet(consumer).size();
     }
   }
 
-  static final class State {
-    final List<Partition> partitions =
-        List.of(new Partition(), new Partition(), new Partition(), new Partition());
-    final TreeMap<String, Group> groups = new TreeMap<>();
+  static final CommandType<Send, String> SEND = Recipes.command("send", Send.class, String.class);
+  static final CommandType<Member, Boolean> JOIN =
+      Recipes.command("join", Member.class, Boolean.class);
+  static final CommandType<Member, Boolean> LEAVE =
+      Recipes.command("leave", Member.class, Boolean.class);
+  static final CommandType<Commit, String> COMMIT =
+      Recipes.command("commit", Commit.class, String.class);
+
+  /** Returns the next message of each partition that the consumer owns, without consuming it. */
+  static final QueryType<Member, String> POLL = Recipes.query("poll", Member.class, String.class);
+
+  static final Table<String, Group> GROUPS = Recipes.table("groups", Group.class);
+
+  /** The messages of each partition, by offset. */
+  static final List<Table<Long, String>> MESSAGES =
+      IntStream.range(0, PARTITIONS)
+          .mapToObj(number -> Table.of("messages-" + number, KeyCodec.int64(), Codec.utf8()))
+          .toList();
+
+  RocksService service() {
+    return RocksService.create()
+        .command(SEND, MessageQueue::send)
+        .command(JOIN, MessageQueue::join)
+        .command(LEAVE, MessageQueue::leave)
+        .command(COMMIT, this::commit)
+        .lookup(POLL, MessageQueue::poll);
   }
 
-  MessageQueue() {
-    super(State.class, new State());
-  }
-
-  @Override
-  String execute(TextRequest in) throws TextRequest.InvalidRequestException {
-    return switch (in.verb()) {
-      case "send" -> send(in.argument(1), in.argument(2));
-      case "join" -> join(in.argument(1), in.argument(2));
-      case "leave" -> group(in).consumers.remove(in.argument(2)) ? "ok" : "absent";
-      case "commit" -> commit(group(in), in.argument(2), in.number(3), in.number(4));
-      default -> throw in.unknown("send KEY TEXT; join, leave or commit GROUP CONSUMER ...");
-    };
-  }
-
-  private Group group(TextRequest words) throws TextRequest.InvalidRequestException {
-    Group group = state.groups.get(words.argument(1));
-    if (group == null) {
-      throw new TextRequest.InvalidRequestException(
-          "nobody has joined the group '" + words.argument(1) + "'");
-    }
-    return group;
-  }
-
-  /**
-   * Appends a message to the partition chosen by the key's hash code. This is deterministic because
-   * a String's hash code is the same in every JVM. Hashing an enum or an array would make replicas
-   * diverge.
-   */
-  private String send(String key, String text) {
-    int number = Math.floorMod(key.hashCode(), PARTITIONS);
-    Partition partition = state.partitions.get(number);
-    if (partition.messages.size() >= MAX_MESSAGES) {
+  /** A String's hash code is the same in every JVM. That of an enum or an array is not. */
+  private static String send(Send in, RocksTransaction tx) {
+    int partition = Math.floorMod(in.key().hashCode(), PARTITIONS);
+    long offset = Recipes.current(tx, "sent " + partition);
+    if (offset - Recipes.current(tx, "deleted " + partition) >= MAX_MESSAGES) {
       return "full";
     }
-    partition.messages.put(partition.end, text);
-    return "sent " + number + " " + partition.end++;
+    tx.put(MESSAGES.get(partition), offset, in.text());
+    Recipes.next(tx, "sent " + partition);
+    return "sent " + partition + " " + offset;
   }
 
-  /**
-   * Adds a consumer to a consumer group. A new group starts reading at the oldest message still
-   * stored.
-   */
-  private String join(String name, String consumer) {
-    Group group = state.groups.computeIfAbsent(name, first -> new Group());
-    for (int i = 0; i < PARTITIONS; i++) {
-      Partition partition = state.partitions.get(i);
-      group.offsets[i] = Math.max(group.offsets[i], partition.end - partition.messages.size());
+  /** Returns the consumer group. A new one starts at the oldest message that is still stored. */
+  private static Group group(RocksView view, String name) {
+    Group empty = new Group(new TreeSet<>(), new ArrayList<>());
+    for (int partition = 0; partition < PARTITIONS; partition++) {
+      empty.offsets().add(Recipes.current(view, "deleted " + partition));
     }
-    return group.consumers.add(consumer) ? "ok" : "joined already";
+    return view.get(GROUPS, name).orElse(empty);
   }
 
-  private String commit(Group group, String consumer, long number, long offset) {
-    if (!group.owns(consumer, number)) {
+  private static boolean join(Member in, RocksTransaction tx) {
+    Group group = group(tx, in.group());
+    boolean added = group.consumers().add(in.consumer());
+    tx.put(GROUPS, in.group(), group);
+    return added;
+  }
+
+  private static boolean leave(Member in, RocksTransaction tx) {
+    Group group = group(tx, in.group());
+    boolean removed = group.consumers().remove(in.consumer());
+    if (removed) {
+      tx.put(GROUPS, in.group(), group);
+    }
+    return removed;
+  }
+
+  private String commit(Commit in, RocksTransaction tx) {
+    Group group = group(tx, in.group());
+    if (!group.owns(in.consumer(), in.partition())) {
       return "not yours";
     }
-    int at = (int) number;
-    if (offset != group.offsets[at] || offset == state.partitions.get(at).end) {
+    Table<Long, String> messages = MESSAGES.get(in.partition());
+    if (in.offset() != group.offsets().get(in.partition())
+        || tx.get(messages, in.offset()).isEmpty()) {
       return "not next";
     }
-    group.offsets[at]++;
-    if (isCommittedByAllGroups(at, offset)) {
-      state.partitions.get(at).messages.remove(offset);
+    group.offsets().set(in.partition(), in.offset() + 1);
+    tx.put(GROUPS, in.group(), group);
+    if (isCommittedByAllGroups(in, tx)) {
+      tx.delete(messages, in.offset());
+      Recipes.next(tx, "deleted " + in.partition());
     }
     return "committed";
   }
 
-  boolean isCommittedByAllGroups(int partition, long offset) {
-    return state.groups.values().stream().allMatch(group -> group.offsets[partition] > offset);
+  boolean isCommittedByAllGroups(Commit in, RocksView view) {
+    return view.scan(GROUPS)
+        .allMatch(row -> row.getValue().offsets().get(in.partition()) > in.offset());
   }
 
-  /** Returns the next message of each partition that the consumer owns, without consuming it. */
-  @Override
-  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
-    if (!query.verb().equals("poll")) {
-      throw query.unknown("poll GROUP CONSUMER");
-    }
-    Group group = group(query);
+  private static String poll(RocksView view, Member in) {
+    Group group = group(view, in.group());
     List<String> next = new ArrayList<>();
-    for (int i = 0; i < PARTITIONS; i++) {
-      String text = state.partitions.get(i).messages.get(group.offsets[i]);
-      if (text != null && group.owns(query.argument(2), i)) {
-        next.add(i + " " + group.offsets[i] + " " + text);
+    for (int partition = 0; partition < PARTITIONS; partition++) {
+      long offset = group.offsets().get(partition);
+      Optional<String> text = view.get(MESSAGES.get(partition), offset);
+      if (text.isPresent() && group.owns(in.consumer(), partition)) {
+        next.add(partition + " " + offset + " " + text.get());
       }
     }
     return next.toString();
   }
 
   public static void main(String[] args) {
-    try (RecipeDemo queue = new RecipeDemo(MessageQueue::new)) {
-      queue.write("join billing ann");
-      queue.write("join audit eve");
-      queue.write("send a ordered");
-      queue.write("send b paid");
-      queue.read("poll billing ann");
-      queue.write("join billing bob"); // Bob takes over partitions 1 and 3 from Ann.
-      queue.write("commit billing ann 1 0");
-      queue.write("commit billing bob 1 0");
-      queue.read("poll audit eve");
+    try (RecipeDemo queue = new RecipeDemo(new MessageQueue().service())) {
+      queue.write(JOIN, new Member("billing", "ann"));
+      queue.write(JOIN, new Member("audit", "eve"));
+      queue.write(SEND, new Send("a", "ordered"));
+      queue.write(SEND, new Send("b", "paid"));
+      queue.read(POLL, new Member("billing", "ann"));
+      queue.write(JOIN, new Member("billing", "bob")); // Bob takes partitions 1 and 3 from Ann.
+      queue.write(COMMIT, new Commit("billing", "ann", 1, 0));
+      queue.write(COMMIT, new Commit("billing", "bob", 1, 0));
+      queue.read(POLL, new Member("audit", "eve"));
     }
   }
 }

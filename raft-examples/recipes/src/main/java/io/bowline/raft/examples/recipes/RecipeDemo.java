@@ -1,40 +1,49 @@
 package io.bowline.raft.examples.recipes;
 
 import io.bowline.raft.grpc.LocalCluster;
-import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.RocksService;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /** Runs a recipe on three nodes in this process, and prints each call with its reply. */
 final class RecipeDemo implements AutoCloseable {
-  private final LocalCluster<String, String> cluster;
+  private final LocalCluster<Command, Reply> cluster;
 
-  RecipeDemo(Supplier<TextMachine<?>> machine) {
-    cluster =
-        LocalCluster.start(
-            3, node -> node.group(machine.get()).commands(Codec.utf8()).replies(Codec.utf8()));
+  RecipeDemo(RocksService service) {
+    cluster = LocalCluster.start(3, node -> node.group(service));
   }
 
-  String write(String command) {
-    return show(command, cluster.client().submit(command));
+  <Q, A> A write(CommandType<Q, A> type, Q request) {
+    return show(type.name(), request, cluster.client().submit(type, request));
   }
 
-  String read(String query) {
-    return show(query, cluster.client().query(query));
+  <Q, A> A read(QueryType<Q, A> type, Q request) {
+    return show(type.name(), request, cluster.client().read(type, request));
   }
 
-  /** Waits until the query's reply is not {@link TextMachine#NONE}. */
-  String await(String query) {
+  <Q, A> A await(QueryType<Q, A> type, Q request) {
     return show(
-        "await " + query, cluster.client().await(TextMachine.WAIT, query, Duration.ofMinutes(1)));
+        "await " + type.name(),
+        request,
+        cluster.client().await(type, request, Duration.ofMinutes(1)));
   }
 
-  private static String show(String request, CompletableFuture<Outcome<String>> call) {
-    String reply = call.join().orElseThrow();
-    System.out.printf("%-34s -> %s%n", request, reply);
+  private static <A> A show(String name, Object request, CompletableFuture<Outcome<A>> call) {
+    A reply = call.join().orElseThrow();
+    System.out.printf("%-34s -> %s%n", name + " " + values(request), values(reply));
     return reply;
+  }
+
+  /** Omits the names of a record and its components. */
+  private static String values(Object value) {
+    return value instanceof Record
+        ? value.toString().replaceAll("^\\w+\\[|\\w+=|,|]$", "").strip()
+        : value.toString();
   }
 
   @Override

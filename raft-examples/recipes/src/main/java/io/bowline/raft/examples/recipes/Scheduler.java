@@ -1,91 +1,143 @@
 package io.bowline.raft.examples.recipes;
 
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.rocksdb.KeyCodec;
+import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.RocksTransaction;
+import io.bowline.raft.rocksdb.Table;
+import io.bowline.raft.rocksdb.TimerTable;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /** A job scheduler that assigns each attempt at a job to one worker (docs/cookbook/README.md). */
-class Scheduler extends TextMachine<Scheduler.State> {
-  static final int MAX_JOBS = 10_000;
-
-  /** A job that has been assigned {@code attempt} times. It is free unless it has a timer. */
-  record Job(long id, String task, long attempt) {}
-
-  static final class State {
-    long lastId;
-    final TreeMap<Long, Job> open = new TreeMap<>();
-  }
-
-  Scheduler() {
-    super(State.class, new State());
-  }
-
-  @Override
-  String execute(TextRequest command) throws TextRequest.InvalidRequestException {
-    return switch (command.verb()) {
-      case "submit" -> submit(command.argument(1), command.number(2));
-      case "take" -> take(command.number(1));
-      case "done" -> done(command.number(1), command.number(2));
-      default -> throw command.unknown("submit TASK DELAY, take MILLIS, done JOB ATTEMPT");
-    };
-  }
-
-  private String submit(String task, long delayMillis) {
-    if (state.open.size() >= MAX_JOBS) {
-      return "full";
+class Scheduler {
+  record Submit(String task, long delayMillis) {
+    Submit {
+      Recipes.requireNames(task);
     }
-    long id = ++state.lastId;
-    state.open.put(id, new Job(id, task, 0));
-    schedule("job " + id, delayMillis);
-    return "job " + id;
   }
 
-  @Override
-  void onTimer(String job) {
-    signal(job);
-  }
-
-  private Optional<Job> oldestFree() {
-    return state.open.values().stream()
-        .filter(j -> !timers.containsKey("job " + j.id()))
-        .findFirst();
-  }
-
-  String take(long millis) {
-    Job job = oldestFree().orElse(null);
-    if (job == null) {
-      return NONE;
+  /** Asks for a job. If none is free, the worker waits in line for {@code waitMillis}. */
+  record Take(String worker, long leaseMillis, long waitMillis) {
+    Take {
+      Recipes.requireNames(worker);
     }
-    state.open.put(job.id(), new Job(job.id(), job.task(), job.attempt() + 1));
-    schedule("job " + job.id(), millis);
-    return "take " + job.id() + " " + (job.attempt() + 1) + " " + job.task();
+  }
+
+  record Done(long id, long attempt) {}
+
+  /** A job that has been assigned {@code attempt} times, last to {@code worker}. */
+  record Job(long id, String task, long attempt, String worker) {}
+
+  static final Job NONE = new Job(0, "none", 0, "");
+  private static final String WORKERS = "workers";
+
+  static final CommandType<Submit, Long> SUBMIT =
+      Recipes.command("submit", Submit.class, Long.class);
+  static final CommandType<Take, Job> TAKE = Recipes.command("take", Take.class, Job.class);
+  static final CommandType<Done, Boolean> DONE = Recipes.command("done", Done.class, Boolean.class);
+
+  /** Returns a worker's job. A watch waits until it has one. */
+  static final QueryType<String, Job> ASSIGNED =
+      Recipes.query("assigned", String.class, Job.class)
+          .waitingOn(worker -> WaitingList.id(WORKERS, worker), (worker, job) -> !job.equals(NONE));
+
+  static final Table<Long, Job> JOBS = Table.of("jobs", KeyCodec.int64(), Recipes.json(Job.class));
+  static final Table<String, Job> ASSIGNMENTS = Recipes.table("assignments", Job.class);
+
+  /** The jobs that wait for a worker. Invariant: empty while any worker waits. */
+  private static final Table<Long, Job> FREE =
+      Table.of("free", KeyCodec.int64(), Recipes.json(Job.class));
+
+  /** Frees a job after its delay, or after its worker's lease. */
+  private static final TimerTable<Long> RELEASES = TimerTable.of("releases", KeyCodec.int64());
+
+  RocksService service() {
+    return RocksService.create()
+        .command(SUBMIT, this::submit)
+        .command(TAKE, this::take)
+        .command(DONE, this::done)
+        .lookup(ASSIGNED, (view, worker) -> view.get(ASSIGNMENTS, worker).orElse(NONE))
+        .timers(RELEASES, this::release)
+        .timers(WaitingList.TIMEOUTS, WaitingList::leave);
+  }
+
+  private long submit(Submit in, RocksTransaction tx) {
+    long id = Recipes.next(tx, "job");
+    tx.put(JOBS, id, new Job(id, in.task(), 0, ""));
+    if (in.delayMillis() > 0) {
+      RELEASES.schedule(tx, id, Duration.ofMillis(in.delayMillis()));
+    } else {
+      release(id, tx); // Saves the tick that a timer would need.
+    }
+    return id;
+  }
+
+  /** A worker has one job at a time, so it can repeat a call that ended as unknown. */
+  private Job take(Take in, RocksTransaction tx) {
+    if (tx.get(ASSIGNMENTS, in.worker()).isEmpty()) {
+      var waiter = new WaitingList.Waiter(in.worker(), in.leaseMillis());
+      WaitingList.join(tx, WORKERS, waiter, in.waitMillis());
+      tx.scan(FREE).findFirst().ifPresent(oldest -> offer(oldest.getValue(), tx));
+    }
+    return tx.get(ASSIGNMENTS, in.worker()).orElse(NONE);
+  }
+
+  private void release(long id, RocksTransaction tx) {
+    Job job = tx.get(JOBS, id).orElseThrow();
+    unassign(job, tx);
+    offer(job, tx);
+  }
+
+  /** Assigns the job to the first waiting worker, or else keeps it for the next one. */
+  private void offer(Job job, RocksTransaction tx) {
+    WaitingList.Waiter worker = WaitingList.poll(tx, WORKERS).orElse(null);
+    if (worker == null) {
+      tx.put(FREE, job.id(), job);
+      return;
+    }
+    Job assigned = new Job(job.id(), job.task(), nextAttempt(job), worker.name());
+    tx.delete(FREE, job.id());
+    tx.put(JOBS, job.id(), assigned);
+    tx.put(ASSIGNMENTS, worker.name(), assigned);
+    RELEASES.schedule(tx, job.id(), Duration.ofMillis(worker.leaseMillis()));
+  }
+
+  long nextAttempt(Job job) {
+    return job.attempt() + 1;
   }
 
   /** Refuses an earlier attempt, because the job has since been assigned again. */
-  private String done(long id, long attempt) {
-    Job job = state.open.get(id);
-    if (job == null || attempt == 0 || job.attempt() != attempt) {
-      return "stale";
+  private boolean done(Done in, RocksTransaction tx) {
+    Job job = tx.get(JOBS, in.id()).orElse(NONE);
+    if (job.attempt() == 0 || job.attempt() != in.attempt()) {
+      return false;
     }
-    state.open.remove(id);
-    timers.remove("job " + id);
-    return "done " + id;
+    unassign(job, tx);
+    tx.delete(JOBS, job.id());
+    tx.delete(FREE, job.id());
+    RELEASES.remove(tx, job.id());
+    return true;
   }
 
-  @Override
-  String answer(TextRequest query) throws TextRequest.InvalidRequestException {
-    query.requireVerb("free");
-    return oldestFree().map(job -> "job " + job.id()).orElse(NONE);
+  /** The worker may have another job by now, if its lease on this one ended. */
+  private static void unassign(Job job, RocksTransaction tx) {
+    if (tx.get(ASSIGNMENTS, job.worker()).equals(Optional.of(job))) {
+      tx.delete(ASSIGNMENTS, job.worker());
+    }
   }
 
   public static void main(String[] args) {
-    try (RecipeDemo jobs = new RecipeDemo(Scheduler::new)) {
-      jobs.write("submit resize-photos 200");
-      jobs.await("free");
-      jobs.write("take 200");
-      jobs.await("free"); // The worker has missed its deadline.
-      jobs.write("take 60000");
-      jobs.write("done 1 1");
-      jobs.write("done 1 2");
+    try (RecipeDemo jobs = new RecipeDemo(new Scheduler().service())) {
+      jobs.write(SUBMIT, new Submit("resize", 0));
+      jobs.write(TAKE, new Take("ann", 60_000, 0));
+      jobs.write(TAKE, new Take("bob", 200, 60_000));
+      jobs.write(TAKE, new Take("eve", 60_000, 60_000));
+      jobs.write(SUBMIT, new Submit("upload", 0));
+      jobs.await(ASSIGNED, "eve"); // Bob misses his deadline.
+      jobs.write(DONE, new Done(2, 1));
+      jobs.write(DONE, new Done(2, 2));
     }
   }
 }

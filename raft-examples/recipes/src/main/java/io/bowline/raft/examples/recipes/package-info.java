@@ -1,7 +1,6 @@
 /**
- * Six example services: a key-value store, a scheduler, file system metadata, a queue, locks and a
- * ledger. Each is one file with a state machine and a runnable demo, described in docs/cookbook.
- * Start with their base class, {@code TextMachine}.
+ * Example services on RocksDB, described in docs/cookbook. Each is one file with its commands, its
+ * tables and a runnable demo. Start with {@code Bank}, the example of the README.
  */
 @NullMarked
 package io.bowline.raft.examples.recipes;

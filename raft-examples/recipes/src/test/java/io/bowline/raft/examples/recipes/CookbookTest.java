@@ -43,17 +43,4 @@ class CookbookTest {
     }
     return printed.toString(UTF_8).replace(System.lineSeparator(), "\n");
   }
-
-  @ParameterizedTest
-  @CsvSource({
-    "'', is not one of",
-    "transfer, is missing argument 1",
-    "transfer a b 1e3, is not a number"
-  })
-  void invalidCommandReturnsErrorAndKeepsState(String command, String why) {
-    Ledger ledger = new Ledger();
-
-    assertThat(ledger.execute(command)).startsWith("invalid: ").contains(why);
-    assertThat(ledger.json()).isEqualTo(new Ledger().json());
-  }
 }

@@ -2,10 +2,17 @@ package io.bowline.raft.examples.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.examples.recipes.FileTree.Link;
+import io.bowline.raft.examples.recipes.FileTree.Move;
+import io.bowline.raft.examples.recipes.FileTree.Target;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.RocksTransaction;
+import io.bowline.raft.rocksdb.RocksView;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
-import java.util.function.Supplier;
+import java.util.List;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
@@ -15,37 +22,42 @@ class FileTreeSimTest {
     return RecipeSimulations.any(random, "/a", "/a", "/b", "/a/a", "/a/b", "/b/a", "/a/a/b");
   }
 
-  private static ServiceUnderTest<String, String, FileTree> service(Supplier<FileTree> files) {
-    return RecipeSimulations.service(files)
+  private static List<String> orphans(RocksView view) {
+    return view.keys(FileTree.BLOBS.range())
+        .filter(path -> !FileTree.hasParent(view, path))
+        .toList();
+  }
+
+  private static ServiceUnderTest<Command, Reply, ?> service(FileTree files) {
+    return RecipeSimulations.service(files.service())
         .asking(
             random ->
                 RecipeSimulations.any(
                     random,
-                    "mkdir " + path(random),
-                    "mkdir " + path(random),
-                    "link " + path(random) + " blob",
-                    "move " + path(random) + " " + path(random),
-                    "remove " + path(random)))
-        .querying(random -> "list /")
+                    FileTree.MKDIR.command(new Target(path(random))),
+                    FileTree.MKDIR.command(new Target(path(random))),
+                    FileTree.LINK.command(new Link(path(random), "blob")),
+                    FileTree.MOVE.command(new Move(path(random), path(random))),
+                    FileTree.REMOVE.command(new Target(path(random)))))
+        .reading(FileTree.LIST, random -> "/")
         .holding(
-            tree ->
-                assertThat(tree.state.blobs.keySet()).allMatch(tree::hasParent, "in a directory"));
+            tree -> assertThat(tree.<List<String>>inspect(FileTreeSimTest::orphans)).isEmpty());
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
   void everyPathHasParentDirectory(SimCluster cluster) {
-    cluster.run(service(FileTree::new));
+    cluster.run(service(new FileTree()));
   }
 
   @Test
   void detectsRemovalOfNonEmptyDirectory() {
     class Broken extends FileTree {
       @Override
-      String remove(String path) {
-        return state.blobs.remove(path) == null ? "absent" : "ok";
+      String remove(Target in, RocksTransaction tx) {
+        return tx.remove(BLOBS, in.path()).isEmpty() ? "absent" : "ok";
       }
     }
 
-    assertThat(RecipeSimulations.firstFailure(service(Broken::new))).startsWith("INVARIANT");
+    assertThat(RecipeSimulations.firstFailure(service(new Broken()))).startsWith("INVARIANT");
   }
 }

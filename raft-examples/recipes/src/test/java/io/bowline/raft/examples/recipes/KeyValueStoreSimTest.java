@@ -2,76 +2,63 @@ package io.bowline.raft.examples.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.examples.recipes.KeyValueStore.Cas;
+import io.bowline.raft.examples.recipes.KeyValueStore.Result;
+import io.bowline.raft.examples.recipes.KeyValueStore.Since;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** Simulates clients that race for one key, and checks their replies against a sequential model. */
 class KeyValueStoreSimTest {
-  /**
-   * The model's state for one key. {@code revision} is the store's revision; {@code set} is the
-   * revision that wrote the value, or 0 if the key is absent.
-   */
-  private record Key(long revision, long set, String text, String lastReply) {
-    Key after(String command) {
-      String[] words = command.split(" ", -1);
-      long next = revision + 1;
-      if (words[0].equals("delete")) {
-        return set == 0 ? new Key(revision, 0, "", "absent") : new Key(next, 0, "", "ok " + next);
+  /** The model: the store's last revision, the key's revision or 0, and the last command's fate. */
+  private record Key(long last, long revision, boolean swapped) {
+    Key after(Command command) {
+      Cas cas = command.request(KeyValueStore.CAS);
+      if (cas.revision() != revision) {
+        return new Key(last, revision, false);
       }
-      return words[0].equals("cas") && Long.parseLong(words[2]) != set
-          ? new Key(revision, set, text, "conflict " + set)
-          : new Key(next, next, words[words.length - 1], "ok " + next);
+      return cas.text().isEmpty() ? new Key(last, 0, true) : new Key(last + 1, last + 1, true);
     }
 
-    String answer(String request) {
-      if (!request.startsWith("get")) {
-        return lastReply;
-      }
-      return set == 0 ? "absent" : set + " " + text;
+    Reply answer(Command command) {
+      return KeyValueStore.CAS.reply(new Result(swapped, revision));
     }
   }
 
-  private static ServiceUnderTest<String, String, KeyValueStore> service(
-      Supplier<KeyValueStore> store) {
-    return RecipeSimulations.service(store)
+  private static ServiceUnderTest<Command, Reply, ?> service(KeyValueStore store) {
+    return RecipeSimulations.service(store.service())
         .asking(
             (random, serial) ->
-                RecipeSimulations.any(
-                    random,
-                    "put k v" + serial,
-                    "delete k",
-                    "cas k 0 v" + serial,
-                    "cas k " + random.nextLong(serial) + " v" + serial))
+                KeyValueStore.CAS.command(
+                    new Cas(
+                        "k",
+                        random.nextBoolean() ? 0 : random.nextLong(2 + serial / 20),
+                        RecipeSimulations.any(random, "", "v" + serial))))
         .watching(
-            TextMachine.WAIT,
-            random -> "changed k 0",
-            (query, reply) ->
-                reply.equals(TextMachine.NONE)
-                    ? query
-                    : "changed k " + (reply.equals("absent") ? "0" : reply.split(" ", -1)[0]))
-        .querying(random -> "get k")
-        .explainedBy(new Key(0, 0, "", ""), Key::after, Key::answer);
+            KeyValueStore.GET,
+            random -> new Since("k", 0),
+            (since, value) -> new Since("k", value.revision()))
+        .explainedBy(new Key(0, 0, false), Key::after, Key::answer);
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
   void repliesMatchSequentialModel(SimCluster cluster) {
-    cluster.run(service(KeyValueStore::new));
+    cluster.run(service(new KeyValueStore()));
   }
 
   @Test
   void detectsBuggyCompareAndSetThatLetsRevisionZeroMatchAnyRevision() {
     class Broken extends KeyValueStore {
       @Override
-      String compareAndSet(String key, long expected, String text) {
-        return expected == 0
-            ? execute("put " + key + " " + text)
-            : super.compareAndSet(key, expected, text);
+      boolean matches(long expected, long current) {
+        return expected == 0 || expected == current;
       }
     }
 
-    assertThat(RecipeSimulations.firstFailure(service(Broken::new))).startsWith("MODEL");
+    assertThat(RecipeSimulations.firstFailure(service(new Broken()))).startsWith("MODEL");
   }
 }

@@ -2,16 +2,21 @@ package io.bowline.raft.examples.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.testkit.RunEnd;
+import io.bowline.raft.examples.recipes.Locks.Acquire;
+import io.bowline.raft.examples.recipes.Locks.Claim;
+import io.bowline.raft.examples.recipes.Locks.Hold;
+import io.bowline.raft.examples.recipes.Locks.Release;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.SimulatedCluster;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
-import io.bowline.raft.testkit.service.ClientCall;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.Supplier;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,57 +24,69 @@ import org.junit.jupiter.api.Test;
  * tokens.
  */
 class LocksSimTest {
-  private static ServiceUnderTest<String, String, Locks> service(Supplier<Locks> locks) {
-    return RecipeSimulations.service(locks)
+  private static String owner(RandomGenerator random) {
+    return RecipeSimulations.any(random, "ann", "bob", "eve");
+  }
+
+  private static ServiceUnderTest<Command, Reply, ?> service(Locks locks) {
+    return RecipeSimulations.service(locks.service())
         .asking(
             (random, serial) ->
                 random.nextInt(3) == 0
-                    ? "release leader " + random.nextLong(1 + serial / 8)
-                    : "acquire leader "
-                        + RecipeSimulations.any(random, "ann", "bob", "eve")
-                        + " "
-                        + random.nextInt(300))
-        .watching(TextMachine.WAIT, random -> "free leader", (query, reply) -> query)
-        .querying(random -> "free leader")
+                    ? Locks.RELEASE.command(new Release("leader", random.nextLong(1 + serial / 8)))
+                    : Locks.ACQUIRE.command(
+                        new Acquire(
+                            "leader", owner(random), random.nextInt(300), random.nextInt(300))))
+        .watching(
+            Locks.HOLDER, random -> new Claim("leader", owner(random)), (claim, hold) -> claim)
         .endingWith(
             end -> {
-              assertThat(
-                      RecipeSimulations.replies(end, "token").stream().map(Locks::token).toList())
+              List<Long> tokens =
+                  RecipeSimulations.replies(end, Locks.ACQUIRE)
+                      .distinct()
+                      .map(Hold::token)
+                      .toList();
+              assertThat(tokens).as("tokens").doesNotHaveDuplicates();
+              assertThat(RecipeSimulations.replies(end, Locks.ACQUIRE).map(Hold::token).toList())
                   .as("tokens")
                   .isSorted();
-              assertThat(ownersByToken(end).values())
-                  .as("tokens")
-                  .allMatch(owners -> owners.size() == 1);
             });
-  }
-
-  private static Map<String, Set<String>> ownersByToken(RunEnd<String, String> end) {
-    Map<String, Set<String>> owners = new TreeMap<>();
-    for (ClientCall<String, String> call : end.calls()) {
-      String reply = String.valueOf(call.reply());
-      if (reply.startsWith("token")) {
-        owners
-            .computeIfAbsent(reply, first -> new TreeSet<>())
-            .add(call.request().value().split(" ", -1)[2]);
-      }
-    }
-    return owners;
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
   void fencingTokensNeverDecreaseAndEachIsGivenToOneOwner(SimCluster cluster) {
-    cluster.run(service(Locks::new));
+    cluster.run(service(new Locks()));
+  }
+
+  @Test
+  void lockPassesToTheWaitersInOrderAndSkipsOneThatGaveUp() {
+    SimulatedCluster cluster = SimulatedCluster.of(3);
+    var locks = cluster.serve(service(new Locks()));
+    for (String owner : List.of("zoe", "eve", "impatient", "bob", "ann", "eve")) {
+      locks.write(
+          Locks.ACQUIRE, new Acquire("a", owner, 60_000, owner.equals("impatient") ? 100 : 60_000));
+    }
+    cluster.letPass(Duration.ofSeconds(1));
+
+    List<String> holders = new ArrayList<>();
+    for (long token = 1; token <= 4; token++) {
+      holders.add(locks.read(Locks.HOLDER, new Claim("a", "nobody")).owner());
+      assertThat(locks.write(Locks.RELEASE, new Release("a", token))).isTrue();
+    }
+
+    assertThat(holders).containsExactly("zoe", "eve", "bob", "ann");
+    assertThat(locks.read(Locks.HOLDER, new Claim("a", "nobody"))).isEqualTo(Locks.FREE);
   }
 
   @Test
   void detectsTokenReuseAfterRelease() {
     class Broken extends Locks {
       @Override
-      long nextToken() {
-        return state.holds.values().stream().mapToLong(Hold::token).max().orElse(0) + 1;
+      long nextToken(RocksTransaction tx) {
+        return tx.scan(HOLDS).mapToLong(row -> row.getValue().token()).max().orElse(0) + 1;
       }
     }
 
-    assertThat(RecipeSimulations.firstFailure(service(Broken::new))).contains("[tokens]");
+    assertThat(RecipeSimulations.firstFailure(service(new Broken()))).contains("[tokens]");
   }
 }

@@ -2,10 +2,15 @@ package io.bowline.raft.examples.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.examples.recipes.MessageQueue.Commit;
+import io.bowline.raft.examples.recipes.MessageQueue.Member;
+import io.bowline.raft.examples.recipes.MessageQueue.Send;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.RocksView;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
@@ -14,60 +19,72 @@ import org.junit.jupiter.api.Test;
  * they do not own.
  */
 class MessageQueueSimTest {
-  private static String randomConsumer(RandomGenerator random) {
-    return RecipeSimulations.any(random, "billing ann", "billing ann", "billing bob", "audit eve");
+  private static final Member ANN = new Member("billing", "ann");
+  private static final Member BOB = new Member("billing", "bob");
+
+  private static Member member(RandomGenerator random) {
+    return RecipeSimulations.any(random, ANN, ANN, BOB, new Member("audit", "eve"));
   }
 
-  private static String command(RandomGenerator random, long serial) {
+  private static Command command(RandomGenerator random, long serial) {
+    Member member = member(random);
     return switch (random.nextInt(12)) {
-      case 0, 1 -> "join " + randomConsumer(random);
-      case 2 -> "leave billing bob";
-      case 3, 4 -> "send " + RecipeSimulations.any(random, "a", "b") + " m" + serial;
+      case 0, 1 -> MessageQueue.JOIN.command(member);
+      case 2 -> MessageQueue.LEAVE.command(BOB);
+      case 3, 4 ->
+          MessageQueue.SEND.command(
+              new Send(RecipeSimulations.any(random, "a", "b"), "m" + serial));
       default ->
-          "commit "
-              + randomConsumer(random)
-              + " "
-              + random.nextInt(1, 3)
-              + " "
-              + random.nextLong(1 + serial / 40);
+          MessageQueue.COMMIT.command(
+              new Commit(
+                  member.group(),
+                  member.consumer(),
+                  random.nextInt(1, 3),
+                  random.nextLong(1 + serial / 40)));
     };
   }
 
-  private static void assertUncommittedMessagesRetained(MessageQueue queue) {
-    for (MessageQueue.Group group : queue.state.groups.values()) {
+  private static boolean retainsUncommittedMessages(RocksView view) {
+    for (var group : view.scan(MessageQueue.GROUPS).toList()) {
       for (int i = 0; i < MessageQueue.PARTITIONS; i++) {
-        MessageQueue.Partition partition = queue.state.partitions.get(i);
-        assertThat((long) partition.messages.tailMap(group.offsets[i]).size())
-            .as("messages that a group has not committed")
-            .isEqualTo(partition.end - group.offsets[i]);
+        long offset = group.getValue().offsets().get(i);
+        long retained = view.keys(MessageQueue.MESSAGES.get(i).range().from(offset)).count();
+        if (retained != Recipes.current(view, "sent " + i) - offset) {
+          return false;
+        }
       }
     }
+    return true;
   }
 
-  private static ServiceUnderTest<String, String, MessageQueue> service(
-      Supplier<MessageQueue> queue) {
-    return RecipeSimulations.service(queue)
+  private static ServiceUnderTest<Command, Reply, ?> service(MessageQueue queue) {
+    return RecipeSimulations.service(queue.service())
         .asking(MessageQueueSimTest::command)
-        .querying(random -> "poll " + randomConsumer(random))
-        .holding(MessageQueueSimTest::assertUncommittedMessagesRetained)
+        .reading(MessageQueue.POLL, MessageQueueSimTest::member)
+        .holding(
+            state ->
+                assertThat(state.<Boolean>inspect(MessageQueueSimTest::retainsUncommittedMessages))
+                    .isTrue())
         .endingWith(
-            end -> assertThat(RecipeSimulations.replies(end, "sent")).doesNotHaveDuplicates());
+            end ->
+                assertThat(RecipeSimulations.replies(end, MessageQueue.SEND))
+                    .doesNotHaveDuplicates());
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
   void retainsMessageUntilEveryConsumerGroupHasCommittedItsOffset(SimCluster cluster) {
-    cluster.run(service(MessageQueue::new));
+    cluster.run(service(new MessageQueue()));
   }
 
   @Test
   void detectsBuggyQueueThatDeletesMessageOnceOneConsumerGroupCommits() {
     class Broken extends MessageQueue {
       @Override
-      boolean isCommittedByAllGroups(int partition, long offset) {
+      boolean isCommittedByAllGroups(Commit in, RocksView view) {
         return true;
       }
     }
 
-    assertThat(RecipeSimulations.firstFailure(service(Broken::new))).startsWith("INVARIANT");
+    assertThat(RecipeSimulations.firstFailure(service(new Broken()))).startsWith("INVARIANT");
   }
 }

@@ -9,35 +9,52 @@ import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.TimerMap;
 import io.bowline.raft.codec.JacksonCodec;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Reply;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Tracks live workers. A command is a worker's name, and renews it for two seconds. */
-class Presence
-    implements TimedStateMachine<String, Long>, QueryableStateMachine<String, Long>, Snapshottable {
-  /** Counts the live workers with a name prefix. A watch waits until there are none. */
-  static final QueryType<String, Long> LIVE =
-      QueryType.of("live", Codec.utf8(), Codec.int64())
-          .waitingOn(prefix -> prefix, (prefix, count) -> count == 0);
-
+final class Presence
+    implements QueryableStateMachine<Command, Reply>,
+        TimedStateMachine<Command, Reply>,
+        Snapshottable {
+  static final CommandType<String, Long> RENEW =
+      CommandType.of("renew", Codec.utf8(), Codec.int64());
+  static final QueryType<String, Long> DEADLINE =
+      QueryType.of("deadline", Codec.utf8(), Codec.int64())
+          .waitingOn(name -> name, (name, nanos) -> nanos == 0);
   static final JacksonCodec<TimerMap<String>> STATE =
       JacksonCodec.of(new TypeReference<TimerMap<String>>() {}).withStrictSnapshots();
 
   TimerMap<String> workers = new TimerMap<>();
 
   @Override
-  public void apply(CommittedBatch<String, Long> batch) {
+  public void apply(CommittedBatch<Command, Reply> batch) {
     while (batch.next()) {
       workers.removeDue(batch.timeNanos()).forEach(batch::signal);
-      if (!batch.command().equals(tick())) {
-        workers.schedule(batch.command(), batch.timeNanos(), Duration.ofSeconds(2));
+      Command command = batch.command();
+      if (command.is(RENEW)) {
+        workers.schedule(command.request(RENEW), batch.timeNanos(), Duration.ofSeconds(2));
+        batch.reply(RENEW.reply((long) workers.size()));
+      } else {
+        batch.reply(Reply.tick());
       }
-      batch.reply((long) workers.size());
     }
+  }
+
+  @Override
+  public List<CommandType<?, ?>> commandTypes() {
+    return List.of(RENEW);
+  }
+
+  @Override
+  public List<QueryType.Handler<?, ?>> queryHandlers() {
+    return List.of(DEADLINE.handledBy(name -> workers.getOrDefault(name, 0L)));
   }
 
   @Override
@@ -46,15 +63,8 @@ class Presence
   }
 
   @Override
-  public String tick() {
-    return "";
-  }
-
-  @Override
-  public List<QueryType.Handler<?, ?>> queryHandlers() {
-    return List.of(
-        LIVE.handledBy(
-            prefix -> workers.keySet().stream().filter(name -> name.startsWith(prefix)).count()));
+  public Command tick() {
+    return Command.tick();
   }
 
   @Override

@@ -1,6 +1,10 @@
 package io.bowline.raft.examples.recipes;
 
-import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.testkit.RunEnd;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.ServiceUnderTest;
@@ -9,11 +13,10 @@ import io.bowline.raft.testkit.service.ClientCall;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /** Helpers shared by the recipes' simulation tests. */
 final class RecipeSimulations {
@@ -28,31 +31,30 @@ final class RecipeSimulations {
   private RecipeSimulations() {}
 
   /**
-   * Prepares a recipe's state machine for the simulator, which compares a hash of the replicas'
-   * states after each command.
+   * Prepares a recipe for the simulator, which compares the replicas' tables after each command.
    */
-  static <M extends TextMachine<?>> ServiceUnderTest<String, String, M> service(
-      Supplier<M> machine) {
-    return ServiceUnderTest.<String, String, M>of(machine, Codec.utf8(), Codec.utf8())
-        .hashedBy(replica -> replica.json().hashCode());
+  static ServiceUnderTest<Command, Reply, RocksStateMachine<Command, Reply>> service(
+      RocksService recipe) {
+    return ServiceUnderTest.of(recipe::inMemory)
+        .recoveredBy(RocksStateMachine::afterCrash)
+        .hashedBy(RocksStateMachine::stateHash);
   }
 
-  static String any(RandomGenerator random, String... of) {
+  @SafeVarargs
+  static <T> T any(RandomGenerator random, T... of) {
     return of[random.nextInt(of.length)];
   }
 
-  /** Returns the command replies with the given prefix, in log order. */
-  static List<String> replies(RunEnd<String, String> end, String prefix) {
+  /** Returns the replies to the commands of one type, in log order. */
+  static <A> Stream<A> replies(RunEnd<Command, Reply> end, CommandType<?, A> type) {
     return end.calls().stream()
-        .filter(call -> call.ending() == ClientCall.Ending.ACKNOWLEDGED && !call.request().query())
+        .filter(call -> call.isAcknowledgedCommand() && call.request().value().is(type))
         .sorted(Comparator.comparingLong(ClientCall::index))
-        .map(call -> Objects.requireNonNull(call.reply()))
-        .filter(reply -> reply.startsWith(prefix))
-        .toList();
+        .map(call -> Objects.requireNonNull(call.reply()).value(type));
   }
 
   /** Returns the failure message of the first seed that fails. */
-  static String firstFailure(ServiceUnderTest<String, String, ?> broken) {
+  static String firstFailure(ServiceUnderTest<Command, Reply, ?> broken) {
     return LongStream.rangeClosed(1, SEEDS)
         .mapToObj(seed -> RunPlan.of(seed).withLength(Duration.ofSeconds(SECONDS)))
         .map(plan -> new SimulatedRun(plan, RunObserver.NONE, broken).run().failure())

@@ -2,50 +2,107 @@ package io.bowline.raft.examples.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.examples.recipes.Scheduler.Done;
+import io.bowline.raft.examples.recipes.Scheduler.Job;
+import io.bowline.raft.examples.recipes.Scheduler.Submit;
+import io.bowline.raft.examples.recipes.Scheduler.Take;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.SimulatedCluster;
+import io.bowline.raft.testkit.SimulatedService;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
-import java.util.function.Supplier;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates workers that take jobs, miss deadlines and report stale attempts. */
 class SchedulerSimTest {
-  private static ServiceUnderTest<String, String, Scheduler> service(Supplier<Scheduler> jobs) {
-    return RecipeSimulations.service(jobs)
+  private static String worker(RandomGenerator random) {
+    return "w" + random.nextInt(12);
+  }
+
+  private static ServiceUnderTest<Command, Reply, ?> service(Scheduler jobs) {
+    return RecipeSimulations.service(jobs.service())
         .asking(
             (random, serial) ->
                 RecipeSimulations.any(
                     random,
-                    "submit task " + random.nextInt(100),
-                    "take " + random.nextInt(500),
-                    "done " + random.nextLong(1 + serial / 6) + " " + random.nextInt(3)))
-        .watching(TextMachine.WAIT, random -> "free", (query, reply) -> query)
-        .querying(random -> "free")
+                    Scheduler.SUBMIT.command(new Submit("task", random.nextInt(-50, 100))),
+                    Scheduler.TAKE.command(
+                        new Take(worker(random), random.nextInt(500), random.nextInt(500))),
+                    Scheduler.DONE.command(
+                        new Done(random.nextLong(1 + serial / 6), random.nextInt(3)))))
+        .watching(Scheduler.ASSIGNED, SchedulerSimTest::worker, (worker, job) -> worker)
         .endingWith(
             end -> {
-              assertThat(RecipeSimulations.replies(end, "take"))
+              assertThat(
+                      RecipeSimulations.replies(end, Scheduler.TAKE)
+                          .distinct()
+                          .map(job -> List.of(job.id(), job.attempt())))
                   .as("hand-outs")
                   .doesNotHaveDuplicates();
-              assertThat(RecipeSimulations.replies(end, "done")).as("ends").doesNotHaveDuplicates();
+              assertThat(
+                      end.calls().stream()
+                          .filter(call -> Scheduler.DONE.reply(true).equals(call.reply()))
+                          .map(call -> call.request().value().request(Scheduler.DONE).id()))
+                  .as("ends")
+                  .doesNotHaveDuplicates();
             });
   }
 
-  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS, operations = 400)
   void eachJobAttemptGoesToOneWorkerAndNoJobCompletesTwice(SimCluster cluster) {
-    cluster.run(service(Scheduler::new));
+    cluster.run(service(new Scheduler()));
+  }
+
+  @Test
+  @Tag("slow")
+  void jobCostsThreeEntriesAndWakesOnlyTheFirstOfOneHundredIdleWorkers() {
+    SimulatedCluster cluster = SimulatedCluster.of(3);
+    var jobs = cluster.serve(ServiceUnderTest.of(new Scheduler().service()::inMemory));
+    List<CompletableFuture<Outcome<Job>>> watches = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      assertThat(jobs.write(Scheduler.TAKE, new Take("w" + i, 60_000, 300_000)))
+          .isEqualTo(Scheduler.NONE);
+      watches.add(jobs.await(Scheduler.ASSIGNED, "w" + i, Duration.ofMinutes(5)));
+    }
+    cluster.letPass(Duration.ofSeconds(1));
+    long before = lastIndex(jobs);
+
+    for (int i = 0; i < 10; i++) {
+      long id = jobs.write(Scheduler.SUBMIT, new Submit("task", 0));
+      assertThat(jobs.outcomeOf(watches.get(i)).orElseThrow())
+          .isEqualTo(new Job(id, "task", 1, "w" + i));
+      assertThat(jobs.write(Scheduler.DONE, new Done(id, 1))).isTrue();
+      jobs.write(Scheduler.TAKE, new Take("w" + i, 60_000, 300_000));
+    }
+
+    assertThat(lastIndex(jobs) - before).isEqualTo(3 * 10);
+    assertThat(watches.subList(10, 100)).noneMatch(CompletableFuture::isDone);
+  }
+
+  private static long lastIndex(SimulatedService<Command, Reply> jobs) {
+    Outcome<Job> read = jobs.tryToRead(Scheduler.ASSIGNED, "nobody", ReadMode.linearizable());
+    return ((Outcome.Committed<Job>) read).index();
   }
 
   @Test
   void detectsBuggySchedulerThatReusesAttemptNumbers() {
     class Broken extends Scheduler {
       @Override
-      String take(long millis) {
-        String taken = super.take(millis);
-        state.open.replaceAll((id, job) -> new Job(id, job.task(), 0));
-        return taken;
+      long nextAttempt(Job job) {
+        return 1;
       }
     }
 
-    assertThat(RecipeSimulations.firstFailure(service(Broken::new))).contains("hand-outs");
+    assertThat(RecipeSimulations.firstFailure(service(new Broken()))).contains("hand-outs");
   }
 }

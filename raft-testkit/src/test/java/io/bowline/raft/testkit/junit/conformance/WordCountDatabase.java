@@ -22,7 +22,7 @@ import org.h2.mvstore.Cursor;
 import org.h2.mvstore.MVMap;
 import org.h2.mvstore.MVStore;
 
-/** Counts words in H2's MVStore. This is the database example of docs/guide/database.md. */
+/** Counts words in H2's MVStore. This is the database example of docs/guide/low-level.md. */
 final class WordCountDatabase implements StateMachine<String, Long>, SyncableState, AutoCloseable {
   private static final HexFormat HEX = HexFormat.of();
   private static final int RESTORE_TRANSACTION_BYTES = 4 << 20;

@@ -1,0 +1,60 @@
+package io.bowline.raft.examples.recipes;
+
+import io.bowline.raft.codec.JacksonCodec;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.rocksdb.KeyCodec;
+import io.bowline.raft.rocksdb.RocksTransaction;
+import io.bowline.raft.rocksdb.RocksView;
+import io.bowline.raft.rocksdb.Table;
+
+/** What the recipes share: JSON codecs, checks of requests, and counters. */
+final class Recipes {
+  private static final int MAX_NAME_LENGTH = 256;
+  private static final Table<String, Long> COUNTERS = table("counters", Long.class);
+
+  private Recipes() {}
+
+  static <Q, A> CommandType<Q, A> command(String name, Class<Q> request, Class<A> reply) {
+    return CommandType.of(name, json(request), json(reply));
+  }
+
+  static <Q, A> QueryType<Q, A> query(String name, Class<Q> request, Class<A> reply) {
+    return QueryType.of(name, json(request), json(reply));
+  }
+
+  static <V> Table<String, V> table(String name, Class<V> value) {
+    return Table.of(name, KeyCodec.utf8(), json(value));
+  }
+
+  static <T> Codec<T> json(Class<T> type) {
+    return JacksonCodec.of(type).withStableDecoding();
+  }
+
+  /**
+   * Checks the names in a request. Call it in the request's constructor, so that the leader cannot
+   * decode a bad request and refuses it. In a handler, the exception would halt every replica.
+   */
+  static void requireNames(String... names) {
+    for (String name : names) {
+      if (name == null || name.isEmpty() || name.length() > MAX_NAME_LENGTH || name.contains(" ")) {
+        throw new IllegalArgumentException(
+            "'"
+                + name
+                + "' is not a name: use 1 to "
+                + MAX_NAME_LENGTH
+                + " characters and no spaces");
+      }
+    }
+  }
+
+  /** Increments a counter, and returns its new value. The first is 1. */
+  static long next(RocksTransaction tx, String counter) {
+    return tx.merge(COUNTERS, counter, 1L, Long::sum);
+  }
+
+  static long current(RocksView view, String counter) {
+    return view.get(COUNTERS, counter).orElse(0L);
+  }
+}

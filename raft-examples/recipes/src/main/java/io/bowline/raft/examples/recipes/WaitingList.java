@@ -1,0 +1,64 @@
+package io.bowline.raft.examples.recipes;
+
+import io.bowline.raft.rocksdb.KeyCodec;
+import io.bowline.raft.rocksdb.RocksTransaction;
+import io.bowline.raft.rocksdb.Table;
+import io.bowline.raft.rocksdb.TimerTable;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Queues of callers that wait for a lock or a job, in their order of arrival.
+ *
+ * <p>The command that frees the resource gives it to the first waiter, and signals only that
+ * waiter. If all waiters woke and competed instead, each handover would cost a log entry per
+ * waiter.
+ */
+final class WaitingList {
+  /** A caller that will get the resource for {@code leaseMillis}. */
+  record Waiter(String name, long leaseMillis) {}
+
+  /** The waiters, by queue and then by the log index at which they joined. */
+  private static final Table<String, Waiter> ORDER = Recipes.table("waiters", Waiter.class);
+
+  /** The key in {@link #ORDER} of each waiter, by {@link #id}. */
+  private static final Table<String, String> PLACES = Recipes.table("places", String.class);
+
+  /** Removes a waiter that has not joined again in time, because it may have died. */
+  static final TimerTable<String> TIMEOUTS = TimerTable.of("waits", KeyCodec.utf8());
+
+  private WaitingList() {}
+
+  /** Identifies a waiter, and is its topic. The last space keeps it from prefixing another one. */
+  static String id(String queue, String name) {
+    return queue + " " + name + " ";
+  }
+
+  /** Adds a waiter. If it waits already, it keeps its place and its wait starts again. */
+  static void join(RocksTransaction tx, String queue, Waiter waiter, long waitMillis) {
+    String id = id(queue, waiter.name());
+    String place =
+        tx.get(PLACES, id).orElse(String.format(Locale.ROOT, "%s %019d", queue, tx.index()));
+    tx.put(PLACES, id, place);
+    tx.put(ORDER, place, waiter);
+    TIMEOUTS.schedule(tx, id, Duration.ofMillis(waitMillis));
+  }
+
+  /** Removes and signals the first waiter, to which the caller must give the resource. */
+  static Optional<Waiter> poll(RocksTransaction tx, String queue) {
+    Optional<Waiter> first = tx.scan(ORDER, queue + " ").findFirst().map(Map.Entry::getValue);
+    first.ifPresent(
+        waiter -> {
+          leave(id(queue, waiter.name()), tx);
+          tx.signal(id(queue, waiter.name()));
+        });
+    return first;
+  }
+
+  static void leave(String id, RocksTransaction tx) {
+    tx.remove(PLACES, id).ifPresent(place -> tx.delete(ORDER, place));
+    TIMEOUTS.remove(tx, id);
+  }
+}
