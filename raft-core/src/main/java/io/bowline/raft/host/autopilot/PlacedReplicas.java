@@ -45,6 +45,7 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
   private final ReplicaStore store;
   private final Map<GroupId, Incoming> incoming = new TreeMap<>();
   private final Set<GroupId> beingCreated = new ConcurrentSkipListSet<>();
+  private final Set<GroupId> rebuilt = new ConcurrentSkipListSet<>();
   private final Map<GroupId, MembershipPoll> polls = new TreeMap<>();
 
   /** Since when each replica has known no leader, or when its last poll began. */
@@ -78,6 +79,16 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
   @Override
   public boolean isOpeningGroups() {
     return store.exists() && !store.isResumed();
+  }
+
+  @Override
+  public void onRebuilt(Set<GroupId> groups) {
+    rebuilt.addAll(groups);
+  }
+
+  @Override
+  public boolean awaitsSuccessor(GroupId group) {
+    return rebuilt.contains(group);
   }
 
   boolean isIncoming(GroupId group) {
@@ -156,6 +167,17 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
     }
     if (!isSearching && host.now() - nextSearchNanos >= 0 && !host.roots().isEmpty()) {
       searchForLostReplicas();
+    }
+    for (GroupId group : List.copyOf(rebuilt)) {
+      // A group that moved away before or during the rebuild has left an empty successor here.
+      Incarnation successor = store.incarnation(group);
+      if (successor != null
+          && isPlaced(group)
+          && !host.list().votersOf(group).contains(host.self)) {
+        long abandoned = host.now() - host.settings.dropAfter().toNanos();
+        incoming.put(group, new Incoming(successor, abandoned));
+      }
+      rebuilt.remove(group);
     }
     incoming.entrySet().removeIf(one -> hasArrivedOrIsAbandoned(one.getKey(), one.getValue()));
     polls.entrySet().removeIf(one -> checkPoll(one.getKey(), one.getValue()));

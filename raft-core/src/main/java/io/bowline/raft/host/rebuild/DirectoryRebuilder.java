@@ -2,6 +2,7 @@ package io.bowline.raft.host.rebuild;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.common.HostException;
+import io.bowline.raft.host.rebuild.ReplacementService.Placement;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -113,7 +114,9 @@ public final class DirectoryRebuilder {
 
   /** Whether the group's replica on this host is in a directory that is being rebuilt. */
   public boolean isRebuilding(GroupId group) {
-    return rebuilds.values().stream().anyMatch(rebuild -> rebuild.groups().contains(group));
+    Placement placement = service.placement();
+    return rebuilds.values().stream().anyMatch(rebuild -> rebuild.groups().contains(group))
+        || (placement != null && placement.awaitsSuccessor(group));
   }
 
   public <T> T open(Target target, Opener<T> opener) throws HostException {
@@ -211,7 +214,8 @@ public final class DirectoryRebuilder {
     long checks = Objects.requireNonNull(maxWait).toNanos() / CHECK_INTERVAL_NANOS;
     for (long check = 1; ; check++) {
       inquiry.lastUsedNanos().set(environment.nanoTime());
-      RebuildDecision decision = RebuildDecision.of(self, contents, inquiry.poll());
+      RebuildDecision decision =
+          RebuildDecision.of(self, contents, inquiry.poll(), service.placement() != null);
       if (decision.obstacle() == null) {
         inquiries.remove(target.path());
         inquiry.poll().stop();
@@ -285,6 +289,10 @@ public final class DirectoryRebuilder {
             .result()
             .thenAccept(
                 result -> {
+                  Placement placement = service.placement();
+                  if (placement != null && result.isDone()) {
+                    placement.onRebuilt(rebuild.groups());
+                  }
                   if (rebuilds.remove(target.path(), rebuild) && result.isDone()) {
                     finishRebuild(target, journal);
                     log(target).info("rebuilt from peers", "directory", target.path());

@@ -49,8 +49,14 @@ public record RebuildDecision(List<LostReplica> replicas, @Nullable String obsta
     }
   }
 
-  /** Decides from the reports that have arrived so far. */
-  public static RebuildDecision of(NodeId self, Contents contents, MembershipPoll poll) {
+  /**
+   * Decides from the reports that have arrived so far.
+   *
+   * @param hasAutopilot whether a removed replica of a placed group gets an empty successor too.
+   *     Autopilot destroys the successor, which makes the application delete the old database
+   */
+  public static RebuildDecision of(
+      NodeId self, Contents contents, MembershipPoll poll, boolean hasAutopilot) {
     if (!poll.isComplete()) {
       return blockedBy(
           "the peers have not answered. A group needs at least three voters, and rebuildFromPeers"
@@ -61,7 +67,12 @@ public record RebuildDecision(List<LostReplica> replicas, @Nullable String obsta
     for (Map.Entry<GroupId, GroupReport> entry : poll.reports().entrySet()) {
       GroupId group = entry.getKey();
       Membership membership = entry.getValue().membership();
-      membership.removed().forEach(removal -> unreported.remove(removal.incarnation()));
+      boolean destroys = hasAutopilot && poll.isPlaced(group) && entry.getValue().hasQuorum();
+      for (var removal : membership.removed()) {
+        if (unreported.remove(removal.incarnation()) != null && destroys) {
+          lost.add(new LostReplica(group, removal.incarnation()));
+        }
+      }
       for (Member member : membership.members()) {
         Incarnation incarnation = member.incarnation();
         if (incarnation == null

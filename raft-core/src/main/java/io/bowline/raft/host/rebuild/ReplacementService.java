@@ -15,6 +15,7 @@ import io.bowline.raft.storage.common.LostReplica;
 import io.bowline.raft.transport.Transport;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,6 +40,12 @@ public final class ReplacementService {
 
     /** Whether this host may store groups that it has not opened yet. */
     boolean isOpeningGroups();
+
+    /** Reports the end of a rebuild: each of these groups has removed this host's lost replica. */
+    void onRebuilt(Set<GroupId> groups);
+
+    /** Whether the group was passed to {@link #onRebuilt}, and its replica may not be open yet. */
+    boolean awaitsSuccessor(GroupId group);
   }
 
   private final NodeId self;
@@ -153,6 +160,11 @@ public final class ReplacementService {
 
   public void setPlacement(Placement placement) {
     responder.placement = placement;
+  }
+
+  /** Returns null if the host runs without autopilot. */
+  @Nullable Placement placement() {
+    return responder.placement;
   }
 
   /** Sends this host's address to a peer that may have lost it. */

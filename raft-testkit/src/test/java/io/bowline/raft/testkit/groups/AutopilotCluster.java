@@ -4,8 +4,11 @@ import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.AutopilotConfig;
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.GroupFactory;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.NodeStatus;
+import io.bowline.raft.RaftHost;
 import io.bowline.raft.model.AutopilotStatus;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
@@ -20,6 +23,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -33,6 +37,10 @@ import java.util.stream.IntStream;
 final class AutopilotCluster {
   final DamageCluster hosts;
   final String[] lists = new String[5];
+
+  /** The groups whose data a host has asked its application to delete. */
+  final List<GroupId> destroyed = new ArrayList<>();
+
   UnaryOperator<AutopilotConfig> settings = config -> config;
 
   AutopilotCluster(Layout layout, int groups) {
@@ -75,21 +83,37 @@ final class AutopilotCluster {
       AutopilotConfig config = settings.apply(AutopilotConfig.polling(() -> lists[number - 1]));
       hosts.hostOptions = builder -> builder.autopilot(config);
       machine.boot();
-      machine.refusal = null;
-      machine.attempt(
-          () -> {
-            if (hosts.layout == Layout.GROUP_DIRECTORY) {
-              machine.builder(GROUP).open();
-            } else {
-              HostDirectory data =
-                  machine
-                      .host()
-                      .directory(hosts.directory(GROUP), DamageCluster.OPTIONS, machine::describe);
-              machine.describe(machine.host(), GROUP).storage(data.place(GROUP)).open();
-              var unused = data.resumeAll(opened -> {});
-            }
-          });
+      open(number);
     }
+  }
+
+  /** Opens a running host's directory and groups. */
+  void open(int number) {
+    Machine machine = host(number);
+    GroupFactory factory =
+        new GroupFactory() {
+          @Override
+          public GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
+            return machine.describe(host, group);
+          }
+
+          @Override
+          public void destroyed(RaftHost host, GroupId group) {
+            destroyed.add(group);
+          }
+        };
+    machine.refusal = null;
+    machine.attempt(
+        () -> {
+          if (hosts.layout == Layout.GROUP_DIRECTORY) {
+            machine.builder(GROUP).open();
+          } else {
+            HostDirectory data =
+                machine.host().directory(hosts.directory(GROUP), DamageCluster.OPTIONS, factory);
+            machine.describe(machine.host(), GROUP).storage(data.place(GROUP)).open();
+            var unused = data.resumeAll(opened -> {});
+          }
+        });
   }
 
   MembershipOutcome bootstrap(int number) {

@@ -19,6 +19,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how autopilot creates, moves and destroys the replicas of placed groups. */
 class PlacementTest {
@@ -87,6 +89,43 @@ class PlacementTest {
     cluster.start(3);
     cluster.run(1);
     cluster.hosts.await("n3 is empty", () -> cluster.host(3).host().groups().size() == 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void retiredHostWithACorruptLogDestroysItsReplicas(boolean rebuildsFirst) {
+    createAll();
+    cluster.start(4);
+    cluster.hosts.write(GROUP, DamageCluster.LIVE_COMMAND);
+    placed.forEach(group -> cluster.hosts.write(group, "later"));
+    cluster.run(2);
+    Machine damaged = cluster.host(3);
+    damaged.crash();
+    Path data = cluster.hosts.directory(GROUP);
+    var entry = ByteKind.ENTRY.locate(damaged.disk, Layout.HOST_DIRECTORY, data, data).get(0);
+    damaged.disk.fileAt(entry.file()).damage(entry.offset(), new byte[] {4}, true);
+    if (rebuildsFirst) {
+      startRebuilding(3);
+      damaged.crash();
+    }
+    cluster.list(1, 2, 4);
+    awaitPlacement();
+
+    startRebuilding(3);
+
+    cluster.hosts.await("n3 has deleted its data", () -> cluster.destroyed.containsAll(placed));
+    assertThat(damaged.host().groups()).containsOnlyKeys(GROUP);
+    cluster.awaitReady(3);
+  }
+
+  /** A simulated host cannot wait for the leaders' consent, so it tries again. */
+  private void startRebuilding(int number) {
+    cluster.start(number);
+    for (int i = 0; i < 20 && cluster.host(number).refusal != null; i++) {
+      cluster.run(1);
+      cluster.open(number);
+    }
+    assertThat(cluster.host(number).refusal).isNull();
   }
 
   @Test
