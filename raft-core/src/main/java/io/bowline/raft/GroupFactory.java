@@ -15,7 +15,7 @@ public interface GroupFactory {
    * @param host the host that will run the replica
    * @param group the group ID
    * @return a builder from {@link RaftHost#group}, with a new state machine and its codecs but with
-   *     no directory or storage
+   *     no storage. It needs a directory only for a {@link StateMachineFactory}
    */
   GroupBuilder<?, ?> describe(RaftHost host, GroupId group);
 

@@ -29,12 +29,15 @@ import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.rocksdb.TimerTable;
+import io.bowline.raft.storage.StorageOptions;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -177,6 +180,25 @@ class TypedServiceTest {
       Files.createDirectory(volume);
       group.open();
       assertThat(volume.resolve("counts/database")).isNotEmptyDirectory();
+    }
+  }
+
+  @Test
+  void groupInAHostDirectoryKeepsOnlyItsDatabaseInItsOwnDirectory() throws Exception {
+    Path home = directory.resolve("counts");
+    try (RaftHost host = openHost()) {
+      var shared =
+          host.directory(
+              directory.resolve("shared"),
+              StorageOptions.defaults(),
+              (owner, id) -> owner.group(id, SERVICE).directory(home));
+      shared.bootstrapOrResumeAll(Map.of(GROUP, alone(host)), opened -> {}).get();
+
+      try (var client = Objects.requireNonNull(host.groups().get(GROUP)).openClient()) {
+        assertThat(client.submitAndWait(ADD, "a").orElseThrow()).isEqualTo(1);
+      }
+      assertThat(home.resolve("database")).isNotEmptyDirectory();
+      assertThat(home.resolve("raft")).doesNotExist();
     }
   }
 
