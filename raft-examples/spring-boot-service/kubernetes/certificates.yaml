@@ -56,6 +56,28 @@ spec:
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
+metadata: { name: visits-n4 }
+spec:
+  secretName: visits-n4
+  commonName: n4
+  uris: [ "bowline://visits/node/n4" ]
+  usages: [ digital signature, server auth, client auth ]
+  privateKey: { algorithm: ECDSA, rotationPolicy: Always }
+  issuerRef: { name: visits-ca }
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata: { name: visits-n5 }
+spec:
+  secretName: visits-n5
+  commonName: n5
+  uris: [ "bowline://visits/node/n5" ]
+  usages: [ digital signature, server auth, client auth ]
+  privateKey: { algorithm: ECDSA, rotationPolicy: Always }
+  issuerRef: { name: visits-ca }
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
 metadata: { name: visits-admin }
 spec:
   secretName: visits-admin

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Plays Kubernetes for visits.yaml: each pod has a network namespace, a hosts file and its volumes, and gets the command,
-the environment, the probes and the hook that the manifest names. Takes four minutes.
+the environment, the probes and the hook that the manifest names. Takes ten minutes.
 
-Shows the founding, a rolling restart, all pods at once, a pod under a new address and a lost volume, while four clients
-count visits by way of the pods that are ready. Needs root, iproute2, openssl, PyYAML, and the jars of `mvn package`.
+Shows the founding, a rolling restart, all pods at once, a pod under a new address, 3, 5, 3 and 5 pods, and the loss of each volume,
+while four clients count visits by way of the pods that are ready. Needs root, iproute2, openssl, PyYAML, and the jars of `mvn package`.
 Exit code 1 if a step fails.
 """
 import os
@@ -89,14 +89,12 @@ class Pod:
             source = one.get('valueFrom', {})
             if 'fieldRef' in source:
                 known[one['name']] = {"metadata.labels['apps.kubernetes.io/pod-index']": str(self.ordinal)}[source['fieldRef']['fieldPath']]
-            elif source:
-                known[one['name']] = RESOURCES['ConfigMap', source['configMapKeyRef']['name']]['data'][source['configMapKeyRef']['key']]
             else:
                 known[one['name']] = re.sub(r'\$\((\w+)\)', lambda name: known[name[1]], one['value'])
         return known
 
     def mounts(self):
-        places = {'data': WORK / f'data-{self.name}', 'tls': WORK / 'projected'}
+        places = {'data': WORK / f'data-{self.name}', 'tls': WORK / 'projected', 'config': WORK / 'config'}
         places['data'].mkdir(exist_ok=True)
         return ' && '.join(
             ['mount -t tmpfs none /mnt', 'mount -t tmpfs none /srv', f'mount --bind {WORK}/{self.name}.hosts /etc/hosts']
@@ -186,12 +184,12 @@ class Visitors:
         say(f'each pod counts {count} visits: {len(self.done)} were acknowledged, each with a count of its own')
 
 
-def tools(*words, code=0):
-    """As an operator would in the first pod, with a certificate of his own."""
+def tools(*words, tls=WORK / 'secrets' / 'operator'):
+    """As an operator would in the first pod, by default with a certificate of his own."""
     run = subprocess.run(['nsenter', '-t', str(pods[0].process.pid), '-n', '-m', 'java', '-jar', '/srv/tools.jar', *words,
-                          '--nodes', 'localhost:4000', '--tls', WORK / 'secrets' / 'operator'], capture_output=True, text=True)
+                          '--nodes', 'localhost:4000', '--tls', tls], capture_output=True, text=True)
     print(f'$ tools {" ".join(words)}\n{run.stdout}', end='', flush=True)
-    if run.returncode != code:
+    if run.returncode != 0:
         sys.exit(f'exit code {run.returncode}: {run.stderr}')
 
 
@@ -200,6 +198,26 @@ def start_all():
         pod.start()
         if SET['podManagementPolicy'] != 'Parallel':
             until(f'{pod.name} is ready', lambda: pod.ready)
+
+
+def bootstrap():
+    start_all()
+    until('the first pod lives', lambda: pods[0].live)
+    tools('admin', 'bootstrap', tls='/mnt/tls/n1')
+
+
+def scale(count):
+    def changes():
+        return sum(log.read_text().count('has finished: change the voters') for log in WORK.glob('*.log'))
+    before = changes()
+    (WORK / 'config' / 'hosts').write_text(''.join(f'n{i}=visits-{i}.{SET["serviceName"]}:4000\n' for i in range(1, count + 1)))
+    while len(pods) < count:
+        pods.append(Pod(len(pods) + 1))
+        pods[-1].start()
+    until('the voters have changed', lambda: changes() > before)
+    while len(pods) > count:
+        pods[-1].delete()
+        pods.pop()
 
 
 def roll():
@@ -229,11 +247,6 @@ def lose_volume(pod):
     pod.delete()
     shutil.rmtree(WORK / f'data-{pod.name}')
     pod.start()
-    until(f'{pod.name} lives', lambda: pod.live)
-    tools('doctor', code=1)
-    if pod.ready:
-        sys.exit(f'{pod.name} is ready without its data')
-    tools('admin', 'replace', f'n{pod.ordinal}', f'n{pod.ordinal}', f'{pod.name}.{SET["serviceName"]}:4000')
 
 
 def prepare():
@@ -242,9 +255,11 @@ def prepare():
     sh('openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ca.key -out ca.crt -subj /CN=visits -days 365')
     issue('operator', 'admin/ann')
     pods.extend(Pod(SET['ordinals']['start'] + i) for i in range(SET['replicas']))
-    for pod in pods:
-        issue(f'visits-n{pod.ordinal}', f'node/n{pod.ordinal}')
+    (WORK / 'config').mkdir()
+    for name, text in RESOURCES['ConfigMap', 'visits']['data'].items():
+        (WORK / 'config' / name).write_text(text)
     for source in POD['volumes'][0]['projected']['sources']:
+        issue(source['secret']['name'], source['secret']['name'].replace('visits-', 'node/'))
         for item in source['secret']['items']:
             sh(f'install -D secrets/{source["secret"]["name"]}/{item["key"]} projected/{item["path"]}')
     sh(f'ip link add {BRIDGE} address 02:00:00:00:00:01 type bridge && ip addr add {NET}.1/24 dev {BRIDGE} && ip link set {BRIDGE} up')
@@ -253,12 +268,15 @@ def prepare():
 prepare()
 try:
     visitors = Visitors()
-    visitors.step('the founding', start_all)
-    RESOURCES['ConfigMap', 'visits']['data']['start'] = 'resume-or-join'
+    visitors.step('the founding', bootstrap)
     visitors.step('a rolling restart', roll)
     visitors.step('all pods killed at once', kill_all, may_fail=True)
     visitors.step('a pod under a new address', lambda: move(pods[2]))
-    visitors.step('a lost volume', lambda: lose_volume(pods[1]))
+    for size in (5, 3):
+        visitors.step(f'{size} pods', lambda: scale(size))
+    for loser in pods:
+        visitors.step(f'the volume of {loser.name} lost', lambda: lose_volume(loser))
+    visitors.step('5 pods again', lambda: scale(5))
     tools('doctor')
     visitors.end()
 finally:

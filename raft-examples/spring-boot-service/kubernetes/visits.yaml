@@ -1,10 +1,14 @@
-# A three-member deployment of the Spring Boot example. See docs/operations/deployment.md.
+# A deployment of the Spring Boot example under autopilot. See docs/operations/deployment.md.
+# Form the group once: kubectl exec visits-1 -- java -jar /srv/tools.jar admin bootstrap --nodes localhost:4000 --tls /mnt/tls/n1
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: visits }
 data:
-  # First start only. Once the group is ready, set resume-or-join, so that a pod that lost its volume cannot bootstrap again.
-  start: bootstrap-or-resume
+  # The voters. Pods see a change without a restart.
+  hosts: |
+    n1=visits-1.visits-peers:4000
+    n2=visits-2.visits-peers:4000
+    n3=visits-3.visits-peers:4000
   # A pod's address changes when it restarts, so the JVM must not cache lookups for long.
   dns.properties: |
     networkaddress.cache.ttl=1
@@ -39,7 +43,8 @@ kind: StatefulSet
 metadata: { name: visits }
 spec:
   serviceName: visits-peers
-  replicas: 3
+  replicas: 3 # Shorten the list of hosts before you lower this.
+  persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   ordinals: { start: 1 }
   podManagementPolicy: Parallel # Bootstrap needs all members, and an election needs two.
   selector: { matchLabels: { app: visits } }
@@ -61,16 +66,11 @@ spec:
           env:
             - name: ORDINAL
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
-            - name: BOWLINE_START
-              valueFrom: { configMapKeyRef: { name: visits, key: start } }
             - { name: BOWLINE_NODE, value: n$(ORDINAL) }
-            - { name: BOWLINE_MEMBERS_N1, value: "visits-1.visits-peers:4000" }
-            - { name: BOWLINE_MEMBERS_N2, value: "visits-2.visits-peers:4000" }
-            - { name: BOWLINE_MEMBERS_N3, value: "visits-3.visits-peers:4000" }
+            - { name: BOWLINE_AUTOPILOT_HOSTS_FILE, value: /mnt/config/hosts }
+            - { name: BOWLINE_ADVERTISE, value: "visits-$(ORDINAL).visits-peers:4000" }
             - { name: BOWLINE_LISTEN, value: "0.0.0.0:4000" }
             - { name: BOWLINE_DIRECTORY, value: /mnt/data/visits }
-            - { name: BOWLINE_REBUILD_FROM_PEERS, value: "true" } # Can delay startup by a minute; see startupProbe.
-            - { name: BOWLINE_ADMIN, value: "true" }
             - { name: BOWLINE_PLAINTEXT, value: "false" }
             - { name: BOWLINE_TLS_CERTIFICATE, value: /mnt/tls/$(BOWLINE_NODE)/tls.crt }
             - { name: BOWLINE_TLS_KEY, value: /mnt/tls/$(BOWLINE_NODE)/tls.key }
@@ -78,6 +78,7 @@ spec:
           ports: [ { name: raft, containerPort: 4000 }, { name: http, containerPort: 8080 } ]
           resources: { requests: { cpu: "1", memory: 1Gi }, limits: { memory: 1Gi } }
           # Probes use HTTP because the kubelet's gRPC probe lacks TLS. Liveness checks the process; readiness checks the group.
+          # Rebuilding a corrupt directory can delay startup by a minute.
           startupProbe: { httpGet: { path: /actuator/health/liveness, port: 8080 }, periodSeconds: 1, failureThreshold: 180 }
           livenessProbe: { httpGet: { path: /actuator/health/liveness, port: 8080 }, periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 3 }
           readinessProbe: { httpGet: { path: /actuator/health/readiness, port: 8080 }, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 3 }
@@ -94,15 +95,11 @@ spec:
           projected:
             defaultMode: 288 # 0440
             sources:
-              - secret:
-                  name: visits-n1
-                  items: [ { key: tls.crt, path: n1/tls.crt }, { key: tls.key, path: n1/tls.key }, { key: ca.crt, path: n1/ca.crt } ]
-              - secret:
-                  name: visits-n2
-                  items: [ { key: tls.crt, path: n2/tls.crt }, { key: tls.key, path: n2/tls.key }, { key: ca.crt, path: n2/ca.crt } ]
-              - secret:
-                  name: visits-n3
-                  items: [ { key: tls.crt, path: n3/tls.crt }, { key: tls.key, path: n3/tls.key }, { key: ca.crt, path: n3/ca.crt } ]
+              - secret: { name: visits-n1, items: [ { key: tls.crt, path: n1/tls.crt }, { key: tls.key, path: n1/tls.key }, { key: ca.crt, path: n1/ca.crt } ] }
+              - secret: { name: visits-n2, items: [ { key: tls.crt, path: n2/tls.crt }, { key: tls.key, path: n2/tls.key }, { key: ca.crt, path: n2/ca.crt } ] }
+              - secret: { name: visits-n3, items: [ { key: tls.crt, path: n3/tls.crt }, { key: tls.key, path: n3/tls.key }, { key: ca.crt, path: n3/ca.crt } ] }
+              - secret: { name: visits-n4, items: [ { key: tls.crt, path: n4/tls.crt }, { key: tls.key, path: n4/tls.key }, { key: ca.crt, path: n4/ca.crt } ] }
+              - secret: { name: visits-n5, items: [ { key: tls.crt, path: n5/tls.crt }, { key: tls.key, path: n5/tls.key }, { key: ca.crt, path: n5/ca.crt } ] }
         - { name: config, projected: { sources: [ { configMap: { name: visits } } ] } }
   volumeClaimTemplates:
     - metadata: { name: data }

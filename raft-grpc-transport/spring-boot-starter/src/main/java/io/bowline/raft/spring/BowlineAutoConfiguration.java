@@ -20,9 +20,12 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Reply;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -75,6 +78,18 @@ public final class BowlineAutoConfiguration {
     return (name, definition, type) -> name.equals("raftNode") || name.equals("bowlineKeepAlive");
   }
 
+  /** A post-processor precedes all other beans, one of which might create the missing parent. */
+  @Bean
+  static BeanPostProcessor bowlineVolumeCheck(Environment environment) {
+    Path parent = Path.of(environment.getProperty("bowline.directory", "").strip()).getParent();
+    boolean isAuto = environment.getProperty("bowline.start", "").strip().equalsIgnoreCase("auto");
+    if (isAuto && parent != null && !Files.exists(parent) && !TrainingRun.isActive()) {
+      throw new IllegalStateException(
+          parent + ", the parent of bowline.directory, does not exist: mount or create it");
+    }
+    return new BeanPostProcessor() {};
+  }
+
   @Bean
   static ConfigurationPropertiesBindHandlerAdvisor bowlineDurationFormats() {
     return DurationBindHandler::new;
@@ -117,13 +132,19 @@ public final class BowlineAutoConfiguration {
       BowlineProperties properties,
       RaftSettings settings,
       SharedTls sharedTls,
+      Environment environment,
       ObjectProvider<RaftMetrics> metrics)
       throws RaftException {
-    String listen = properties.listen().isEmpty() ? properties.address() : properties.listen();
+    String listed = properties.members().getOrDefault(properties.node(), properties.listen());
+    String address = environment.getProperty(SettingsBinder.ADVERTISE, listed).strip();
+    if (address.isEmpty()) {
+      throw new IllegalStateException("bowline.advertise is not set: give this node's host:port");
+    }
+    String listen = properties.listen().isEmpty() ? address : properties.listen();
     GrpcTransport.Builder transport =
         TrainingRun.isActive()
             ? GrpcTransport.builder().listen(TrainingRun.ADDRESS)
-            : GrpcTransport.builder().listen(listen).advertise(properties.address());
+            : GrpcTransport.builder().listen(listen).advertise(address);
     sharedTls.tls().ifPresentOrElse(transport::tls, transport::plaintext);
     GrpcTransport grpc = transport.build();
     RaftHost.Builder host =
@@ -179,6 +200,7 @@ public final class BowlineAutoConfiguration {
       case BOOTSTRAP_OR_RESUME -> group.bootstrapOrResume(properties.membership());
       case RESUME_OR_JOIN -> resumeOrJoin(group, properties.membership());
       case JOIN -> group.join();
+      case AUTO -> group.open();
     };
   }
 
@@ -209,13 +231,13 @@ public final class BowlineAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   <C, R> RaftClient<C, R> raftClient(
-      BowlineProperties properties, ClientTransport transport, RaftNode<C, R> node) {
+      BowlineProperties properties, ClientTransport transport, RaftHost host, RaftNode<C, R> node) {
     RaftClientBuilder<C, R> client =
         node.clientBuilder().transport(transport).timeout(properties.timeout());
-    if (!TrainingRun.isActive()) {
+    if (!TrainingRun.isActive() && properties.start() != BowlineProperties.Start.AUTO) {
       // A joining node knows no members yet, and the stored addresses may be outdated.
-      client.addresses(List.copyOf(properties.members().values())).readFrom(properties.address());
+      client.addresses(List.copyOf(properties.members().values()));
     }
-    return client.open();
+    return client.readFrom(host.address()).open();
   }
 }

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,15 +22,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param cluster Cluster ID, the same on all nodes. Required.
  * @param group Group ID.
- * @param node ID of this node, which must be a key of bowline.members. Required.
+ * @param node ID of this node. Required.
  * @param members Address (host:port) of each member by ID, the same on all nodes. Defines the
  *     initial membership at bootstrap; afterwards it only supplies addresses to connect to.
- *     Required.
- * @param listen Address (host:port) to listen on. Defaults to this node's address in
- *     bowline.members.
+ *     Required, and must include this node, unless bowline.start is auto.
+ * @param listen Address (host:port) to listen on. Defaults to this node's advertised address.
  * @param directory Directory for this node's log and snapshots, on persistent storage. Required.
- * @param start How to open the group. Use bootstrap only for the first start, because a node that
- *     has lost its directory must not bootstrap again.
+ * @param start How to open the group. Use auto at every start. Use bootstrap only for the first,
+ *     because a node that has lost its directory must not bootstrap again.
  * @param heartbeatInterval Interval between the leader's heartbeats.
  * @param electionTimeout Time without contact from a leader after which a node starts an election.
  * @param timeout Deadline of each call to the node or the client.
@@ -142,7 +140,9 @@ public record BowlineProperties(
      */
     RESUME_OR_JOIN,
     /** Waits to be added to a running group. */
-    JOIN
+    JOIN,
+    /** Leaves forming, joining and replacing to autopilot, and suits every start. */
+    AUTO
   }
 
   /** Validates the properties and reports all problems in one exception. */
@@ -164,7 +164,7 @@ public record BowlineProperties(
         !directory.isBlank(),
         "bowline.directory is not set: specify a directory for the log and snapshots");
     problems.unless(
-        members.containsKey(node),
+        members.containsKey(node) || (start == Start.AUTO && !node.isEmpty()),
         "bowline.node='%s' is not in bowline.members=%s: set "
             + "bowline.members.ID=host:port for every node, including this one",
         node,
@@ -183,10 +183,6 @@ public record BowlineProperties(
             .entrySet().stream()
                 .map(member -> Member.voter(NodeId.of(member.getKey()), member.getValue()))
                 .toArray(Member[]::new));
-  }
-
-  String address() {
-    return Objects.requireNonNull(members.get(node));
   }
 
   /**

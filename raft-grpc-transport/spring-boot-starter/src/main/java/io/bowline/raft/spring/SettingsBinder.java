@@ -5,6 +5,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
@@ -20,6 +21,7 @@ import org.springframework.core.env.Environment;
  */
 final class SettingsBinder {
   static final String UNIT_NEUTRAL_NAMES = "bowline.metrics.unit-neutral-names";
+  static final String ADVERTISE = "bowline.advertise";
 
   private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("bowline");
   private static final ConfigurationPropertyName MEMBERS = ROOT.append("members");
@@ -33,6 +35,14 @@ final class SettingsBinder {
     for (String key : RaftSettings.keys()) {
       binder.bind(key, String.class).ifBound(value -> values.setProperty(key, value));
     }
+    if (bound.start() == BowlineProperties.Start.AUTO
+        && !values.containsKey("bowline.autopilot.hosts-file")) {
+      values.putIfAbsent(
+          "bowline.autopilot.hosts",
+          bound.members().entrySet().stream()
+              .map(Object::toString)
+              .collect(Collectors.joining(",")));
+    }
     // Spring has already converted these three, for which a bare number means milliseconds.
     values.setProperty("bowline.heartbeat-interval", String.valueOf(bound.heartbeatInterval()));
     values.setProperty("bowline.election-timeout", String.valueOf(bound.electionTimeout()));
@@ -42,7 +52,8 @@ final class SettingsBinder {
 
   /** Lists the keys that the starter reads itself. */
   static List<String> starterKeys() {
-    return Stream.concat(keysOf("bowline", BowlineProperties.class), Stream.of(UNIT_NEUTRAL_NAMES))
+    return Stream.concat(
+            keysOf("bowline", BowlineProperties.class), Stream.of(UNIT_NEUTRAL_NAMES, ADVERTISE))
         .toList();
   }
 

@@ -44,6 +44,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.DefaultLifecycleProcessor;
+import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.SpringProperties;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
@@ -125,10 +126,7 @@ class BowlineAutoConfigurationTest {
 
   private SpringApplicationBuilder application(Class<?> service, String... properties)
       throws IOException {
-    int port;
-    try (ServerSocket free = new ServerSocket(0)) {
-      port = free.getLocalPort();
-    }
+    int port = freePort();
     return new SpringApplicationBuilder(service)
         .properties(
             "spring.main.banner-mode=off",
@@ -138,6 +136,12 @@ class BowlineAutoConfigurationTest {
             "bowline.members.n1=127.0.0.1:" + port,
             "bowline.directory=" + directory)
         .properties(properties);
+  }
+
+  private static int freePort() throws IOException {
+    try (ServerSocket free = new ServerSocket(0)) {
+      return free.getLocalPort();
+    }
   }
 
   private ConfigurableApplicationContext node(String... properties) throws IOException {
@@ -170,6 +174,41 @@ class BowlineAutoConfigurationTest {
             .sources(EarlyUser.class)
             .run()) {
       assertThat(context.getBean(EarlyUser.class).reply).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void autoRefusesAMissingVolumeBeforeAnyBeanCanCreateIt() throws IOException {
+    Path volume = directory.resolve("volume");
+    SpringApplicationBuilder application =
+        application("bowline.start=auto", "bowline.directory=" + volume.resolve("raft"))
+            .initializers(
+                (GenericApplicationContext context) ->
+                    context.registerBean(Boolean.class, () -> volume.toFile().mkdirs()));
+
+    assertThatThrownBy(application::run).rootCause().hasMessageContaining("mount or create it");
+    assertThat(volume).doesNotExist();
+  }
+
+  @Test
+  void autoListsTheMembersAndAnUnlistedNodeNeedsAnAddress() throws IOException {
+    String[] unlisted = {
+      "bowline.start=auto",
+      "bowline.node=n4",
+      "bowline.members.n2=127.0.0.1:" + freePort(),
+      "bowline.members.n3=127.0.0.1:" + freePort()
+    };
+    assertThatThrownBy(() -> node(unlisted))
+        .rootCause()
+        .hasMessageContaining("bowline.advertise is not set");
+
+    String address = "127.0.0.1:" + freePort();
+    try (var context = application(unlisted).properties("bowline.advertise=" + address).run()) {
+      RaftNode<?, ?> node = context.getBean(RaftNode.class);
+
+      assertThat(context.getBean(RaftHost.class).address()).isEqualTo(address);
+      assertThat(node.status().join().service().autopilot().orElseThrow().voters())
+          .hasToString("[n1, n2, n3]");
     }
   }
 

@@ -15,7 +15,6 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import java.io.IOException;
@@ -88,19 +87,12 @@ final class PlainService implements AutoCloseable {
   }
 
   public static void main(String[] args) throws RaftException, IOException {
-    Member[] all = new Member[3];
-    for (int i = 1; i <= all.length; i++) {
-      all[i - 1] = Member.voter(NodeId.of("n" + i), "127.0.0.1:730" + i);
-    }
-    Member self = all[Integer.parseInt(args[0]) - 1];
+    Membership all = Membership.parse("n1=127.0.0.1:7301, n2=127.0.0.1:7302, n3=127.0.0.1:7303");
+    Member self = all.members().get(Integer.parseInt(args[0]) - 1);
     Path directory = Path.of("target", "visits", self.id().value());
     PlainService service =
         new PlainService(
-            Membership.of(all),
-            self,
-            directory,
-            Integer.parseInt(args[1]),
-            List.of(args).contains("bootstrap"));
+            all, self, directory, Integer.parseInt(args[1]), List.of(args).contains("bootstrap"));
     Runtime.getRuntime().addShutdownHook(new Thread(service::close));
   }
 }

@@ -129,6 +129,19 @@ class KubernetesManifestsTest {
   }
 
   @Test
+  void hostsFileListsEveryPodAndVolumesOutliveScaling() throws IOException {
+    List<Object> all = read(text(VISITS));
+    var members = ((StatefulSet) all.get(4)).getSpec();
+
+    assertThat(((ConfigMap) all.get(0)).getData().get("hosts").lines())
+        .hasSize(members.getReplicas())
+        .allMatch(
+            line -> line.matches("n(\\d)=visits-\\1\\." + members.getServiceName() + ":4000"));
+    assertThat(members.getPersistentVolumeClaimRetentionPolicy().getWhenScaled())
+        .isEqualTo("Retain");
+  }
+
+  @Test
   void rejectsMisspelledField() throws IOException {
     assertThatThrownBy(() -> read(text(VISITS).replace("preStop", "beforeStop")))
         .hasMessageContaining("beforeStop");
@@ -167,7 +180,7 @@ class KubernetesManifestsTest {
 
     assertThat(pod(VISITS).getVolumes().get(0).getProjected().getSources())
         .map(source -> source.getSecret().getName())
-        .hasSize(3)
+        .hasSize(5)
         .allSatisfy(
             secret ->
                 assertThat(specs.get(secret))
