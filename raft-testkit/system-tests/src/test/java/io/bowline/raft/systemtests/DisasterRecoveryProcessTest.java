@@ -10,7 +10,6 @@ import io.bowline.raft.examples.counter.ClientCommands;
 import io.bowline.raft.examples.counter.CounterMain;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
-import io.bowline.raft.examples.lab.AdminCommandRunner;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;

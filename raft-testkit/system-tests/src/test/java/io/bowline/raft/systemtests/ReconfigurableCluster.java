@@ -3,7 +3,6 @@ package io.bowline.raft.systemtests;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.examples.counter.CounterMain;
-import io.bowline.raft.examples.lab.AdminCommandRunner;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.examples.lab.Report;

@@ -1,5 +1,6 @@
 package io.bowline.raft.examples.counter;
 
+import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
@@ -39,6 +40,9 @@ public final class CounterMain extends ClientCommands {
     RaftHost.Builder builder = RaftHost.builder().cluster(ClusterId.of("counter"));
     if (child) { // so that the demo does not wait 10 s for its corruption to be found
       builder.scrubPause(Duration.ofMillis(500));
+    }
+    if (!start.hosts.isEmpty()) { // the demo's data is disposable, so it needs no bootstrap command
+      builder.autopilot(AutopilotConfig.of(start.hosts).withBootstrap(child));
     }
     try (RaftHost host = builder.node(NodeId.of(id)).transport(transport).open()) {
       transport.serveAdmin(host);

@@ -3,7 +3,6 @@ package io.bowline.raft.examples.counter;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
-import io.bowline.raft.examples.lab.AdminCommandRunner;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.ProgressBars;
 import io.bowline.raft.examples.lab.Report;
@@ -20,24 +19,24 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import me.tongfei.progressbar.ProgressBar;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Counts words on a three-process cluster while killing the leader, corrupting a log and changing
- * the membership, then checks the result against a local count.
+ * Counts words on a three-process cluster while killing the leader, corrupting a log and wiping a
+ * disk, then checks the result against a local count.
  */
 @picocli.CommandLine.Command(
     name = "demo",
     description =
-        "Counts the words of files on three nodes, kills the leader, corrupts a log, adds and replaces a node.")
+        "Counts the words of files on three nodes, kills the leader, corrupts a log and wipes a disk.")
 final class Demo implements Callable<Integer> {
   private static final Path DEFAULT_DIRECTORY = Path.of("target", "demo");
-  private static final int INITIAL_MEMBERS = 3;
-  private static final int ADDED_NODE = 3;
-  private static final int REPLACEMENT_NODE = 4;
+  private static final int MEMBERS = 3;
   private static final long MAX_BYTES = 1 << 20;
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final long POLL_NANOS = 20_000_000;
@@ -69,15 +68,13 @@ final class Demo implements Callable<Integer> {
               + " was not created by the demo: choose a new or empty directory");
       return 2;
     }
-    try (LocalCluster cluster = new LocalCluster(directory, REPLACEMENT_NODE + 1, Demo::command)) {
+    try (LocalCluster cluster = new LocalCluster(directory, MEMBERS, Demo::command)) {
       System.out.printf(
           "%,d words in %d files; three members, data in %s%n",
           words.words().size(), words.files(), directory);
-      // This also starts two spare nodes, which stay idle until the demo adds them to the group.
       cluster.startAll();
       cluster.awaitLeader(TIMEOUT);
-      try (WordCountWorkload load =
-          new WordCountWorkload(words.words(), cluster.addresses().subList(0, INITIAL_MEMBERS))) {
+      try (WordCountWorkload load = new WordCountWorkload(words.words(), cluster.addresses())) {
         return run(cluster, words, load);
       }
     }
@@ -95,23 +92,16 @@ final class Demo implements Callable<Integer> {
     return true;
   }
 
-  /** Builds the command line that runs {@code serve} for a node in a child JVM. */
+  /** Builds the command line that runs {@code serve} in a child JVM. Every start uses the same. */
   private static List<String> command(LocalCluster cluster, int number) {
-    List<String> nodes = new ArrayList<>();
-    for (int i = 0; i < cluster.size(); i++) {
-      if (number < INITIAL_MEMBERS ? i < INITIAL_MEMBERS : i == number) {
-        nodes.add(cluster.name(i) + "=" + cluster.addresses().get(i));
-      }
-    }
-    List<String> arguments = new ArrayList<>();
-    arguments.add("serve");
-    arguments.add("--child");
-    if (!cluster.wasStarted(number)) {
-      arguments.add(number < INITIAL_MEMBERS ? "--first" : "--join");
-    }
-    arguments.add("--nodes=" + String.join(",", nodes));
-    arguments.add("--data=" + cluster.data(number));
-    arguments.add(cluster.name(number));
+    String hosts =
+        IntStream.range(0, cluster.size())
+            .mapToObj(i -> cluster.name(i) + "=" + cluster.addresses().get(i))
+            .collect(Collectors.joining(","));
+    String data = "--data=" + cluster.data(number);
+    List<String> arguments =
+        List.of(
+            "serve", "--child", "--nodes=" + hosts, "--hosts=" + hosts, data, cluster.name(number));
     return LocalCluster.java(FAST_START_FLAGS, CounterMain.class.getName(), arguments);
   }
 
@@ -120,7 +110,7 @@ final class Demo implements Callable<Integer> {
     int follower;
     long killedNanos;
     String repair;
-    List<String> changes = new ArrayList<>();
+    String replacement;
     try (ProgressBar bar = ProgressBars.builder("words", words.words().size()).build()) {
       load.start();
       showProgressUntil(load, words.words().size() / 4, bar);
@@ -135,31 +125,26 @@ final class Demo implements Callable<Integer> {
       int leader = cluster.awaitLeader(TIMEOUT);
       cluster.start(killed);
       follower =
-          IntStream.range(0, INITIAL_MEMBERS)
+          IntStream.range(0, MEMBERS)
               .filter(n -> n != killed && n != leader)
               .findFirst()
               .orElseThrow();
       bar.setExtraMessage(
           "restarted " + cluster.name(killed) + ", corrupted " + cluster.name(follower));
       repair = corruptAndAwaitRepair(cluster, follower);
-      for (String adminCommand : membershipCommands(cluster, leader)) {
-        String answer = AdminCommandRunner.runOnLeader(cluster, adminCommand, TIMEOUT);
-        changes.add(
-            String.format(
-                Locale.ROOT, "%s, at word %,d: %s", adminCommand, load.completed(), answer));
-        bar.setExtraMessage(adminCommand);
-      }
+      // The group needs its other two members while one is wiped.
+      await(cluster, killed, "did not restart", Demo::serves);
+      bar.setExtraMessage("wiped " + cluster.name(leader));
+      replacement = wipeAndAwaitReplacement(cluster, leader);
       load.unthrottle();
       showProgressUntil(load, words.words().size(), bar);
     }
     Report nodeReport = awaitCaughtUp(cluster, killed);
     awaitCaughtUp(cluster, follower);
-    awaitCaughtUp(cluster, ADDED_NODE);
-    awaitCaughtUp(cluster, REPLACEMENT_NODE);
     Map<String, Long> counted = countsOf(cluster);
     print(load, killedNanos, cluster.name(killed), nodeReport);
     print("self-healing", "%s", repair);
-    changes.forEach(change -> print("members", "%s", change));
+    print("autopilot", "%s", replacement);
     return verifyCounts(words, counted, load);
   }
 
@@ -167,35 +152,42 @@ final class Demo implements Callable<Integer> {
   private static String corruptAndAwaitRepair(LocalCluster cluster, int node) throws IOException {
     Path segment = LogCorruptor.flipBit(cluster.data(node));
     long start = System.nanoTime();
-    while (System.nanoTime() - start < TIMEOUT.toNanos()) {
-      if (cluster.report(node).filter(report -> report.number("repaired") > 0).isPresent()) {
-        return String.format(
-            Locale.ROOT,
-            "flipped a bit in %s of follower %s; it repaired its log in %d ms",
-            segment.getFileName(),
-            cluster.name(node),
-            ms(Duration.ofNanos(System.nanoTime() - start)));
+    await(cluster, node, "did not repair " + segment, report -> report.number("repaired") > 0);
+    long millis = ms(Duration.ofNanos(System.nanoTime() - start));
+    return "flipped a bit in %s of follower %s; it repaired its log in %s ms"
+        .formatted(segment.getFileName(), cluster.name(node), millis);
+  }
+
+  /**
+   * Restarts a node with an empty directory, and waits until autopilot has replaced its replica.
+   */
+  private static String wipeAndAwaitReplacement(LocalCluster cluster, int node) throws IOException {
+    cluster.process(node).close();
+    LocalCluster.wipe(cluster.data(node));
+    cluster.start(node);
+    long start = System.nanoTime();
+    await(cluster, node, "was not replaced", Demo::serves);
+    long millis = ms(Duration.ofNanos(System.nanoTime() - start));
+    return "wiped %s; it was a voter again in %s ms".formatted(cluster.name(node), millis);
+  }
+
+  /** Returns the node's first report that meets the condition. */
+  private static Report await(
+      LocalCluster cluster, int node, String failure, Predicate<Report> condition)
+      throws IOException {
+    for (long end = System.nanoTime() + TIMEOUT.toNanos(); System.nanoTime() - end < 0; ) {
+      Optional<Report> report = cluster.report(node).filter(condition);
+      if (report.isPresent()) {
+        return report.get();
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
-    throw new IOException(segment + " was not repaired: see " + cluster.log(node));
-  }
-
-  /** Returns console commands that add a fourth member and replace one of the surviving nodes. */
-  private static List<String> membershipCommands(LocalCluster cluster, int replaced) {
-    String old = cluster.name(replaced);
-    return List.of(
-        "add " + idAndAddress(cluster, ADDED_NODE),
-        "replace " + old + " " + idAndAddress(cluster, REPLACEMENT_NODE));
-  }
-
-  private static String idAndAddress(LocalCluster cluster, int number) {
-    return cluster.name(number) + " " + cluster.addresses().get(number);
+    throw new IOException(cluster.name(node) + " " + failure + ": see " + cluster.log(node));
   }
 
   /** Requests snapshots under load, because the log is too short to trigger them automatically. */
   private static void takeSnapshots(LocalCluster cluster) throws IOException {
-    for (int number = 0; number < INITIAL_MEMBERS; number++) {
+    for (int number = 0; number < MEMBERS; number++) {
       String answer = cluster.process(number).ask("snapshot", TIMEOUT).orElse("no answer");
       if (!answer.startsWith("Taken")) {
         throw new IOException(cluster.name(number) + " failed to take a snapshot: " + answer);
@@ -213,19 +205,18 @@ final class Demo implements Callable<Integer> {
 
   /** Waits until the node has the same applied index and counters as the leader. */
   private static Report awaitCaughtUp(LocalCluster cluster, int node) throws IOException {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (System.nanoTime() < deadline) {
-      Optional<Report> leader = cluster.report(cluster.awaitLeader(TIMEOUT));
-      Optional<Report> nodeReport = cluster.report(node);
-      if (leader.isPresent()
-          && nodeReport.isPresent()
-          && sameState(leader.get(), nodeReport.get())
-          && (node >= INITIAL_MEMBERS || nodeReport.get().number("snapshot") > 0)) {
-        return nodeReport.get();
-      }
-      LockSupport.parkNanos(POLL_NANOS);
-    }
-    throw new IOException(cluster.name(node) + " did not catch up: see " + cluster.log(node));
+    Predicate<Report> matchesLeader =
+        own ->
+            cluster
+                .report(cluster.awaitLeader(TIMEOUT))
+                .filter(led -> sameState(led, own))
+                .isPresent();
+    return await(
+        cluster, node, "did not catch up", matchesLeader.and(own -> own.number("snapshot") > 0));
+  }
+
+  private static boolean serves(Report report) {
+    return report.text("serves").equals("true");
   }
 
   private static boolean sameState(Report a, Report b) {
@@ -262,13 +253,7 @@ final class Demo implements Callable<Integer> {
   }
 
   private static void print(String name, String format, Object... values) {
-    System.out.printf(Locale.ROOT, "%-14s " + format + "%n", prepend(name, values));
-  }
-
-  private static Object[] prepend(String name, Object... values) {
-    List<Object> all = new ArrayList<>(List.of(values));
-    all.add(0, name);
-    return all.toArray();
+    System.out.printf("%-14s %s%n", name, String.format(Locale.ROOT, format, values));
   }
 
   private static long ms(Duration duration) {

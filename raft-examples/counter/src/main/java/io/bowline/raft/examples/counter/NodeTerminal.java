@@ -55,29 +55,21 @@ public final class NodeTerminal {
     NodeStatus status = node.status().join();
     SnapshotStatus.Newest snapshot = status.snapshots().newest();
     List<Counters.Count> all = counters.query(new Counters.Command("", Long.MAX_VALUE));
-    return "node="
-        + status.self()
-        + " role="
-        + status.role()
-        + " term="
-        + status.term()
-        + " leader="
-        + status.leader()
-        + " commit="
-        + status.commitIndex()
-        + " applied="
-        + status.lastApplied()
-        + " named="
-        + status.membership().members().stream().filter(m -> m.incarnation() != null).count()
-        + " members="
-        + status.membershipIndex()
-        + " removed="
-        + status.removedAt().orElse(0)
-        + " snapshot="
-        + (snapshot == null ? 0 : snapshot.index())
-        + " counters="
-        + all.size()
-        + " fingerprint="
-        + all.hashCode();
+    return String.join(
+        " ",
+        "node=" + status.self(),
+        "role=" + status.role(),
+        "term=" + status.term(),
+        "leader=" + status.leader(),
+        "commit=" + status.commitIndex(),
+        "applied=" + status.lastApplied(),
+        "named="
+            + status.membership().members().stream().filter(m -> m.incarnation() != null).count(),
+        "members=" + status.membershipIndex(),
+        "serves=" + status.service().trouble().isEmpty(),
+        "removed=" + status.removedAt().orElse(0),
+        "snapshot=" + (snapshot == null ? 0 : snapshot.index()),
+        "counters=" + all.size(),
+        "fingerprint=" + all.hashCode());
   }
 }

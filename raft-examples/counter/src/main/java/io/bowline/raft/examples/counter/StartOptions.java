@@ -7,10 +7,13 @@ import io.bowline.raft.model.Membership;
 import picocli.CommandLine.Option;
 
 /**
- * Command-line options for a node's first start: create a new group, or join an existing one. With
- * neither option, the node resumes from its data directory.
+ * Command-line options that choose how a node starts: under autopilot, by creating a group, or by
+ * joining one. With none of them, the node resumes from its data directory.
  */
 final class StartOptions {
+  @Option(names = "--hosts", description = "Runs under autopilot, with these ID=HOST:PORT.")
+  String hosts = "";
+
   @Option(names = "--first", description = "Bootstraps a new group. Use it on every initial node.")
   private boolean first;
 
@@ -22,11 +25,11 @@ final class StartOptions {
    * takes only extra peer addresses from {@code nodes}.
    */
   <C, R> RaftNode<C, R> open(GroupBuilder<C, R> group, Membership nodes) throws RaftException {
-    if (first && join) {
-      throw new IllegalArgumentException(
-          "use either --first (create a group) or --join (join an existing group), not both");
-    }
-    if (join) {
+    if ((first && join) || ((first || join) && !hosts.isEmpty())) {
+      throw new IllegalArgumentException("use only one of --hosts, --first and --join");
+    } else if (!hosts.isEmpty()) {
+      return group.open();
+    } else if (join) {
       return group.join();
     }
     return first ? group.bootstrapOrResume(nodes) : group.resume(nodes);

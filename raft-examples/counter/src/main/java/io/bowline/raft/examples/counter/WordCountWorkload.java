@@ -107,7 +107,7 @@ final class WordCountWorkload implements AutoCloseable {
 
   /**
    * Slows the workload by keeping fewer calls in flight, so that it does not run out of words
-   * before the demo has finished its membership changes.
+   * before the demo has injected all its faults.
    */
   synchronized void throttle() {
     throttled = true;

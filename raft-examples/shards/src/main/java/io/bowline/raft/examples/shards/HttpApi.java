@@ -19,7 +19,7 @@ import java.util.concurrent.Executors;
  * GET, PUT, DELETE /keys/KEY   The value   Reads, writes or deletes a key.
  * POST /keys/KEY               A number    Adds it to the value.
  * PUT /hosts/ID                An address  Adds the host as a learner of the map's group.
- * PUT /shards/ID               Hosts       Creates a shard on them.
+ * PUT /shards/ID               Hosts       Creates a shard on them, or where autopilot chooses.
  * POST /shards/ID              Two hosts   Moves a replica from the first to the second.
  * DELETE /shards/ID                        Destroys a shard that has no slots.
  * PUT /slots/N                 A shard     Moves the slot to it.

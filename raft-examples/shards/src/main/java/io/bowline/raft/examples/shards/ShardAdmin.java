@@ -9,17 +9,16 @@ import io.bowline.raft.grpc.proto.Wish;
 import io.bowline.raft.grpc.proto.WishStep;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Adds hosts, and creates, moves and destroys shards. It works from any host, and every call is
- * safe to retry.
+ * safe to retry. Under autopilot, the list of hosts does the adding and moving instead.
  */
 final class ShardAdmin implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -27,17 +26,16 @@ final class ShardAdmin implements AutoCloseable {
 
   private final Shards shards;
   private final GroupAdmin groups;
+  private final boolean hasAutopilot;
   private final GrpcAdmin remote = GrpcAdmin.plaintext();
 
-  ShardAdmin(Shards shards, GroupAdmin groups) {
+  ShardAdmin(Shards shards, ShardServer server) {
     this.shards = shards;
-    this.groups = groups;
+    this.groups = GroupAdmin.of(server.host, TIMEOUT);
+    this.hasAutopilot = server.hasAutopilot;
   }
 
-  /**
-   * Records a host's address in the replicated shard map. Each of the cluster's initial hosts calls
-   * this whenever it starts.
-   */
+  /** Records a host's address in the replicated shard map. */
   void announce(String id, String address) throws IOException, InterruptedException {
     shards.change(ShardMapStateMachine.Kind.HOST, id, List.of(address), 0, 0);
   }
@@ -47,24 +45,26 @@ final class ShardAdmin implements AutoCloseable {
    * shares a group with every other host.
    */
   void addHost(String id, String address) throws IOException, InterruptedException {
-    changeMembership(
-        ShardMapStateMachine.GROUP.value(),
-        List.copyOf(shards.refreshMap().hosts().values()),
-        WishStep.newBuilder().setKind(WishStep.Kind.ADD_LEARNER).setId(id).setAddress(address));
+    if (!hasAutopilot) {
+      changeMembership(
+          ShardMapStateMachine.GROUP.value(),
+          WishStep.newBuilder().setKind(WishStep.Kind.ADD_LEARNER).setId(id).setAddress(address));
+    }
     announce(id, address);
   }
 
   /**
-   * Creates a shard with a replica on each of the given hosts. It serves no keys until hash slots
-   * are moved to it.
+   * Creates a shard with a replica on each of the given hosts, or where autopilot chooses. It
+   * serves no keys until hash slots are moved to it.
    */
   void createShard(String id, List<String> on) throws IOException, InterruptedException {
     ShardMap map = shards.refreshMap();
-    Member[] members =
-        on.stream()
-            .map(host -> Member.voter(NodeId.of(host), address(map, host)))
-            .toArray(Member[]::new);
-    require(groups.create(GroupId.of(id), Membership.of(members)).join());
+    if (hasAutopilot) {
+      require(groups.create(GroupId.of(id)).join());
+    } else {
+      List<String> members = on.stream().map(host -> host + "=" + address(map, host)).toList();
+      require(groups.create(GroupId.of(id), Membership.parse(String.join(",", members))).join());
+    }
     shards.change(ShardMapStateMachine.Kind.SHARD, id, on, 0, 0);
   }
 
@@ -73,12 +73,14 @@ final class ShardAdmin implements AutoCloseable {
    * a voter, and the old one is destroyed after it has left the membership.
    */
   void moveReplica(String shard, String from, String to) throws IOException, InterruptedException {
+    if (hasAutopilot) {
+      throw new IllegalArgumentException("autopilot places the replicas: edit the list of hosts");
+    }
     ShardMap map = shards.refreshMap();
     FoundingId bootstrapId = bootstrapId(map, shard);
     require(groups.join(GroupId.of(shard), NodeId.of(to)).join());
     changeMembership(
         shard,
-        map.addressesOf(shard),
         WishStep.newBuilder()
             .setKind(WishStep.Kind.REPLACE)
             .setOld(from)
@@ -105,13 +107,10 @@ final class ShardAdmin implements AutoCloseable {
         .containsKey(id)) {
       throw new IllegalArgumentException("shard '" + id + "' has slots: move them first");
     }
+    Collection<String> on =
+        hasAutopilot ? map.hosts().keySet() : map.shards().getOrDefault(id, List.of());
     require(
-        groups
-            .destroy(
-                GroupId.of(id),
-                bootstrapId,
-                map.shards().getOrDefault(id, List.of()).stream().map(NodeId::of).toList())
-            .join());
+        groups.destroy(GroupId.of(id), bootstrapId, on.stream().map(NodeId::of).toList()).join());
   }
 
   private FoundingId bootstrapId(ShardMap map, String shard)
@@ -144,12 +143,12 @@ final class ShardAdmin implements AutoCloseable {
    * conditional request succeeds when an earlier call has already made the change. The first
    * attempt sends index 0, and learns the real index from the conflict reply.
    */
-  private void changeMembership(String group, List<String> addresses, WishStep.Builder step)
+  private void changeMembership(String group, WishStep.Builder step)
       throws IOException, InterruptedException {
+    List<String> all = List.copyOf(shards.refreshMap().hosts().values());
     Wish.Builder change = Wish.newBuilder().addSteps(step).setAt(0);
     AdminRequest.Builder template =
         AdminRequest.newBuilder().setGroup(group).setWithinMillis(TIMEOUT.toMillis());
-    List<String> all = Stream.concat(addresses.stream(), Stream.of(step.getAddress())).toList();
     String last = "";
     long end = System.nanoTime() + TIMEOUT.toNanos();
     for (int attempt = 0; System.nanoTime() - end < 0; attempt++) {

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -13,7 +12,7 @@ import java.util.TreeMap;
  * it serves.
  *
  * @param hosts addresses by host ID
- * @param shards host IDs by shard ID
+ * @param shards host IDs by shard ID, which are meaningless under autopilot
  * @param slots assignments by slot number
  */
 record ShardMap(
@@ -30,11 +29,9 @@ record ShardMap(
    */
   record Assignment(String shard, long epoch, String next) {}
 
+  /** Returns every host's address, because autopilot moves replicas without updating this map. */
   List<String> addressesOf(String shard) {
-    return shards.getOrDefault(shard, List.of()).stream()
-        .map(hosts::get)
-        .filter(Objects::nonNull)
-        .toList();
+    return shards.containsKey(shard) ? List.copyOf(hosts.values()) : List.of();
   }
 
   boolean usesShard(String shard) {

@@ -1,17 +1,17 @@
 package io.bowline.raft.examples.shards;
 
-import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.GroupsOutcome;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.micrometer.MicrometerMetrics;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.StorageOptions;
@@ -22,6 +22,8 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One host of the sharded service. Its Raft groups share one directory and write-ahead log, and
@@ -34,17 +36,26 @@ final class ShardServer implements AutoCloseable {
   final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   final RaftHost host;
 
+  final boolean hasAutopilot;
+
   private final HostDirectory directory;
 
   /**
    * Starts listening, without opening any group.
    *
    * @param resume whether to fail unless {@code data} holds the data of an earlier start
+   * @param hosts the file that lists the hosts for autopilot, or null to place shards by hand
    */
-  ShardServer(String id, String address, Path data, boolean resume) throws RaftException {
+  ShardServer(String id, String address, Path data, boolean resume, @Nullable Path hosts)
+      throws RaftException {
     GrpcTransport transport = GrpcTransport.builder().plaintext().listen(address).build();
+    RaftHost.Builder builder = RaftHost.builder();
+    hasAutopilot = hosts != null;
+    if (hosts != null) {
+      builder.autopilot(AutopilotConfig.watching(hosts).withVoters(3));
+    }
     host =
-        RaftHost.builder()
+        builder
             .cluster(ClusterId.of("shards"))
             .node(NodeId.of(id))
             .transport(transport)
@@ -74,35 +85,35 @@ final class ShardServer implements AutoCloseable {
   }
 
   /**
-   * Reopens the Raft groups stored on this host. On the first start there are none: one of the
-   * initial hosts then bootstraps the group that replicates the shard map, and any other host joins
-   * that group.
+   * Opens the group that replicates the shard map, and then the stored shards. Without autopilot,
+   * an empty host bootstraps that group if it is an initial host, and otherwise joins it.
    *
    * @param initialHosts addresses of the initial hosts, by ID
-   * @return the API for creating and destroying groups
+   * @return this host's replica of the shard map
    */
-  GroupAdmin open(Map<String, String> initialHosts, IntConsumer progress)
+  RaftNode<?, ?> open(Map<String, String> initialHosts, IntConsumer progress)
       throws RaftException, IOException {
-    if (directory.groups().isEmpty()) {
-      GroupBuilder<?, ?> map =
-          groupBuilder(host, ShardMapStateMachine.GROUP)
-              .storage(directory.place(ShardMapStateMachine.GROUP));
-      Member[] members =
-          initialHosts.entrySet().stream()
-              .map(one -> Member.voter(NodeId.of(one.getKey()), one.getValue()))
-              .toArray(Member[]::new);
-      return (initialHosts.containsKey(host.node().value())
-              ? map.bootstrap(Membership.of(members))
-              : map.join())
-          .admin()
-          .groups();
+    boolean isEmpty = directory.groups().isEmpty();
+    if (hasAutopilot) {
+      mapBuilder().open();
+    } else if (isEmpty && initialHosts.containsKey(host.node().value())) {
+      String members =
+          initialHosts.entrySet().stream().map(Object::toString).collect(Collectors.joining(","));
+      mapBuilder().bootstrap(Membership.parse(members));
+    } else if (isEmpty) {
+      mapBuilder().join();
     }
     GroupsOutcome<GroupId> resumed = directory.resumeAll(progress).join();
     if (!resumed.isDone()) {
       throw new IOException(
           "some Raft groups stored on this host cannot be opened: " + resumed.problems());
     }
-    return Objects.requireNonNull(host.groups().get(ShardMapStateMachine.GROUP)).admin().groups();
+    return Objects.requireNonNull(host.groups().get(ShardMapStateMachine.GROUP));
+  }
+
+  private GroupBuilder<?, ?> mapBuilder() {
+    GroupId map = ShardMapStateMachine.GROUP;
+    return groupBuilder(host, map).storage(directory.place(map));
   }
 
   @Override

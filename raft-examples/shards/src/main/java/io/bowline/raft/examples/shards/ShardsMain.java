@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,18 +34,18 @@ public final class ShardsMain implements Callable<Integer> {
   @Option(names = "--data", required = true, description = "Data directory of this host.")
   Path data = Path.of("");
 
+  @Option(names = "--hosts", description = "File that lists the hosts for autopilot.")
+  @Nullable Path hosts;
+
   @Option(
       names = "--founders",
-      required = true,
       split = ",",
-      description = "ID=HOST:PORT of each initial host. Use the same list on every host.")
+      description = "Without --hosts: ID=HOST:PORT of each initial host, the same on all.")
   Map<String, String> founders = new TreeMap<>();
 
   @Option(
       names = "--resume",
-      description =
-          "Fail unless --data holds the data of an earlier start. Use on every start "
-              + "after the first.")
+      description = "Fail unless --data has data. With --founders, use it after the first start.")
   boolean resume;
 
   private ShardsMain() {}
@@ -56,14 +57,20 @@ public final class ShardsMain implements Callable<Integer> {
 
   @Override
   public Integer call() throws RaftException, IOException, InterruptedException {
-    try (ShardServer server = new ShardServer(id, address, data, resume);
-        Shards shards = new Shards(List.copyOf(founders.values()));
-        ShardAdmin operator =
-            new ShardAdmin(
-                shards,
-                server.open(founders, count -> System.out.println(count + " groups are open")))) {
+    if (founders.isEmpty() == (hosts == null)) {
+      System.err.println("give either --hosts or --founders");
+      return CommandLine.ExitCode.USAGE;
+    }
+    try (ShardServer server = new ShardServer(id, address, data, resume, hosts);
+        Shards shards =
+            new Shards(hosts == null ? List.copyOf(founders.values()) : List.of(address));
+        ShardAdmin operator = new ShardAdmin(shards, server)) {
+      var map = server.open(founders, count -> System.out.println(count + " groups are open"));
       Runtime.getRuntime().addShutdownHook(new Thread(server::close, "stop"));
-      if (founders.containsKey(id)) {
+      while (hosts != null && map.status().join().leader() == null) {
+        Thread.sleep(100); // until the bootstrap command, or until autopilot has added this host
+      }
+      if (hosts != null || founders.containsKey(id)) {
         operator.announce(id, address);
       }
       try (HttpApi http = new HttpApi(server, shards, operator, port)) {

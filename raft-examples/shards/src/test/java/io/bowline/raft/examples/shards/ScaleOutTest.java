@@ -4,8 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.RaftException;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.testkit.linearizability.Call;
 import io.bowline.raft.testkit.linearizability.HistoryRecorder;
 import io.bowline.raft.testkit.linearizability.HistoryText;
@@ -15,11 +16,13 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -80,7 +83,7 @@ class ScaleOutTest {
 
   private ShardServer listen(String id) throws RaftException {
     ShardServer server =
-        closeAfterTest(new ShardServer(id, "127.0.0.1:0", directory.resolve(id), false));
+        closeAfterTest(new ShardServer(id, "127.0.0.1:0", directory.resolve(id), false, null));
     servers.put(id, server);
     return server;
   }
@@ -89,17 +92,20 @@ class ScaleOutTest {
     for (String id : List.of("n1", "n2", "n3")) {
       initialHosts.put(id, listen(id).host.address());
     }
-    List<GroupAdmin> admins = new ArrayList<>();
     for (ShardServer server : servers.values()) {
-      admins.add(server.open(initialHosts, count -> {}));
+      server.open(initialHosts, count -> {});
     }
+    return serveHttp();
+  }
+
+  private Shards serveHttp() throws Exception {
+    ShardServer first = servers.values().iterator().next();
     Shards shards = closeAfterTest(new Shards(List.copyOf(initialHosts.values())));
-    ShardAdmin operator = closeAfterTest(new ShardAdmin(shards, admins.get(0)));
+    ShardAdmin operator = closeAfterTest(new ShardAdmin(shards, first));
     for (Map.Entry<String, String> founder : initialHosts.entrySet()) {
       operator.announce(founder.getKey(), founder.getValue());
     }
-    port =
-        closeAfterTest(new HttpApi(servers.values().iterator().next(), shards, operator, 0)).port();
+    port = closeAfterTest(new HttpApi(first, shards, operator, 0)).port();
     return shards;
   }
 
@@ -226,6 +232,41 @@ class ScaleOutTest {
     assertThat(sendHttp("POST", "/keys/colour", "7")).isEqualTo("200 7");
     assertThat(sendHttp("PUT", slot, "z")).isEqualTo("400 there is no shard 'z': make it first");
     assertThat(sendHttp("GET", "/metrics", "")).contains("bowline_commit_index", "group=\"b\"");
+  }
+
+  @Test
+  void autopilotPlacesANewShardOnThreeOfFourHosts() throws Exception {
+    for (String id : List.of("n1", "n2", "n3", "n4")) {
+      try (ServerSocket free = new ServerSocket(0)) {
+        initialHosts.put(id, "127.0.0.1:" + free.getLocalPort());
+      }
+    }
+    Path hosts = directory.resolve("hosts");
+    Files.write(hosts, initialHosts.entrySet().stream().map(Object::toString).toList());
+    List<RaftNode<?, ?>> maps = new ArrayList<>();
+    for (Map.Entry<String, String> host : initialHosts.entrySet()) {
+      String id = host.getKey();
+      ShardServer server =
+          closeAfterTest(new ShardServer(id, host.getValue(), directory.resolve(id), false, hosts));
+      servers.put(id, server);
+      maps.add(server.open(Map.of(), count -> {}));
+    }
+    assertThat(maps.get(0).admin().bootstrap().join()).isInstanceOf(MembershipOutcome.Done.class);
+    serveHttp();
+
+    assertThat(
+            List.of(
+                sendHttp("PUT", "/shards/a", ""),
+                sendHttp("PUT", "/shards/b", ""),
+                sendHttp("PUT", "/slots/" + ShardRequest.slotOf("colour"), "a"),
+                sendHttp("PUT", "/keys/colour", "red"),
+                sendHttp("DELETE", "/shards/b", "")))
+        .containsOnly("200 done");
+
+    assertThat(sendHttp("GET", "/keys/colour", "")).isEqualTo("200 red");
+    assertThat(sendHttp("POST", "/shards/a", "n1 n4")).startsWith("400 autopilot places");
+    assertThat(servers.values().stream().map(server -> server.host.groups().keySet().toString()))
+        .containsExactlyInAnyOrder("[a, map]", "[a, map]", "[a, map]", "[map]");
   }
 
   @Test

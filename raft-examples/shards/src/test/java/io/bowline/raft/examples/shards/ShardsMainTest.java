@@ -35,12 +35,12 @@ class ShardsMainTest {
 
   @Test
   void resumeOpensTheStoredGroups() throws Exception {
-    try (ShardServer first = new ShardServer("n1", ANY_PORT, data, false)) {
+    try (ShardServer first = new ShardServer("n1", ANY_PORT, data, false, null)) {
       first.open(Map.of("n1", first.host.address()), count -> {});
     }
     AtomicInteger resumed = new AtomicInteger();
 
-    try (ShardServer second = new ShardServer("n1", ANY_PORT, data, true)) {
+    try (ShardServer second = new ShardServer("n1", ANY_PORT, data, true, null)) {
       second.open(Map.of(), resumed::set);
       assertThat(second.host.groups()).containsOnlyKeys(ShardMapStateMachine.GROUP);
     }

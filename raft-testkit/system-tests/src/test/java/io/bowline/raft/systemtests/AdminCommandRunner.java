@@ -1,11 +1,12 @@
-package io.bowline.raft.examples.lab;
+package io.bowline.raft.systemtests;
 
+import io.bowline.raft.examples.lab.LocalCluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /** Runs membership commands on the current leader's admin console, retrying across elections. */
-public final class AdminCommandRunner {
+final class AdminCommandRunner {
   private static final long RETRY_DELAY_NANOS = 20_000_000;
 
   private AdminCommandRunner() {}
@@ -16,7 +17,7 @@ public final class AdminCommandRunner {
    * @throws IOException if the command is rejected permanently or times out; the message includes
    *     the last reply
    */
-  public static String runOnLeader(LocalCluster cluster, String line, Duration timeout)
+  static String runOnLeader(LocalCluster cluster, String line, Duration timeout)
       throws IOException {
     long deadline = System.nanoTime() + timeout.toNanos();
     String command = line;
