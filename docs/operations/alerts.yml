@@ -72,3 +72,20 @@ groups:
         annotations:
           summary: 'The p99 fsync latency of node {{ $labels.node }} in group {{ $labels.group }} is above 100 ms'
           runbook: docs/operations/stalled.md
+      - alert: BowlineReplacesOften
+        # Each leader counts from 0, and the wiped hosts restart. Rounding undoes the extrapolation.
+        expr: sum by (job, group) (round(increase(bowline_autopilot_actions_total{action="replace"}[1h]))) >= 2
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Autopilot replaced two lost replicas of group {{ $labels.group }} within an hour; check that the volumes are mounted'
+          runbook: docs/operations/autopilot.md#a-lost-disk
+      - alert: BowlineAutopilotBlocked
+        # Longer than drop-after, for which autopilot waits after every scale-down.
+        expr: max by (job, group) (bowline_autopilot_blocked) == 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Autopilot has been unable to take its next step in group {{ $labels.group }} for 30 minutes; run bowline doctor'
+          runbook: docs/operations/autopilot.md#watch-and-pause

@@ -166,3 +166,21 @@ tests:
             exp_annotations:
               summary: Background work of node n2 in group g keeps failing; run bowline doctor
               runbook: docs/operations/health.md#failing-work
+
+  - name: two leaders each replace a replica, and autopilot is blocked briefly in another group
+    interval: 1m
+    input_series:
+      - {series: 'bowline_autopilot_actions_total{group="g",node="n1",action="replace"}', values: 0x9 1x10 0x20}
+      - {series: 'bowline_autopilot_actions_total{group="g",node="n2",action="replace"}', values: 0x29 1x11}
+      - {series: 'bowline_autopilot_actions_total{group="other",node="n1",action="add"}', values: 0+1x40}
+      - {series: 'bowline_autopilot_blocked{group="g",node="n1"}', values: 1x40}
+      - {series: 'bowline_autopilot_blocked{group="other",node="n1"}', values: 1x11 0x29}
+    alert_rule_test:
+      - {eval_time: 29m, alertname: BowlineReplacesOften, exp_alerts: []}
+      - {eval_time: 29m, alertname: BowlineAutopilotBlocked, exp_alerts: []}
+    promql_expr_test:
+      - expr: count by (alertname, group) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="BowlineReplacesOften",group="g"}', value: 1}
+          - {labels: '{alertname="BowlineAutopilotBlocked",group="g"}', value: 1}
