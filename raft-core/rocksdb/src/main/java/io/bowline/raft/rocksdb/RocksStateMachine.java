@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
@@ -53,6 +54,9 @@ public sealed class RocksStateMachine<C, R>
   private final RocksApplication<C, R> application;
 
   private volatile LongSupplier clock = RocksView.NO_CLOCK;
+
+  /** By table name. Cleared whenever the tables may differ from the last transaction's view. */
+  private final Map<String, TimerGaps> timerGaps = new ConcurrentHashMap<>();
 
   /** Not null during {@link #apply}. */
   private volatile @Nullable OpenTransaction applying;
@@ -167,7 +171,7 @@ public sealed class RocksStateMachine<C, R>
 
   @Override
   public void apply(CommittedBatch<C, R> batch) throws Exception {
-    RocksTransaction tx = new RocksTransaction(engine.latest(), batch);
+    RocksTransaction tx = new RocksTransaction(engine.latest(), batch, timerGaps);
     applying = new OpenTransaction(Thread.currentThread(), tx);
     try {
       while (batch.next()) {
@@ -179,6 +183,9 @@ public sealed class RocksStateMachine<C, R>
         batch.reply(requireNonNull(reply, "RocksApplication.apply returned null"));
       }
       engine.write(tx.changes, batch.records());
+    } catch (Throwable e) {
+      timerGaps.clear();
+      throw e;
     } finally {
       applying = null;
       tx.finish();
@@ -225,6 +232,7 @@ public sealed class RocksStateMachine<C, R>
 
   @Override
   public void replaceDamagedDatabase() {
+    timerGaps.clear();
     engine.recreate();
   }
 
@@ -292,6 +300,7 @@ public sealed class RocksStateMachine<C, R>
 
   @Override
   public void restore(InputStream state) throws IOException {
+    timerGaps.clear();
     try {
       engine.replaceTables(SnapshotFormat.read(state));
     } catch (UncheckedIOException e) {

@@ -5,6 +5,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
@@ -16,14 +17,21 @@ import java.util.function.BinaryOperator;
  */
 public final class RocksTransaction extends RocksView {
   private final CommittedBatch<?, ?> batch;
+  private final Map<String, TimerGaps> timerGaps;
 
   // What the current command has done, which rollback() can still undo.
-  private final Deque<Runnable> undoLog = new ArrayDeque<>();
+  final Deque<Runnable> undoLog = new ArrayDeque<>();
   private final List<String> signals = new ArrayList<>();
 
-  RocksTransaction(Engine.Reader reader, CommittedBatch<?, ?> batch) {
+  RocksTransaction(
+      Engine.Reader reader, CommittedBatch<?, ?> batch, Map<String, TimerGaps> timerGaps) {
     super(reader, () -> false);
     this.batch = batch;
+    this.timerGaps = timerGaps;
+  }
+
+  TimerGaps timerGaps(String table) {
+    return timerGaps.computeIfAbsent(table, first -> new TimerGaps());
   }
 
   /** Inserts or replaces the key's value, which must not be null. */

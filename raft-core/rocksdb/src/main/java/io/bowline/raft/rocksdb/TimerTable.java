@@ -24,9 +24,21 @@ import java.util.concurrent.TimeUnit;
  */
 public final class TimerTable<K> {
   /** A position in the firing order. The sequence number breaks ties. */
-  private record Slot(long deadline, long sequence) {
+  record Slot(long deadline, long sequence) implements Comparable<Slot> {
+    static final Slot END = new Slot(Long.MAX_VALUE, Long.MAX_VALUE);
+
+    @Override
+    public int compareTo(Slot other) {
+      int order = Long.compare(deadline, other.deadline);
+      return order != 0 ? order : Long.compare(sequence, other.sequence);
+    }
+
     boolean isBefore(Slot other) {
-      return deadline != other.deadline ? deadline < other.deadline : sequence < other.sequence;
+      return compareTo(other) < 0;
+    }
+
+    Slot next() {
+      return new Slot(deadline, sequence + 1);
     }
   }
 
@@ -93,7 +105,10 @@ public final class TimerTable<K> {
     tx.put(marks, LAST, slot);
     tx.put(slots, key, slot);
     tx.put(queue, slot, key);
-    if (tx.get(marks, HEAD).map(slot::isBefore).orElse(true)) {
+    tx.timerGaps(name).onTimerAdded(slot);
+    Slot head = tx.get(marks, HEAD).orElse(Slot.END);
+    if (slot.isBefore(head)) {
+      tx.timerGaps(name).add(slot.next(), head);
       tx.put(marks, HEAD, slot);
     }
   }
@@ -105,7 +120,7 @@ public final class TimerTable<K> {
     Optional<Slot> slot = head.isPresent() ? tx.get(slots, key) : Optional.empty();
     if (slot.isPresent()) {
       tx.delete(slots, key);
-      tx.delete(queue, slot.get());
+      dequeue(tx, slot.get());
       if (slot.equals(head)) {
         advanceHead(tx, slot.get());
       }
@@ -137,18 +152,30 @@ public final class TimerTable<K> {
             .limit(limit)
             .toList();
     for (Map.Entry<Slot, K> timer : due) {
-      tx.delete(queue, timer.getKey());
+      dequeue(tx, timer.getKey());
       tx.delete(slots, timer.getValue());
     }
-    advanceHead(tx, head.get());
+    advanceHead(tx, due.isEmpty() ? head.get() : due.get(due.size() - 1).getKey());
     return due.stream().map(Map.Entry::getValue).toList();
   }
 
-  private void advanceHead(RocksTransaction tx, Slot oldHead) {
-    tx.scan(queue.range().from(oldHead))
-        .findFirst()
-        .ifPresentOrElse(
-            first -> tx.put(marks, HEAD, first.getKey()), () -> tx.delete(marks, HEAD));
+  private void dequeue(RocksTransaction tx, Slot slot) {
+    TimerGaps gaps = tx.timerGaps(name);
+    tx.delete(queue, slot);
+    gaps.add(slot, slot.next());
+    tx.undoLog.push(() -> gaps.onTimerAdded(slot));
+  }
+
+  /** Marks the first timer, which is not before {@code start}. Scans only between the gaps. */
+  private void advanceHead(RocksTransaction tx, Slot start) {
+    TimerGaps gaps = tx.timerGaps(name);
+    Optional<Slot> first = Optional.empty();
+    for (Slot from = gaps.skip(start); first.isEmpty() && from.isBefore(Slot.END); ) {
+      Slot end = gaps.nextStart(from);
+      first = tx.keys(queue.range().from(from).before(end)).findFirst();
+      from = gaps.skip(end);
+    }
+    first.ifPresentOrElse(head -> tx.put(marks, HEAD, head), () -> tx.delete(marks, HEAD));
   }
 
   /** Returns the key's deadline in nanoseconds, or empty if it has no timer. */
