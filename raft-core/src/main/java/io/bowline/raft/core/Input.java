@@ -185,6 +185,9 @@ public sealed interface Input {
    */
   record StartupElection(int lot) implements Input {}
 
+  /** Reports the commit index that the log recorded before a restart (durability.md rule O5). */
+  record StoredCommit(long index) implements Input {}
+
   /** Asks an idle leader to append a no-op with the current time (protocol.md rule 41). */
   record RecordTime() implements Input {}
 

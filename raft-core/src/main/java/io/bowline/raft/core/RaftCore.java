@@ -177,6 +177,10 @@ public final class RaftCore {
       if (in.overloaded() && role instanceof Leader leader) {
         leader.onStateMachineOverloaded();
       }
+    } else if (input instanceof Input.StoredCommit in) {
+      if (in.index() > state.commitIndex() && in.index() <= state.log.lastIndex()) {
+        state.commitTo(in.index());
+      }
     } else if (input instanceof Input.RecordTime) {
       if (role instanceof Leader leader) {
         leader.recordTime();

@@ -522,6 +522,7 @@ public final class NodeRuntime {
     runner.setInitialCommitIndex(core.status().commitIndex());
     MembershipAt committed = core.status().committed();
     stateChanges.onMembershipCommitted(committed.id().index(), committed.membership());
+    mailbox.post(new Input.StoredCommit(storage.storedCommitIndex()));
     PeerMetricsSampler peerMetrics = new PeerMetricsSampler(metrics, storage::bytesFrom);
     mailbox.execute(
         () -> loop.start(new CoreDriver(core, runner, peerMetrics, apply::lastApplied)));

@@ -139,6 +139,16 @@ public interface RaftStorage extends AutoCloseable {
    */
   LogShape log();
 
+  /**
+   * Returns an index up to which {@link #log} is committed, such as one that {@link #append} was
+   * given. A restarted replica applies that far without a leader. A wrapper should forward this.
+   *
+   * @return at most the last index of the log; by default 0
+   */
+  default long storedCommitIndex() {
+    return 0;
+  }
+
   /** Returns the findings of crash recovery, for the operator. */
   RecoveryReport report();
 

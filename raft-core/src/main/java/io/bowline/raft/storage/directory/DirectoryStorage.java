@@ -121,6 +121,11 @@ final class DirectoryStorage implements RaftStorage {
         failure -> done.completed(failure == null ? null : poison.by(failure)));
   }
 
+  @Override
+  public long storedCommitIndex() {
+    return log.commitIndex();
+  }
+
   private LogRecoveryHints hints() {
     return LogRecoveryHints.forIntactLog(log.durableBlock(), log.commitIndex());
   }

@@ -73,6 +73,11 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
+  public long storedCommitIndex() {
+    return storage.storedCommitIndex();
+  }
+
+  @Override
   public @Nullable StartPair sharedBootId(Incarnation peer) {
     return storage.sharedBootId(peer);
   }
