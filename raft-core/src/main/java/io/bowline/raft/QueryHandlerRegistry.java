@@ -8,6 +8,7 @@ import io.bowline.raft.watch.WatchProtocol;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -17,12 +18,9 @@ final class QueryHandlerRegistry {
   private static final QueryHandlerRegistry EMPTY = new QueryHandlerRegistry(Map.of());
 
   private final Map<String, QueryType.Handler<?, ?>> handlers;
-  private final boolean hasViews;
 
   private QueryHandlerRegistry(Map<String, QueryType.Handler<?, ?>> handlers) {
     this.handlers = handlers;
-    this.hasViews =
-        handlers.values().stream().anyMatch(one -> one.answerer() instanceof QueryType.OnView);
   }
 
   /**
@@ -42,104 +40,86 @@ final class QueryHandlerRegistry {
     return new QueryHandlerRegistry(handlers);
   }
 
-  /** Answers a query from this process on the calling thread, without encoding it. */
-  @SuppressWarnings("unchecked") // Callers must use one pair of types for each query name.
-  <Q, A> A answer(QueryType<Q, A> type, Q request) throws Exception {
-    return invoke((QueryType.Handler<Q, A>) handler(type.name()), request);
-  }
-
   /** Returns the call for a query from this process, without encoding the query. */
   @SuppressWarnings("unchecked") // Callers must use one pair of types for each query name.
-  <Q, A> Callable<A> prepare(QueryType<Q, A> type, Q request) {
+  <Q, A, T> Callable<T> prepare(QueryType<Q, A> type, Q request, Function<A, T> toResult) {
     QueryType.Handler<Q, A> handler = (QueryType.Handler<Q, A>) handlers.get(type.name());
-    return handler != null && handler.answerer() instanceof QueryType.OnView<?, Q, A> onView
-        ? viewCall(type, onView, () -> request, reply -> reply)
-        : () -> answer(type, request);
+    return handler == null
+        ? unknown(type.name())
+        : prepare(handler, () -> request, (any, reply) -> toResult.apply(reply));
   }
 
-  /** Returns the call for a client's request if its handler uses a view. Runs no user code. */
-  @Nullable ViewCall<?, byte[]> viewCall(Payload request) {
-    String name = hasViews ? QueryType.nameOf(request.view()).orElse(null) : null;
-    QueryType.Handler<?, ?> handler = name == null ? null : handlers.get(name);
-    return handler == null ? null : viewCall(handler, request);
+  /**
+   * Returns the call for a client's request, or null if the request is not a typed query. Without
+   * handlers no request is a typed query, so the command codec may use any bytes.
+   */
+  @Nullable Callable<Payload> prepareEncoded(Payload query, WatchProtocol.@Nullable Request watch) {
+    String name = handlers.isEmpty() ? null : QueryType.nameOf(query.view()).orElse(null);
+    if (name == null) {
+      return watch == null ? null : unknown("");
+    }
+    QueryType.Handler<?, ?> handler = handlers.get(name);
+    return handler == null ? unknown(name) : prepareEncoded(handler, query, watch);
   }
 
-  private static <Q, A> @Nullable ViewCall<?, byte[]> viewCall(
-      QueryType.Handler<Q, A> handler, Payload request) {
+  private static <Q, A> Callable<Payload> prepareEncoded(
+      QueryType.Handler<Q, A> handler, Payload query, WatchProtocol.@Nullable Request watch) {
     QueryType<Q, A> type = handler.type();
-    return handler.answerer() instanceof QueryType.OnView<?, Q, A> onView
-        ? viewCall(
-            type, onView, () -> type.requests().decode(request.view()), type.replies()::encode)
-        : null;
+    if (watch != null && type.waiting().isEmpty()) {
+      return failing(
+          type + " cannot wait on this node: create its handler from the result of waitingOn");
+    }
+    boolean mayWait = watch != null && watch.waitNanos() > 0;
+    return prepare(
+        handler,
+        () -> type.requests().decode(query.view()),
+        (request, reply) ->
+            mayWait && !type.waiting().orElseThrow().ready().test(request, reply)
+                ? WatchProtocol.REGISTERED
+                : Payload.of(type.replies().encode(reply)));
+  }
+
+  /** Returns a {@link ViewCall} if the handler needs a view. Runs no user code. */
+  private static <Q, A, T> Callable<T> prepare(
+      QueryType.Handler<Q, A> handler, Supplier<Q> requests, BiFunction<Q, A, T> toResult) {
+    BiFunction<Q, A, T> checked =
+        (request, reply) -> toResult.apply(request, requireReply(handler.type(), reply));
+    if (handler.answerer() instanceof QueryType.OnView<?, Q, A> onView) {
+      return viewCall(onView, requests, checked);
+    }
+    return () -> {
+      Q request = requests.get();
+      return checked.apply(request, handler.answerer().answer(request));
+    };
   }
 
   private static <V extends AutoCloseable, Q, A, T> ViewCall<V, T> viewCall(
-      QueryType<Q, A> type,
-      QueryType.OnView<V, Q, A> onView,
-      Supplier<Q> request,
-      Function<A, T> toResult) {
+      QueryType.OnView<V, Q, A> onView, Supplier<Q> requests, BiFunction<Q, A, T> toResult) {
     return new ViewCall<>(
         onView.opener(),
-        (view, cancelled) ->
-            toResult.apply(
-                requireReply(type, onView.answerer().answer(view, request.get(), cancelled))));
+        (view, cancelled) -> {
+          Q request = requests.get();
+          return toResult.apply(request, onView.answerer().answer(view, request, cancelled));
+        });
   }
 
-  /** Whether a client's request belongs to a watch. As below, that needs a handler. */
+  /** Whether a client's request belongs to a watch. As above, that needs a handler. */
   boolean isWatch(Payload request) {
     return !handlers.isEmpty() && WatchProtocol.isRequest(request);
   }
 
-  /** Returns the encoded reply to a watch, or null if the watch must wait. */
-  byte @Nullable [] answerIfReady(WatchProtocol.Request watch) throws Exception {
-    String name = QueryType.nameOf(watch.query().view()).orElse("");
-    return answerIfReady(handler(name), watch);
+  private <T> Callable<T> unknown(String name) {
+    return failing(
+        "the node has no handler for query '"
+            + name
+            + "'. Add one to QueryableStateMachine.queryHandlers, or use one of "
+            + handlers.keySet());
   }
 
-  private static <Q, A> byte @Nullable [] answerIfReady(
-      QueryType.Handler<Q, A> handler, WatchProtocol.Request watch) throws Exception {
-    QueryType<Q, A> type = handler.type();
-    QueryType.Waiting<Q, A> waiting = type.waiting().orElse(null);
-    if (waiting == null) {
-      throw new IllegalArgumentException(
-          type + " cannot wait on this node: create its handler from the result of waitingOn");
-    }
-    Q request = type.requests().decode(watch.query().view());
-    A reply = invoke(handler, request);
-    return watch.waitNanos() == 0 || waiting.ready().test(request, reply)
-        ? type.replies().encode(reply)
-        : null;
-  }
-
-  /**
-   * Returns the encoded reply to a client's request, or null if the request is not a typed query.
-   * Without handlers no request is a typed query, so the command codec may use any bytes.
-   */
-  byte @Nullable [] answerEncoded(Payload request) throws Exception {
-    String name = handlers.isEmpty() ? null : QueryType.nameOf(request.view()).orElse(null);
-    return name == null ? null : invokeEncoded(handler(name), request);
-  }
-
-  private QueryType.Handler<?, ?> handler(String name) {
-    QueryType.Handler<?, ?> handler = handlers.get(name);
-    if (handler == null) {
-      throw new IllegalArgumentException(
-          "the node has no handler for query '"
-              + name
-              + "'. Add one to QueryableStateMachine.queryHandlers, or use one of "
-              + handlers.keySet());
-    }
-    return handler;
-  }
-
-  private static <Q, A> byte[] invokeEncoded(QueryType.Handler<Q, A> handler, Payload request)
-      throws Exception {
-    QueryType<Q, A> type = handler.type();
-    return type.replies().encode(invoke(handler, type.requests().decode(request.view())));
-  }
-
-  private static <Q, A> A invoke(QueryType.Handler<Q, A> handler, Q request) throws Exception {
-    return requireReply(handler.type(), handler.answerer().answer(request));
+  private static <T> Callable<T> failing(String reason) {
+    return () -> {
+      throw new IllegalArgumentException(reason);
+    };
   }
 
   private static <A> A requireReply(QueryType<?, A> type, @Nullable A reply) {

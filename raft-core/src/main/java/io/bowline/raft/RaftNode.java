@@ -315,7 +315,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request, ReadMode mode) {
     Objects.requireNonNull(type, "type");
-    return startRead(adapter.typedQueries().prepare(type, request), mode, deadline());
+    return startRead(
+        adapter.typedQueries().prepare(type, request, reply -> reply), mode, deadline());
   }
 
   /**
@@ -353,13 +354,13 @@ public final class RaftNode<C, R> implements AutoCloseable {
     problems.within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(1));
     problems.throwIfAny();
     long deadline = host.environment().nanoTime() + timeout.toNanos();
-    return startRead(adapter.typedQueries().prepare(type, request), mode, deadline);
+    return startRead(adapter.typedQueries().prepare(type, request, reply -> reply), mode, deadline);
   }
 
   /**
    * Runs a query on this member, and if its reply is not ready, waits until it is. It works like
-   * {@link RaftClient#await}, on the leader or any other member, and outlasts elections. On a
-   * follower, the result can lag by a heartbeat interval. Cancelling the future ends the watch.
+   * {@link RaftClient#await}, on the leader or any other member, and outlasts elections. Cancelling
+   * the future ends the watch.
    *
    * <pre>{@code
    * node.await(CHANGES, new Since("jobs/", revision), Duration.ofMinutes(1))
@@ -374,9 +375,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * @param <A> the reply type
    * @return a future that completes within {@code maxWait} plus {@link
    *     RaftConfig#proposalTimeout()}, never exceptionally. It is refused if the last read fails,
-   *     and at once if the query throws, the node closes or is removed, or 16,384 local or 65,536
-   *     total watches are waiting. Its callbacks should not block (see {@link
-   *     RaftHost.Builder#callbackExecutor})
+   *     and at once if the query throws, the node closes or is removed, or 16,384 local watches are
+   *     waiting. Its callbacks should not block (see {@link RaftHost.Builder#callbackExecutor})
    * @throws io.bowline.raft.model.ConfigException if the query cannot wait, or {@code maxWait} is
    *     out of range
    */
@@ -389,7 +389,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
             runtime,
             host.environment(),
             clientLimits,
-            () -> adapter.typedQueries().answer(type, request),
+            toResult -> adapter.typedQueries().prepare(type, request, toResult),
             reply -> waiting.ready().test(request, reply))
         .start(() -> WatchProtocol.topicOf(type, request), maxWait.toNanos());
   }

@@ -5,7 +5,6 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.apply.Applier;
-import io.bowline.raft.runtime.request.ViewCall;
 import io.bowline.raft.watch.WatchProtocol;
 import java.io.IOException;
 import java.io.InputStream;
@@ -154,24 +153,16 @@ record StateMachineAdapter<C, R>(
   }
 
   @Override
-  public byte[] answerEncoded(Payload request) throws Exception {
-    byte[] typed = typedQueries.answerEncoded(request);
-    return typed != null ? typed : encodeReply(query(commands.decode(request.view())));
-  }
-
-  @Override
-  public @Nullable ViewCall<?, byte[]> viewCall(Payload request) {
-    return typedQueries.viewCall(request);
+  public Callable<Payload> prepare(Payload query, WatchProtocol.@Nullable Request watch) {
+    Callable<Payload> typed = typedQueries.prepareEncoded(query, watch);
+    return typed != null
+        ? typed
+        : () -> Payload.of(encodeReply(query(commands.decode(query.view()))));
   }
 
   @Override
   public boolean isWatch(Payload request) {
     return typedQueries.isWatch(request);
-  }
-
-  @Override
-  public byte @Nullable [] answerIfReady(WatchProtocol.Request watch) throws Exception {
-    return typedQueries.answerIfReady(watch);
   }
 
   R query(C query) throws Exception {

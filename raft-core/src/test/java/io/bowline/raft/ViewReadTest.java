@@ -7,18 +7,28 @@ import static io.bowline.raft.OneNodeGroups.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.runtime.request.ReplyBuffer;
+import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.TransportHandler;
+import io.bowline.raft.watch.WatchProtocol;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -29,7 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests reads on a view with real threads, whose handlers block until the test releases them. */
 class ViewReadTest {
   private static final QueryType<String, Long> COUNT =
-      QueryType.of("count", Codec.utf8(), Codec.int64());
+      QueryType.of("count", Codec.utf8(), Codec.int64())
+          .waitingOn(offset -> "", (offset, sum) -> sum >= 1_000);
 
   private final CountDownLatch release = new CountDownLatch(1);
   private final CompletableFuture<BooleanSupplier> cancelled = new CompletableFuture<>();
@@ -61,6 +72,7 @@ class ViewReadTest {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
       while (batch.next()) {
+        batch.signal("count");
         batch.reply(++count);
       }
     }
@@ -121,17 +133,87 @@ class ViewReadTest {
   }
 
   @Test
-  void seventeenthViewIsRefused() {
+  void readsBeyondSixteenWaitForAView() {
     List<CompletableFuture<Outcome<Long>>> reads = new ArrayList<>();
-    for (int i = 0; i < 16; i++) {
+    for (int i = 0; i < 40; i++) {
       reads.add(read("0"));
     }
+    eventually(() -> openViews.get() == 16);
 
-    assertThat(outcome(read("0"))).asString().contains("Overloaded", "open views");
+    committed(node.propose("x"));
+    assertThat(openViews).hasValue(16);
+    assertThat(reads).noneMatch(CompletableFuture::isDone);
 
     release.countDown();
     reads.forEach(OneNodeGroups::committed);
-    assertThat(outcome(read("0")).hasReply()).isTrue();
+  }
+
+  @Test
+  void watchRunsOnAViewAndSeesASignalFromWhileItRan() {
+    long before = committed(node.propose("x"));
+    CompletableFuture<Outcome<Long>> watch =
+        node.await(
+            COUNT.waitingOn(any -> "", (any, count) -> count > before), "0", Duration.ofMinutes(5));
+    eventually(cancelled::isDone);
+
+    committed(node.propose("x"));
+    release.countDown();
+
+    assertThat(committed(watch)).isEqualTo(before + 1);
+  }
+
+  @Test
+  void clientsWatchOnAViewIsRegisteredFirstAndOnlyWhileItWaits() throws Exception {
+    Client client = new Client();
+    long minute = Duration.ofMinutes(1).toNanos();
+    client.watch("1000", minute);
+    eventually(cancelled::isDone);
+    assertThat(node.runtime().watches().hasRegistrations()).isTrue();
+    release.countDown();
+    assertThat(client.nextReply()).isNotEqualTo(WatchProtocol.REGISTERED);
+    assertThat(node.runtime().watches().hasRegistrations()).isFalse();
+
+    client.watch("0", minute);
+    assertThat(client.nextReply()).isEqualTo(WatchProtocol.REGISTERED);
+    client.watch("1000", minute);
+    assertThat(client.nextReply()).isNotEqualTo(WatchProtocol.REGISTERED);
+    assertThat(node.runtime().watches().hasRegistrations()).isTrue();
+
+    client.watch("0", WatchProtocol.RELEASE_WAIT_NANOS);
+    assertThat(client.nextReply()).isEqualTo(WatchProtocol.REGISTERED);
+    assertThat(node.runtime().watches().hasRegistrations()).isFalse();
+  }
+
+  private final class Client implements TransportHandler.ReplySink {
+    private final Greetings greetings = new Greetings();
+    private final BlockingQueue<ClientReply> received = new LinkedBlockingQueue<>();
+
+    void watch(String offset, long waitNanos) {
+      Payload query = Payload.of(COUNT.requests().encode(offset));
+      Payload watch = WatchProtocol.encode(new WatchProtocol.Request(waitNanos, "", query));
+      long timeout = Duration.ofMinutes(1).toNanos();
+      greetings.tell(node.group(), Objects.requireNonNull(node.runtime().bootstrapId()));
+      node.handleClientRequests(
+          List.of(
+              new ClientRequest.Query(1, node.group(), timeout, watch, ReadMode.linearizable())),
+          greetings,
+          new ReplyBuffer(this));
+    }
+
+    Payload nextReply() throws InterruptedException {
+      ClientReply.Done done = (ClientReply.Done) received.take();
+      return done.isUnsolicited() ? nextReply() : done.reply();
+    }
+
+    @Override
+    public void reply(List<ClientReply> replies) {
+      received.addAll(replies);
+    }
+
+    @Override
+    public Greetings greetings() {
+      return greetings;
+    }
   }
 
   @Test

@@ -315,13 +315,12 @@ public final class RaftClient<C, R> implements AutoCloseable {
   /**
    * Runs a query, and if its reply is not ready, waits until it is. This <em>watch</em> costs
    * nothing while it waits: the query runs again only after a matching {@code
-   * CommittedBatch.signal}, a failover or a restore. Each run is linearizable, so a loop that
+   * CommittedBatch.signal}, a failover or a restore. The result is linearizable, so a loop that
    * passes the last revision, such as {@link #follow}, misses no change.
    *
-   * <p>Watches wait on the leader, or on the {@link RaftClientBuilder#readFrom} node, where they
-   * can lag by a heartbeat interval. They outlast lost connections and outages, and do not count
-   * against {@code maxInFlight}. Cancelling the future ends the watch, but the node counts its
-   * topic until a signal or the end of {@code maxWait}.
+   * <p>Watches wait on the leader, or on the {@link RaftClientBuilder#readFrom} node. They outlast
+   * lost connections and outages, and do not count against {@code maxInFlight}. Cancelling the
+   * future ends the watch.
    *
    * @param type a query from {@link QueryType#waitingOn}
    * @param request encoded before this method returns; may be modified afterwards
@@ -332,8 +331,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
    * @return a future that completes within {@code maxWait} plus the client's timeout, never
    *     exceptionally and never with {@code Unknown}; the callback rules of {@link #submit} apply.
    *     The refusal is {@code TimedOut} if the last read failed too, {@code Overloaded} beyond
-   *     16,384 watches of this client or 65,536 on the replica, and {@code Invalid} if the query
-   *     threw or the node's release has no watches
+   *     16,384 watches of this client, 65,536 on the replica or 262,144 on its host, and {@code
+   *     Invalid} if the query threw or the node's release has no watches
    * @throws io.bowline.raft.model.ConfigException if the query cannot wait, or {@code maxWait} is
    *     out of range
    * @throws CommandTooLargeException if the encoded request exceeds {@code maxCommandBytes}
@@ -358,8 +357,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
       throw new CommandTooLargeException(bytes.length, limits.maxCommandBytes());
     }
     loop.requireStack();
-    // Prefer the leader, because the followers of an idle group learn of a commit only with the
-    // next heartbeat.
+    // Prefer the leader, because it learns of a commit first.
     ReadMode mode = limits.readFrom() == null ? ReadMode.linearizable() : ReadMode.anyMember();
     long waitUntil = environment.nanoTime() + maxWait.toNanos();
     long deadline = waitUntil + limits.timeoutNanos();

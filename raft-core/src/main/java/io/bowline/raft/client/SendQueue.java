@@ -296,7 +296,8 @@ final class SendQueue {
    * another.
    */
   private long waitNanos(PendingCall query, long leftNanos) {
-    if (!(query.mode instanceof ReadMode.AtLeast)) {
+    // A watch returns to the node that gave it the index, so a delay means load and not lag.
+    if (!(query.mode instanceof ReadMode.AtLeast) || query instanceof WatchTracker.Read) {
       return leftNanos;
     }
     return Math.min(Math.max(leftNanos / 2, MIN_WAIT_NANOS), limits.attemptTimeoutNanos() / 2);

@@ -3,6 +3,7 @@ package io.bowline.raft.client;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.Comparator;
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * closes or stops answering probes. A notice can overtake the reply that announces the
  * registration, so it also marks the watches that are reading.
  *
+ * <p>A read after the notice of a topic needs no quorum, because any state since the watch's last
+ * linearizable read is recent enough. A cancelled watch reads once more, to end its registration.
+ *
  * <p>Watches and their reads do not count against the client's in-flight limits, so idle watches
  * never delay a command. Owned by the client loop.
  */
@@ -50,6 +54,7 @@ final class WatchTracker {
     /** First the end of the wait, and then the call's deadline. */
     private long dueNanos;
 
+    private ReadMode nextMode;
     private long number;
     private boolean notifiedWhileReading;
     private @Nullable NodeConnection registeredOn;
@@ -57,6 +62,7 @@ final class WatchTracker {
 
     Watch(PendingCall call, String topic, long waitUntilNanos) {
       this.call = call;
+      this.nextMode = call.mode;
       this.topic = topic;
       this.waitUntilNanos = waitUntilNanos;
       this.dueNanos = waitUntilNanos;
@@ -71,13 +77,15 @@ final class WatchTracker {
   /** One read of a watch. */
   final class Read extends PendingCall {
     private final Watch watch;
+    private final boolean isRelease;
 
     /** The connection of the latest reply, or null if there was none. */
     @Nullable NodeConnection answeredOn;
 
     private Read(Watch watch, Payload request, long deadlineNanos) {
-      super(Kind.QUERY, watch.call.mode, request, deadlineNanos, false);
+      super(Kind.QUERY, watch.nextMode, request, deadlineNanos, false);
       this.watch = watch;
+      this.isRelease = watch.call.isCompleted();
     }
 
     @Override
@@ -85,6 +93,8 @@ final class WatchTracker {
       reading--;
       if (!watch.call.isCompleted()) {
         onReadEnded(watch, result, answeredOn);
+      } else if (!isRelease && result.orElse(Payload.EMPTY).equals(WatchProtocol.REGISTERED)) {
+        queued.add(watch);
       }
     }
   }
@@ -138,7 +148,7 @@ final class WatchTracker {
 
   /** Handles timeouts and lost connections, and starts the queued reads. */
   void dispatch(long now, Consumer<PendingCall> startRead, Consumer<NodeConnection> sendProbe) {
-    if (byDueTime.isEmpty()) {
+    if (byDueTime.isEmpty() && queued.isEmpty()) {
       return;
     }
     while (!byDueTime.isEmpty() && byDueTime.first().dueNanos - now <= 0) {
@@ -147,7 +157,7 @@ final class WatchTracker {
     for (NodeConnection link : List.copyOf(byConnection.keySet())) {
       boolean isDue = untilCheckNanos(link, now) <= 0;
       if (link.closed || (isDue && awaitsProbeReply(link))) {
-        List.copyOf(Objects.requireNonNull(byConnection.get(link))).forEach(this::wake);
+        List.copyOf(Objects.requireNonNull(byConnection.get(link))).forEach(this::reconfirm);
       } else if (isDue) {
         sendProbe.accept(link);
       }
@@ -155,9 +165,16 @@ final class WatchTracker {
     while (reading < MAX_CONCURRENT_READS && !queued.isEmpty()) {
       Watch watch = queued.iterator().next();
       queued.remove(watch);
+      long waitNanos = Math.max(0, watch.waitUntilNanos - now);
+      if (!watch.call.isCompleted()) {
+        watch.nextMode = waitNanos == 0 ? watch.call.mode : watch.nextMode;
+      } else if (closeReason == null && !byTopic.containsKey(watch.topic)) {
+        waitNanos = WatchProtocol.RELEASE_WAIT_NANOS;
+      } else {
+        continue;
+      }
       watch.notifiedWhileReading = false;
       reading++;
-      long waitNanos = Math.max(0, watch.waitUntilNanos - now);
       long maxWaitNanos = WatchProtocol.MAX_WAIT.toNanos();
       WatchProtocol.Request request =
           new WatchProtocol.Request(
@@ -209,13 +226,16 @@ final class WatchTracker {
       watch.registeredOn = Objects.requireNonNull(link);
       byConnection.computeIfAbsent(link, first -> new LinkedHashSet<>()).add(watch);
       watch.lastFailure = "the last read was not answered";
+      watch.nextMode = ReadMode.atLeast(done);
       if (watch.notifiedWhileReading) {
         wake(watch);
       }
     } else if (!(result instanceof Outcome.NotCommitted<Payload> refused)) {
       complete(watch, result);
-    } else if (refused.refusal() instanceof Refusal.TimedOut timeout) {
-      watch.lastFailure = timeout.detail();
+    } else if (refused.refusal() instanceof Refusal.TimedOut
+        || refused.refusal() instanceof Refusal.NotYet) {
+      watch.lastFailure = refused.refusal().toString();
+      watch.nextMode = watch.call.mode;
       queued.add(watch);
     } else {
       Refusal why =
@@ -228,23 +248,24 @@ final class WatchTracker {
     String topic = WatchProtocol.topicOf(notice);
     for (Watch watch : topic == null ? byDueTime : byTopic.getOrDefault(topic, Set.of())) {
       if (watch.registeredOn == null || watch.registeredOn == link) {
+        watch.nextMode = topic == null ? watch.call.mode : watch.nextMode;
         wake(watch);
       }
     }
   }
 
+  /** Wakes a watch whose node is in doubt, so that it looks for the leader again. */
+  private void reconfirm(Watch watch) {
+    watch.nextMode = watch.call.mode;
+    wake(watch);
+  }
+
   private void wake(Watch watch) {
     watch.notifiedWhileReading = true; // cleared when the next read starts
     if (watch.registeredOn != null) {
-      forgetRegistration(watch);
-      queued.add(watch);
-    }
-  }
-
-  private void forgetRegistration(Watch watch) {
-    if (watch.registeredOn != null) {
       removeFrom(byConnection, watch.registeredOn, watch);
       watch.registeredOn = null;
+      queued.add(watch);
     }
   }
 
@@ -264,7 +285,7 @@ final class WatchTracker {
     byDueTime.remove(watch);
     queued.remove(watch);
     removeFrom(byTopic, watch.topic, watch);
-    forgetRegistration(watch);
+    wake(watch); // queues the release, if the watch is registered
     watch.call.outcome = outcome;
     onCompleted.accept(watch.call);
   }

@@ -306,6 +306,9 @@ final class Leader implements Role {
       boolean waited = changes.waitsForCommit();
       state.commitAsLeader(quorumIndex);
       uncommitted.acknowledgeUpTo(quorumIndex);
+      if (quorumIndex == state.log.lastIndex()) { // otherwise a later commit follows soon
+        reads.announceCommit();
+      }
       if (waited) {
         advanceMembershipChange();
       }

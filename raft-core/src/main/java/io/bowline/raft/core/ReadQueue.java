@@ -36,6 +36,9 @@ final class ReadQueue {
    */
   private final Map<Long, FollowerRequest> followerRequests = new LinkedHashMap<>();
 
+  /** The request that was last answered for each follower that serves reads in this term. */
+  private final Map<Peer, Long> lastAnswered = new LinkedHashMap<>();
+
   private long lastFollowerTicket;
   private int count;
   private long newestRound;
@@ -72,8 +75,19 @@ final class ReadQueue {
   }
 
   void sendReadIndexReply(Peer member, long requestId, long index) {
+    lastAnswered.put(member, requestId);
     state.sendAfterTermAndVote(
         member, new Message.ReadIndexReply(state.self(), state.term(), requestId, index));
+  }
+
+  /**
+   * Sends the commit index to the followers that serve reads, so that their watches need not wait
+   * for a heartbeat. Repeating an answer with a higher index is safe (protocol.md rule 33).
+   */
+  void announceCommit() {
+    lastAnswered.keySet().removeIf(state.members::isRemoved);
+    lastAnswered.forEach(
+        (member, request) -> sendReadIndexReply(member, request, state.commitIndex()));
   }
 
   boolean isEmpty() {

@@ -166,7 +166,7 @@ public final class QueryType<Q, A> {
    *
    * @param topic returns the request's topic, on the caller's thread. A signal matches if the topic
    *     is a prefix of its key, so {@code ""} matches all. Only the first 256 characters count
-   * @param ready tests whether a reply ends the wait, on the thread that runs {@code apply}
+   * @param ready tests whether a reply ends the wait, on the thread that ran the handler
    */
   public QueryType<Q, A> waitingOn(Function<Q, String> topic, BiPredicate<Q, A> ready) {
     return new QueryType<>(name, requests, replies, new Waiting<>(topic, ready));
@@ -224,8 +224,7 @@ public final class QueryType<Q, A> {
    * read is also cancelled at its caller's timeout, and when its client disconnects. A node does
    * not know the timeout of a remote {@code ReadMode.atLeast} read, so that read has none there.
    *
-   * <p>A replica has at most 16 open views, and refuses further reads as {@code Overloaded}, which
-   * a client retries. {@code await} runs the handler between batches instead, like any other.
+   * <p>A replica has at most 16 open views. Further reads, and those of watches, wait for one.
    *
    * @param opener opens the view between batches, on the thread that runs {@code apply}, so it must
    *     be quick. Later commands must not change the view. Another thread uses and closes it. An

@@ -38,6 +38,9 @@ public final class WatchProtocol {
   /** The name of the limit in an {@code Overloaded} refusal. */
   public static final String LIMIT_NAME = "watches";
 
+  /** The wait that ends a registration. A node of an older release just repeats the query. */
+  public static final long RELEASE_WAIT_NANOS = 1;
+
   static final int MAX_TOPIC_CHARS = 256;
 
   private static final String QUERY_NAME = "$watch";

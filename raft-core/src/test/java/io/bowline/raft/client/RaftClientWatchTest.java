@@ -11,6 +11,7 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.watch.WatchProtocol;
 import java.time.Duration;
@@ -157,6 +158,56 @@ class RaftClientWatchTest extends RaftClientTestBase {
   }
 
   @Test
+  void onlyTheReadAfterANoticeOfItsTopicNeedsNoQuorum() {
+    outcomes.add(register("a"));
+
+    leader.reply(WatchProtocol.notice("a"));
+    assertThat(lastMode())
+        .isInstanceOfSatisfying(
+            ReadMode.AtLeast.class, mode -> assertThat(mode.index()).isEqualTo(9));
+
+    leader.reply(registered(leader.lastRequest()), WatchProtocol.NOTICE_FOR_ALL);
+    assertThat(lastMode()).isEqualTo(ReadMode.linearizable());
+
+    leader.reply(registered(leader.lastRequest()));
+    time.advance(WAIT);
+    assertThat(reads(leader)).isEqualTo(4);
+    assertThat(lastMode()).isEqualTo(ReadMode.linearizable());
+  }
+
+  private ReadMode lastMode() {
+    return ((ClientRequest.Query) leader.lastRequest()).mode();
+  }
+
+  @Test
+  void cancellingTheLastWatchOfATopicReleasesItOnce() {
+    CompletableFuture<Outcome<String>> first = register("a");
+    CompletableFuture<Outcome<String>> second = register("a");
+
+    first.cancel(false);
+    time.settle();
+    assertThat(reads(leader)).isEqualTo(2);
+
+    second.cancel(false);
+    time.settle();
+    assertThat(watchIn(leader.lastRequest()).waitNanos())
+        .isEqualTo(WatchProtocol.RELEASE_WAIT_NANOS);
+    leader.reply(WatchProtocol.notice("a"), registered(leader.lastRequest()));
+    assertThat(reads(leader)).isEqualTo(3);
+  }
+
+  @Test
+  void watchThatIsCancelledDuringItsReadIsReleasedAfterTheReply() {
+    client.await(GET, "a", WAIT).cancel(false);
+    time.settle();
+
+    leader.reply(registered(leader.lastRequest()));
+
+    assertThat(watchIn(leader.lastRequest()).waitNanos())
+        .isEqualTo(WatchProtocol.RELEASE_WAIT_NANOS);
+  }
+
+  @Test
   void cancelledWatchIsForgottenAndCloseEndsTheOthers() {
     register("a").cancel(false);
     CompletableFuture<Outcome<String>> watch = register("b");
@@ -166,7 +217,7 @@ class RaftClientWatchTest extends RaftClientTestBase {
     CompletableFuture<Outcome<String>> late = client.await(GET, "c", WAIT);
     time.settle();
 
-    assertThat(reads(leader)).isEqualTo(2);
+    assertThat(reads(leader)).as("two first reads and one release").isEqualTo(3);
     assertThat(List.of(refusal(watch), refusal(late))).hasOnlyElementsOfType(Refusal.Closed.class);
   }
 

@@ -9,6 +9,7 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.Spent;
@@ -33,7 +34,8 @@ class SimulatedWatchTest {
               (request, count) -> count > Long.parseLong(request.substring(2)));
 
   private static final QueryType<String, Long> COUNT =
-      QueryType.of("count", Codec.utf8(), Codec.int64());
+      QueryType.of("count", Codec.utf8(), Codec.int64())
+          .waitingOn(key -> key, (key, count) -> count > 0);
 
   private enum Bug {
     NONE,
@@ -86,7 +88,8 @@ class SimulatedWatchTest {
     return ServiceUnderTest.of(() -> new Counters(bug), Codec.utf8(), Codec.int64())
         .asking(random -> random.nextBoolean() ? "a" : "b")
         .reading(COUNT, random -> "a")
-        .watching(CHANGED, random -> "b 0", (request, count) -> "b " + count);
+        .watching(CHANGED, random -> "b 0", (request, count) -> "b " + count)
+        .watching(COUNT, random -> "a", (key, count) -> key);
   }
 
   private static RunReport run(Bug bug) {
@@ -111,6 +114,41 @@ class SimulatedWatchTest {
     assertThat(counters.outcomeOf(local).orElseThrow()).isEqualTo(1);
     assertThat(other).isNotDone();
     assertThat(counters.read(COUNT, "a")).isEqualTo(1);
+  }
+
+  @Test
+  void watchOnAFollowerDoesNotWaitForAHeartbeat() {
+    SimulatedService<String, Long> counters = cluster.serve(service(Bug.NONE));
+    cluster.leader();
+    for (int seen = 0; seen < 5; seen++) {
+      var watch = counters.at(cluster.followers().get(0)).await(CHANGED, "a " + seen, WAIT);
+      cluster.letPass(SECOND.plusMillis(17L * seen));
+
+      counters.write("a");
+      cluster.letPass(Duration.ofMillis(10));
+
+      assertThat(watch).isDone();
+    }
+  }
+
+  @Test
+  void restartedMemberAppliesItsStoredCommitIndexWithoutALeader() {
+    SimulatedService<String, Long> counters = cluster.serve(service(Bug.NONE));
+    for (int i = 0; i < 5; i++) {
+      counters.write("a");
+      cluster.letPass(SECOND);
+    }
+    var seen = (Outcome.Committed<Long>) counters.tryToRead(COUNT, "a", ReadMode.linearizable());
+    NodeId leader = cluster.leader();
+    cluster.followers().forEach(cluster::crash);
+    cluster.crash(leader);
+
+    cluster.restart(leader);
+    cluster.letPass(SECOND);
+
+    // Only a later write records that the last one is committed.
+    ReadMode any = new ReadMode.AtLeast(seen.founding(), 0);
+    assertThat(counters.at(leader).tryToRead(COUNT, "a", any).orElseThrow()).isEqualTo(4);
   }
 
   @Test

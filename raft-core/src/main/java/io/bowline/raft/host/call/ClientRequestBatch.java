@@ -24,6 +24,7 @@ import io.bowline.raft.watch.WatchProtocol;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -37,17 +38,14 @@ import org.jspecify.annotations.Nullable;
 public final class ClientRequestBatch {
   /** The step that needs the application's codecs. */
   public interface Decoder {
-    /** Answers a client's encoded query, typed or not, and returns the encoded reply. */
-    byte[] answerEncoded(Payload request) throws Exception;
-
-    /** Returns the call that answers a query on a view, or null if its handler needs none. */
-    @Nullable ViewCall<?, byte[]> viewCall(Payload request);
+    /**
+     * Returns the call that answers an encoded query, typed or not. It yields {@link
+     * WatchProtocol#REGISTERED} if the watch must wait.
+     */
+    Callable<Payload> prepare(Payload query, WatchProtocol.@Nullable Request watch);
 
     /** Whether an encoded query is the request of a watch. */
     boolean isWatch(Payload request);
-
-    /** Returns the encoded reply to a watch, or null if the watch must wait. */
-    byte @Nullable [] answerIfReady(WatchProtocol.Request watch) throws Exception;
   }
 
   /** The settings of the group that bound a request. */
@@ -275,21 +273,40 @@ public final class ClientRequestBatch {
    */
   private final class RemoteQuery extends Query {
     private final long id;
-    private final Payload query;
     private final long timeoutNanos;
-    private final @Nullable ViewCall<?, byte[]> view;
+    private final WatchProtocol.@Nullable Request watch;
+    private final Callable<Payload> call;
+
+    /** Whether the topic was registered for this read alone, before its handler ran on a view. */
+    private boolean ownsRegistration;
+
+    private @Nullable Refusal notRegistered;
 
     RemoteQuery(ClientRequest.Query request) {
       super(request.mode(), request.query().length(), startDeadline(request), replies);
       this.id = request.id();
-      this.query = request.query();
       this.timeoutNanos = request.timeoutNanos();
-      this.view = decoder.viewCall(query);
+      this.isWatch = decoder.isWatch(request.query());
+      this.watch = isWatch ? WatchProtocol.decode(request.query()) : null;
+      this.call = decoder.prepare(watch == null ? request.query() : watch.query(), watch);
     }
 
     @Override
     protected @Nullable ViewCall<?, ?> view() {
-      return view;
+      return call instanceof ViewCall<?, ?> view ? view : null;
+    }
+
+    @Override
+    protected void onStarted() {
+      // Commands are applied while a handler runs on a view, and their signals must not be missed.
+      if (watch != null && watch.waitNanos() > 0 && view() != null) {
+        ownsRegistration = !runtime.watches().isRegistered(replies.connection(), watch.topic());
+        notRegistered = register(watch);
+      }
+    }
+
+    private @Nullable Refusal register(WatchProtocol.Request watch) {
+      return runtime.watches().register(group, replies, watch.topic(), watch.waitNanos());
     }
 
     @Override
@@ -307,11 +324,7 @@ public final class ClientRequestBatch {
         if (bufferFull != null) {
           return refusal(bufferFull);
         }
-        if (decoder.isWatch(query)) {
-          return answerOrRegister(lastApplied);
-        }
-        byte[] reply = view == null ? decoder.answerEncoded(query) : view.call();
-        return answer(Payload.of(reply), lastApplied);
+        return isWatch ? answerOrRegister(lastApplied) : answer(call.call(), lastApplied);
       } catch (Exception | Error e) {
         Refusal why = UserCodeRefusals.queryFailure(runtime, e);
         // After Unconfirmed, a client goes to the leader, which may be this damaged replica.
@@ -323,16 +336,20 @@ public final class ClientRequestBatch {
     }
 
     private Answer answerOrRegister(long lastApplied) throws Exception {
-      WatchProtocol.Request watch = WatchProtocol.decode(query);
       if (watch == null) {
         return refusal(new Refusal.Invalid("the request of the watch is malformed"));
+      } else if (watch.waitNanos() == WatchProtocol.RELEASE_WAIT_NANOS) {
+        runtime.watches().release(replies.connection(), watch.topic());
+        return answer(WatchProtocol.REGISTERED, lastApplied);
       }
-      byte[] reply = decoder.answerIfReady(watch);
-      if (reply != null) {
-        return answer(Payload.of(reply), lastApplied);
+      Payload reply = call.call();
+      Refusal why = null;
+      if (reply.equals(WatchProtocol.REGISTERED)) {
+        why = view() == null ? register(watch) : notRegistered;
+      } else if (ownsRegistration) {
+        runtime.watches().release(replies.connection(), watch.topic());
       }
-      Refusal why = runtime.watches().register(group, replies, watch.topic(), watch.waitNanos());
-      return why == null ? answer(WatchProtocol.REGISTERED, lastApplied) : refusal(why);
+      return why == null ? answer(reply, lastApplied) : refusal(why);
     }
 
     private Answer answer(Payload reply, long index) {

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A read from a caller in this process. Its outcome completes a future. */
-public final class LocalQuery<R> extends Query {
+public class LocalQuery<R> extends Query {
   private final NodeRuntime runtime;
   private final Callable<R> query;
   private final CompletableFuture<Outcome<R>> outcome = new CompletableFuture<>();

@@ -7,8 +7,10 @@ import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -16,16 +18,16 @@ import org.jspecify.annotations.Nullable;
  * A pending {@code RaftNode.await} call. It repeats a read until the reply is ready or the wait is
  * over. Between reads it waits for a notice, or for a short delay after a temporary refusal.
  *
+ * <p>The first and the last read are linearizable. A read after a notice needs no quorum, because
+ * any state since the first read is recent enough for this call.
+ *
  * <p>Thread-safe. At most one read is in progress.
  */
 public final class LocalWatch<A> {
-  /** The result of one read. Without a reply or a refusal, the topic was registered. */
-  private record Attempt<A>(@Nullable A reply, @Nullable Refusal refusal) {}
-
   private final NodeRuntime runtime;
   private final NodeEnvironment environment;
   private final ClientRequestBatch.Limits limits;
-  private final Callable<A> query;
+  private final Function<Function<A, Optional<A>>, Callable<Optional<A>>> query;
   private final Predicate<A> isReady;
   private final CompletableFuture<Outcome<A>> outcome = new CompletableFuture<>();
 
@@ -35,16 +37,21 @@ public final class LocalWatch<A> {
   private String topic = "";
   private long waitUntilNanos;
 
+  // Confined to the read in progress.
+  private ReadMode nextMode = ReadMode.anyMember();
+  private @Nullable Refusal notRegistered;
+
   // Guarded by this.
   private boolean reading = true;
   private boolean wokenWhileReading;
   private Runnable cancelTimer = () -> {};
 
+  /** {@code query} returns the call for one read, given a filter to pass the reply through. */
   public LocalWatch(
       NodeRuntime runtime,
       NodeEnvironment environment,
       ClientRequestBatch.Limits limits,
-      Callable<A> query,
+      Function<Function<A, Optional<A>>, Callable<Optional<A>>> query,
       Predicate<A> isReady) {
     this.runtime = runtime;
     this.environment = environment;
@@ -84,9 +91,19 @@ public final class LocalWatch<A> {
 
   private void read() {
     long timeout = limits.proposalTimeout().toNanos() + Math.min(0, waitLeftNanos());
-    LocalQuery<Attempt<A>> read =
-        new LocalQuery<>(
-            runtime, this::queryOrRegister, ReadMode.anyMember(), environment.nanoTime() + timeout);
+    boolean isLinearizable = waitLeftNanos() <= 0 || nextMode instanceof ReadMode.AnyMember;
+    ReadMode mode = isLinearizable ? ReadMode.anyMember() : nextMode;
+    nextMode = ReadMode.anyMember();
+    Predicate<A> ends = reply -> (isLinearizable && waitLeftNanos() <= 0) || isReady.test(reply);
+    Callable<Optional<A>> call = query.apply(reply -> Optional.of(reply).filter(ends));
+    LocalQuery<Optional<A>> read =
+        new LocalQuery<>(runtime, call, mode, environment.nanoTime() + timeout) {
+          @Override
+          protected void onStarted() {
+            notRegistered = runtime.watches().registerLocal(wake, topic, waitLeftNanos());
+          }
+        };
+    read.isWatch = true;
     var unused = read.outcome().thenAccept(this::onRead);
     Refusal refusal = runtime.read(List.of(read), false);
     if (refusal != null) {
@@ -94,28 +111,19 @@ public final class LocalWatch<A> {
     }
   }
 
-  /** Runs on the apply stage. */
-  private Attempt<A> queryOrRegister() throws Exception {
-    A reply = query.call();
-    long left = waitLeftNanos();
-    return left <= 0 || isReady.test(reply)
-        ? new Attempt<>(reply, null)
-        : new Attempt<>(null, runtime.watches().registerLocal(wake, topic, left));
-  }
-
-  private void onRead(Outcome<Attempt<A>> read) {
-    if (read instanceof Outcome.Committed<Attempt<A>> done) {
-      A reply = done.reply().reply();
-      Refusal refusal = done.reply().refusal();
-      if (reply != null) {
-        finish(new Outcome.Committed<>(done.founding(), done.index(), reply));
+  private void onRead(Outcome<Optional<A>> read) {
+    if (read instanceof Outcome.Committed<Optional<A>> done) {
+      Refusal refusal = notRegistered;
+      if (done.reply().isPresent()) {
+        finish(done.map(Optional::get));
       } else if (refusal == null) {
+        nextMode = ReadMode.atLeast(done);
         sleep(waitLeftNanos());
       } else {
         runtime.refusals().count(refusal);
         onRefused(refusal);
       }
-    } else if (read instanceof Outcome.NotCommitted<Attempt<A>> refused) {
+    } else if (read instanceof Outcome.NotCommitted<Optional<A>> refused) {
       onRefused(refused.refusal());
     }
   }

@@ -28,6 +28,7 @@ import io.bowline.raft.runtime.request.ViewReads;
 import io.bowline.raft.runtime.request.WaitingReads;
 import io.bowline.raft.runtime.request.WatchRegistry;
 import io.bowline.raft.storage.RaftStorage;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -119,8 +120,9 @@ public final class ApplyPipeline extends Actor {
     this.delayEstimator = admission.delayEstimator();
     this.monitor = monitor;
     this.outcomes = new CompletionBatch(admission);
-    this.views = new ViewReads(environment, admission);
-    this.watches = new WatchRegistry(environment, metrics);
+    this.views =
+        new ViewReads(environment, admission, () -> read(new WaitingReads.Ready(List.of(), 0)));
+    this.watches = new WatchRegistry(environment, metrics, admission.hostWatches);
     this.reads = new WaitingReads(environment, delayEstimator, outcomes, views);
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
     this.onApplied = onApplied;

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Shared by all stages. The counters are atomic and updated per batch.
  */
 public final class AdmissionControl {
+  public final AtomicInteger hostWatches;
   private final RuntimeConfig config;
   private final LongSupplier clock;
   private final ApplyDelayEstimator delayEstimator;
@@ -35,6 +36,7 @@ public final class AdmissionControl {
   }
 
   public AdmissionControl(RuntimeConfig config, PendingRequestBudget host, LongSupplier clock) {
+    this.hostWatches = host.watches;
     this.hostBudget = host.openAccount();
     this.config = config;
     this.clock = clock;

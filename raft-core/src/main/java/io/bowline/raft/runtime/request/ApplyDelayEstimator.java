@@ -62,6 +62,9 @@ public final class ApplyDelayEstimator {
   /** When the oldest read that is ready but unanswered was queued, or {@link #NOT_BUSY}. */
   private volatile long oldestReadQueuedAt = NOT_BUSY;
 
+  /** The ready reads of watches. Other reads overtake them, so they add little to the wait. */
+  volatile int queuedWatchReads;
+
   ApplyDelayEstimator(long maxWaitNanos) {
     this.maxWaitNanos = maxWaitNanos;
   }
@@ -123,7 +126,7 @@ public final class ApplyDelayEstimator {
     long backlog = Math.max(proposals, target - applied);
     double wait =
         Math.min(entries.estimateNanos(backlog), batchCost.estimateNanos(backlog))
-            + queries.estimateNanos(reads);
+            + queries.estimateNanos(Math.max(0, reads - queuedWatchReads));
     long since = busySince;
     if (since != NOT_BUSY) {
       wait += nowNanos - since;

@@ -98,6 +98,7 @@ public final class CompletionBatch {
       settle(query);
       return 0;
     }
+    query.onStarted();
     Query.Answer answer = query.run(lastApplied);
     finish(query, answer.delivery());
     settle(query);

@@ -18,6 +18,9 @@ public final class PendingRequestBudget {
   /** Estimated heap size of a request, in addition to its payload. */
   static final int REQUEST_BYTES = 256;
 
+  /** Counts the registrations in the {@link WatchRegistry} of every group. */
+  final AtomicInteger watches = new AtomicInteger();
+
   private final long maxBytes;
   private final AtomicLong usedBytes = new AtomicLong();
   private final AtomicInteger accounts = new AtomicInteger();

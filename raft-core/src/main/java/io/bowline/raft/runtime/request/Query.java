@@ -19,6 +19,12 @@ public abstract non-sealed class Query extends PendingRequest {
   public final ReadMode mode;
   private final int queryBytes;
 
+  /** Whether this read belongs to a watch. Set before it is queued. */
+  public boolean isWatch;
+
+  /** When the Raft stage passed this read to the apply stage. */
+  long queuedAtNanos;
+
   /**
    * Creates a query that expires at the deadline, on the environment's clock. {@code replies} works
    * as in {@link Proposal}. {@code queryBytes} is 0 if the size is unknown.
@@ -41,6 +47,9 @@ public abstract non-sealed class Query extends PendingRequest {
    * errors.
    */
   protected abstract Answer run(long lastApplied);
+
+  /** Called on the apply stage before {@link #run}, at the state that the query will see. */
+  protected void onStarted() {}
 
   /** The call that {@link #run} makes if the handler needs a point-in-time view, otherwise null. */
   protected @Nullable ViewCall<?, ?> view() {

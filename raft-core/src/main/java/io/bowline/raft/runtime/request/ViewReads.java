@@ -6,6 +6,7 @@ import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -13,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Runs the reads whose handlers use a point-in-time view, so that they do not hold up writes.
  *
  * <ol>
- *   <li>The apply stage opens the view where it would have run the query. The view therefore shows
- *       the state that the read mode requires.
+ *   <li>The apply stage opens the view once the read's index is applied and fewer than 16 views are
+ *       open. The view therefore shows at least the state that the read mode requires.
  *   <li>The {@code READ} executor calls the handler, unless the read is cancelled by then.
  *   <li>The same task closes the view, delivers the result and releases the admission capacity.
  * </ol>
@@ -33,6 +34,10 @@ public final class ViewReads {
 
   private final GuardedEnvironment environment;
   private final AdmissionControl admission;
+  private final Runnable onViewClosed;
+
+  /** The reads that wait for a view. Confined to the apply stage. */
+  final FairReadQueue waiting = new FairReadQueue();
 
   /** The reads whose views are not closed yet. Guarded by this. */
   private final List<Read> open = new ArrayList<>(0);
@@ -42,21 +47,26 @@ public final class ViewReads {
 
   private volatile boolean draining;
 
-  public ViewReads(GuardedEnvironment environment, AdmissionControl admission) {
+  public ViewReads(
+      GuardedEnvironment environment, AdmissionControl admission, Runnable onViewClosed) {
     this.environment = environment;
     this.admission = admission;
+    this.onViewClosed = onViewClosed;
   }
 
-  /** Opens the query's view at the applied index, and queues the handler. On the apply stage. */
-  void start(Query query, ViewCall<?, ?> call, long lastApplied, CompletionBatch outcomes) {
-    int count = openViews();
-    if (count == MAX_OPEN_VIEWS) {
-      outcomes.refuseAndSettle(query, new Refusal.Overloaded("open views", MAX_OPEN_VIEWS, count));
-    } else if (!query.tryStart()) {
-      outcomes.settle(query);
-    } else {
-      Read read = new Read(query, call, lastApplied);
-      call.open(read::isCancelled);
+  /** Opens views for waiting reads, and queues their handlers. On the apply stage. */
+  void startWaiting(long lastApplied, CompletionBatch outcomes) {
+    for (int free = MAX_OPEN_VIEWS - openViews(); free > 0 && !waiting.isEmpty(); ) {
+      Query query = waiting.remove();
+      if (!query.tryStart()) {
+        outcomes.settle(query);
+        continue;
+      }
+      free--;
+      Read read = new Read(query, Objects.requireNonNull(query.view()), lastApplied);
+      query.onStarted();
+      read.call.open(read::isCancelled);
+      UserCodeGuard.clearInterrupt("the state machine's query");
       synchronized (this) {
         open.add(read);
       }
@@ -153,6 +163,7 @@ public final class ViewReads {
         outcomes.settle(query);
         outcomes.deliver(environment.executor(Stage.CALLBACK));
       } finally {
+        onViewClosed.run();
         unblocked.forEach(Runnable::run);
       }
     }

@@ -3,12 +3,12 @@ package io.bowline.raft.runtime.request;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.ArrayDeque;
-import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Queues confirmed reads until their index is applied (thesis §6.4), and answers them in order.
- * Each iteration is bounded by count, bytes and time, so that reads cannot starve writes.
+ * Queues confirmed reads until their index is applied (thesis §6.4), and then answers them. Each
+ * iteration is bounded by count, bytes and time, so that reads cannot starve writes.
  *
  * <p>The Raft stage adds reads; the apply stage owns the rest.
  */
@@ -23,17 +23,13 @@ public final class WaitingReads {
 
   private static final long MAX_BYTES_PER_ITERATION = 1 << 20;
 
-  /** The unanswered reads of a batch that shares one read index. */
-  public static final class Ready {
-    private final Iterator<? extends Query> queries;
-    private final long index;
-    private long queuedAtNanos;
+  /**
+   * Ends an iteration early if only watches are left, so that new commands and reads get a turn.
+   */
+  private static final int MAX_WATCH_READS_PER_ITERATION = 64;
 
-    public Ready(Iterable<? extends Query> queries, long index) {
-      this.queries = queries.iterator();
-      this.index = index;
-    }
-  }
+  /** A batch of reads that share one read index. */
+  public record Ready(List<? extends Query> queries, long index) {}
 
   private final NodeEnvironment environment;
   private final ApplyDelayEstimator delayEstimator;
@@ -42,8 +38,9 @@ public final class WaitingReads {
   private final ConcurrentLinkedQueue<Ready> incoming = new ConcurrentLinkedQueue<>();
   private volatile boolean hasMoreReady;
 
-  /** Confined to the apply stage. */
+  // The batches whose index is not applied yet, and the reads whose index is.
   private final ArrayDeque<Ready> waiting = new ArrayDeque<>();
+  private final FairReadQueue due = new FairReadQueue();
 
   public WaitingReads(
       NodeEnvironment environment,
@@ -58,7 +55,8 @@ public final class WaitingReads {
 
   /** Queues a batch of reads. Thread-safe. */
   public void add(Ready ready) {
-    ready.queuedAtNanos = environment.nanoTime();
+    long now = environment.nanoTime();
+    ready.queries.forEach(query -> query.queuedAtNanos = now);
     incoming.add(ready);
   }
 
@@ -71,7 +69,7 @@ public final class WaitingReads {
 
   /** Asks for another iteration if reads wait, because no entry may follow the snapshot. */
   public void onRestored() {
-    hasMoreReady = !waiting.isEmpty();
+    hasMoreReady = !waiting.isEmpty() || !due.isEmpty();
   }
 
   /** Moves newly added reads to the apply stage's own queue. */
@@ -81,25 +79,27 @@ public final class WaitingReads {
     }
   }
 
-  /** Answers reads whose index is applied, up to the limits of one iteration. */
+  /** Answers reads up to the limits of one iteration, or none if the index is negative. */
   public void answer(long lastApplied) {
     hasMoreReady = false;
-    if (isNextReady(lastApplied)) {
-      long started = environment.nanoTime();
-      delayEstimator.onCallStarted(started);
-      int answered = answer(lastApplied, started);
-      delayEstimator.onQueriesAnswered(answered, environment.nanoTime());
-      if (hasMoreReady) {
-        delayEstimator.onReadsLeftWaiting(waiting.element().queuedAtNanos);
-      } else {
-        delayEstimator.onNoReadsWaiting();
-      }
+    while (!waiting.isEmpty() && waiting.element().index <= lastApplied) {
+      waiting.remove().queries.forEach(due::add);
     }
-  }
-
-  private boolean isNextReady(long lastApplied) {
-    Ready next = waiting.peek();
-    return next != null && next.index <= lastApplied;
+    if (lastApplied < 0 || (due.isEmpty() && views.waiting.isEmpty())) {
+      return;
+    }
+    long started = environment.nanoTime();
+    delayEstimator.onCallStarted(started);
+    int answered = answer(lastApplied, started);
+    views.startWaiting(lastApplied, outcomes);
+    delayEstimator.onQueriesAnswered(answered, environment.nanoTime());
+    delayEstimator.queuedWatchReads = due.watches.size();
+    hasMoreReady = !due.isEmpty();
+    if (due.others.isEmpty()) {
+      delayEstimator.onNoReadsWaiting();
+    } else {
+      delayEstimator.onReadsLeftWaiting(due.others.element().queuedAtNanos);
+    }
   }
 
   /**
@@ -111,30 +111,24 @@ public final class WaitingReads {
     int answered = 0;
     int nextClockCheck = 1;
     long bytes = 0;
-    while (isNextReady(lastApplied)) {
-      Ready ready = waiting.element();
-      while (ready.queries.hasNext()) {
-        boolean limitReached =
-            answered == MAX_READS_PER_ITERATION || bytes > MAX_BYTES_PER_ITERATION;
-        if (answered == nextClockCheck) {
-          nextClockCheck += Math.min(nextClockCheck, MAX_READS_PER_CLOCK_CHECK);
-          limitReached |= ApplyDelayEstimator.isTimeSliceOver(startedNanos, environment.nanoTime());
-        }
-        if (limitReached) {
-          hasMoreReady = true;
-          return answered;
-        }
-        Query query = ready.queries.next();
-        ViewCall<?, ?> view = query.view();
-        if (view == null) {
-          bytes += outcomes.answer(query, lastApplied);
-        } else {
-          views.start(query, view, lastApplied, outcomes);
-        }
-        UserCodeGuard.clearInterrupt("the state machine's query");
-        answered++;
+    while (!due.isEmpty()) {
+      int limit = due.others.isEmpty() ? MAX_WATCH_READS_PER_ITERATION : MAX_READS_PER_ITERATION;
+      boolean limitReached = answered >= limit || bytes > MAX_BYTES_PER_ITERATION;
+      if (answered == nextClockCheck) {
+        nextClockCheck += Math.min(nextClockCheck, MAX_READS_PER_CLOCK_CHECK);
+        limitReached |= ApplyDelayEstimator.isTimeSliceOver(startedNanos, environment.nanoTime());
       }
-      waiting.remove();
+      if (limitReached) {
+        break;
+      }
+      Query query = due.remove();
+      if (query.view() == null) {
+        bytes += outcomes.answer(query, lastApplied);
+        UserCodeGuard.clearInterrupt("the state machine's query");
+      } else {
+        views.waiting.add(query);
+      }
+      answered++;
     }
     return answered;
   }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Remembers the topics that watchers wait on, and notifies them when a matching key is signalled.
  *
  * <p>A <em>registration</em> is a topic of one subscriber, which is a client connection or a local
- * watch. The apply stage adds it right after the query that was not ready, so no signal can fall
- * between the two. Invariant: a registration ends with a notice, unless its subscriber is gone.
- * Notices are only hints, so an extra one costs a read and does no harm.
+ * watch. The apply stage adds it at the state that the query sees, so no signal can fall between
+ * the two. Invariant: a registration ends with a notice, unless its subscriber is gone. Notices are
+ * only hints, so an extra one costs a read and does no harm.
  *
  * <p>All registrations end when signals might be missed: after a restore, and when the node stops
  * serving. Clients cannot register until it serves again, so they move to another member.
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WatchRegistry {
   static final int MAX_REGISTRATIONS = 65_536;
+  static final int MAX_HOST_REGISTRATIONS = 262_144;
 
   /** How often registrations are checked for expiry, while there are any. */
   static final long SWEEP_NANOS = 10_000_000_000L;
@@ -58,6 +60,7 @@ public final class WatchRegistry {
 
   private final NodeEnvironment environment;
   private final NodeMetrics metrics;
+  private final AtomicInteger hostSize;
 
   /** This registry until it closes. A connection may outlive the node, and must not retain it. */
   private final AtomicReference<@Nullable WatchRegistry> whileOpen = new AtomicReference<>(this);
@@ -83,9 +86,10 @@ public final class WatchRegistry {
   /** Whether {@link #flush} has notices to send or a new size to publish. */
   private volatile boolean changed;
 
-  public WatchRegistry(NodeEnvironment environment, NodeMetrics metrics) {
+  public WatchRegistry(NodeEnvironment environment, NodeMetrics metrics, AtomicInteger hostSize) {
     this.environment = environment;
     this.metrics = metrics;
+    this.hostSize = hostSize;
   }
 
   // ---- registering
@@ -150,8 +154,12 @@ public final class WatchRegistry {
       subscriber = new Subscriber(key, notifier);
     }
     if (!subscriber.expiries.containsKey(topic)) {
-      if (size == MAX_REGISTRATIONS) {
+      // Local watches may exceed the totals, so that clients cannot lock out the node's own code.
+      int reserve = localWatches.contains(key) ? WatchProtocol.MAX_WATCHES_PER_CALLER : 0;
+      if (size >= MAX_REGISTRATIONS + reserve) {
         return overloaded(MAX_REGISTRATIONS);
+      } else if (hostSize.get() >= MAX_HOST_REGISTRATIONS + reserve) {
+        return overloaded(MAX_HOST_REGISTRATIONS);
       } else if (subscriber.expiries.size() == WatchProtocol.MAX_WATCHES_PER_CALLER) {
         return overloaded(WatchProtocol.MAX_WATCHES_PER_CALLER);
       }
@@ -176,7 +184,23 @@ public final class WatchRegistry {
   @SuppressWarnings("NonAtomicVolatileUpdate") // The caller holds the lock.
   private void resize(int delta) {
     size += delta;
+    hostSize.addAndGet(delta);
     changed = true;
+  }
+
+  public synchronized boolean isRegistered(Greetings connection, String topic) {
+    Subscriber subscriber = subscribers.get(connection);
+    return subscriber != null && subscriber.expiries.containsKey(topic);
+  }
+
+  /** Ends a client's registration. The notice makes any watch that still needs it read again. */
+  public void release(Greetings connection, String topic) {
+    synchronized (this) {
+      if (isRegistered(connection, topic)) {
+        end(Objects.requireNonNull(subscribers.get(connection)), topic);
+      }
+    }
+    flush();
   }
 
   /** Forgets a closed connection or a finished local watch. */

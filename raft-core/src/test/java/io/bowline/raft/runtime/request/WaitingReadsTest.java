@@ -29,10 +29,12 @@ class WaitingReadsTest {
           estimator,
           new CompletionBatch(admission),
           new ViewReads(
-              new GuardedEnvironment(environment, GroupId.of("g"), NodeId.of("a")), admission));
+              new GuardedEnvironment(environment, GroupId.of("g"), NodeId.of("a")),
+              admission,
+              () -> {}));
   private int answered;
 
-  private void add(int count, long millis, int bytes) {
+  private List<Query> add(int count, long millis, int bytes) {
     List<Query> queries = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       queries.add(
@@ -52,6 +54,7 @@ class WaitingReadsTest {
     }
     reads.add(new WaitingReads.Ready(queries, 5));
     reads.drainIncoming();
+    return queries;
   }
 
   @ParameterizedTest
@@ -68,6 +71,19 @@ class WaitingReadsTest {
     reads.answer(5);
     assertThat(answered).isEqualTo(share + 1);
     assertThat(reads.hasWork()).isFalse();
+  }
+
+  @Test
+  void readsOfWatchesNeitherDelayNorCrowdOutOtherReads() {
+    add(10_000, 1, 0).forEach(query -> query.isWatch = true);
+    Query other = add(1, 1, 0).get(0);
+
+    reads.answer(5);
+
+    assertThat(other.isCompleted()).isTrue();
+    assertThat(answered).isEqualTo(64);
+    assertThat(estimator.checkBacklog(0, 10_001 - 64, environment.nanoTime())).isNull();
+    assertThat(reads.hasWork()).isTrue();
   }
 
   @Test

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -29,10 +30,12 @@ class WatchRegistryTest {
   private static final long WAIT_NANOS = 60 * ManualEnvironment.SECOND;
 
   private final ManualEnvironment environment = new ManualEnvironment();
+  private final AtomicInteger hostSize = new AtomicInteger();
   private final WatchRegistry registry =
       new WatchRegistry(
           environment,
-          new NodeMetrics(null, new UserCodeGuard(environment, GROUP, NodeId.of("n1"))));
+          new NodeMetrics(null, new UserCodeGuard(environment, GROUP, NodeId.of("n1"))),
+          hostSize);
   private final Client client = new Client();
 
   WatchRegistryTest() {
@@ -126,6 +129,24 @@ class WatchRegistryTest {
     environment.advance(WatchRegistry.SWEEP_NANOS);
     assertThat(client.notices).containsExactly("a");
     assertThat(environment.timers()).isZero();
+  }
+
+  @Test
+  void hostLimitCountsOtherGroupsAndLeavesRoomForLocalWatches() {
+    hostSize.set(WatchRegistry.MAX_HOST_REGISTRATIONS - 1);
+    assertThat(client.register("a")).isNull();
+    assertThat(client.register("b")).isInstanceOf(Refusal.Overloaded.class);
+
+    registry.release(client.greetings, "a");
+    assertThat(client.notices).containsExactly("a");
+    assertThat(client.register("b")).isNull();
+
+    Runnable local = () -> {};
+    assertThat(registry.admitLocal(local)).isNull();
+    assertThat(registry.registerLocal(local, "c", WAIT_NANOS)).isNull();
+
+    registry.close();
+    assertThat(hostSize).hasValue(WatchRegistry.MAX_HOST_REGISTRATIONS - 1);
   }
 
   @Test

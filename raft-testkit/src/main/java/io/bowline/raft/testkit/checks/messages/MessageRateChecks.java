@@ -6,6 +6,7 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that nodes do not flood the network: every reply must answer a request, and a leader must
@@ -26,6 +27,7 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
   // The matrices are indexed by sender, then receiver.
   private final long[][] repliesOwed;
   private final long[][] lastHeartbeatAt;
+  private final Message.@Nullable ReadIndexReply[][] lastReadIndex;
 
   /** Heartbeats sent before they were due, since the leader last received a heartbeat reply. */
   private final int[][] earlyHeartbeats;
@@ -40,6 +42,7 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
     this.settings = settings;
     int nodes = settings.length;
     this.repliesOwed = new long[nodes][nodes];
+    this.lastReadIndex = new Message.ReadIndexReply[nodes][nodes];
     this.lastHeartbeatAt = new long[nodes][nodes];
     this.earlyHeartbeats = new int[nodes][nodes];
     this.heartbeatTerm = new long[nodes];
@@ -68,6 +71,13 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
         isRequest(message)
             || message instanceof Message.StateLostReply
             || message instanceof Message.TimeoutNow;
+    if (message instanceof Message.ReadIndexReply reply) {
+      // The last answer may be repeated once for each higher commit index (protocol.md rule 33).
+      Message.ReadIndexReply last = lastReadIndex[from][to];
+      unsolicited =
+          last != null && last.question() == reply.question() && last.index() < reply.index();
+      lastReadIndex[from][to] = reply;
+    }
     if (message instanceof Message.Heartbeat) {
       checkHeartbeat(from, to, message.term());
     } else if (!unsolicited && --repliesOwed[from][to] < 0) {

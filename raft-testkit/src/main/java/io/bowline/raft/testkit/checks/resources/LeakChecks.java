@@ -81,11 +81,12 @@ public record LeakChecks(
 
   /**
    * Counters that may be nonzero on an idle node, because they hold running totals or the number of
-   * scheduled timers or open groups.
+   * scheduled timers, open groups or watch registrations, which may last until they expire.
    */
   private static final Set<String> TOTALS =
       Set.of(
           "AdmissionControl.dropped",
+          "AdmissionControl.hostWatches",
           "CacheBudget.activeGroups",
           "CallbackExecutor.begun",
           "ClientLoop.signals",
@@ -98,7 +99,9 @@ public record LeakChecks(
           "LiveRecordIndex.liveBytes",
           "LogIndexLimiter.writes",
           "PendingRequestBudget.accounts",
-          "SegmentCleaner.retries");
+          "PendingRequestBudget.watches",
+          "SegmentCleaner.retries",
+          "WatchRegistry.hostSize");
 
   /** Non-atomic counters of pending work, which must be zero when idle. */
   public static final List<String> PENDING_COUNTERS =

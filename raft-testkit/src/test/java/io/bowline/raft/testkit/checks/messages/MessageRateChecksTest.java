@@ -52,6 +52,17 @@ class MessageRateChecksTest {
   }
 
   @Test
+  void readIndexReplyMayBeRepeatedOnlyWithAHigherIndex() {
+    checks.received(1, 0, false, new Message.ReadIndex(Names.id(1), 5, 41));
+    checks.sent(0, 1, new Message.ReadIndexReply(Names.id(0), 5, 41, 7));
+    Message repeated = new Message.ReadIndexReply(Names.id(0), 5, 41, 8);
+
+    checks.sent(0, 1, repeated);
+
+    assertViolation("ANSWERED_ONCE", () -> checks.sent(0, 1, repeated));
+  }
+
+  @Test
   void replyWithoutARequestFails() {
     sendHeartbeat(1);
     // The heartbeat has not been delivered yet, so a reply to it is a violation.
