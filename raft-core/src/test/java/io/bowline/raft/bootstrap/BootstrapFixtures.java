@@ -83,13 +83,15 @@ final class BootstrapFixtures {
 
   /**
    * Returns an initial membership of n1, n2 and so on. Each argument selects the data directory ID
-   * of one node.
+   * of one node, or leaves the node out if it is negative.
    */
   static Membership record(int... incarnations) {
     Membership list = list(incarnations.length);
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < incarnations.length; i++) {
-      members.add(list.members().get(i).named(incarnation(i + 1, incarnations[i])));
+      if (incarnations[i] >= 0) {
+        members.add(list.members().get(i).named(incarnation(i + 1, incarnations[i])));
+      }
     }
     return new Membership(members, list.settings());
   }

@@ -42,6 +42,49 @@ class BootstrapModelCheckTest {
     assertThat(explored(size, wipes, restarts, Without.NOTHING, false).violation).isEmpty();
   }
 
+  private static List<String> violationUnderAutopilot(
+      int wipes, int restarts, Without without, String lists) {
+    BootstrapModelChecker exploration =
+        new BootstrapModelChecker(3, wipes, restarts, without, false);
+    exploration.underAutopilot(lists.split(" ", -1)).run();
+    System.out.printf(
+        "bootstrap with the lists %s, %d wipes, %d restarts, without %s: %d states%n",
+        lists, wipes, restarts, without, exploration.states);
+    return exploration.violation;
+  }
+
+  /** Any two lists share more hosts than are wiped, so a listed host always keeps its data. */
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"1, 0, 123", "0, 1, 123 12"})
+  void autopilotFormsAtMostOneGroupAndOnlyOnRequest(int wipes, int restarts, String lists) {
+    assertThat(violationUnderAutopilot(wipes, restarts, Without.NOTHING, lists)).isEmpty();
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @CsvSource({"0, 2, 123 12 23", "1, 1, 123 12"})
+  void autopilotFormsAtMostOneGroupUnderMoreFaults(int wipes, int restarts, String lists) {
+    assertThat(violationUnderAutopilot(wipes, restarts, Without.NOTHING, lists)).isEmpty();
+  }
+
+  @Test
+  void recordWithoutPermissionIsDetected() {
+    assertThat(violationUnderAutopilot(0, 0, Without.PERMISSION, "123"))
+        .last()
+        .asString()
+        .contains("without a permission");
+  }
+
+  @Test
+  @Tag("long")
+  void changedListCreatesTwoGroupsIfAWrittenRecordDoesNotBindItsMembers() {
+    assertThat(violationUnderAutopilot(0, 2, Without.KEEPING_THE_LIST, "123 12"))
+        .last()
+        .asString()
+        .contains("with different records");
+  }
+
   @Test
   void oneWipedDiskCreatesTwoGroupsIfBootstrapDoesNotWaitForAllMembers() {
     List<String> violation = explored(3, 1, 0, Without.BARRIER, false).violation;

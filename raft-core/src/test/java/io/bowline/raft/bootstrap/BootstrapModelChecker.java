@@ -3,11 +3,13 @@ package io.bowline.raft.bootstrap;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A connection to a wiped replica appears alive until it is reopened. Until then it may deliver
  * replies from the dead process, but none from the new one.
+ *
+ * <p>{@link #underAutopilot} gives each process one of several lists, as {@code
+ * NodeSetup.initialMembers} does. An operator may then permit a bootstrap on any member, at any
+ * time.
  */
 final class BootstrapModelChecker {
   /** The protocol rules to disable, to show that they are needed. */
@@ -37,6 +43,10 @@ final class BootstrapModelChecker {
     BARRIER,
     /** A member accepts replies to any of its handshake requests, not only to the latest one. */
     NEWEST_ANSWERS,
+    /** A member that has stored a record still restarts with the latest list of hosts. */
+    KEEPING_THE_LIST,
+    /** A member creates a record although no operator has permitted it. */
+    PERMISSION,
     /**
      * Disables three rules: members do not wait for each other before completing, they accept
      * outdated handshake replies, and any member may propose the initial membership.
@@ -82,7 +92,9 @@ final class BootstrapModelChecker {
   private final List<Transition> reached = new ArrayList<>();
   private final Map<String, Integer> known = new HashMap<>();
   private final Map<String, Decision> decisions = new HashMap<>();
-  private final BootstrapStateEncoder encoder = new BootstrapStateEncoder();
+  private final BootstrapStateEncoder encoder;
+  private List<Membership> lists;
+  private boolean isAutopilot;
 
   /** The number of distinct states explored. */
   int states;
@@ -100,11 +112,30 @@ final class BootstrapModelChecker {
     this.restarts = restarts;
     this.without = without;
     this.checksDataLoss = checksDataLoss;
+    this.encoder = new BootstrapStateEncoder(size);
+    this.lists = List.of(BootstrapFixtures.list(size));
+  }
+
+  /** Sets up to four lists of hosts, such as {@code "123"} and {@code "12"}. */
+  BootstrapModelChecker underAutopilot(String... hosts) {
+    isAutopilot = true;
+    lists = new ArrayList<>();
+    for (String digits : hosts) {
+      List<Member> all = BootstrapFixtures.list(size).members();
+      lists.add(
+          Membership.of(digits.chars().mapToObj(c -> all.get(c - '1')).toArray(Member[]::new)));
+    }
+    return this;
   }
 
   /** Explores all states, stopping at the first violation. */
   void run() {
-    add(new BootstrapModelState(size), -1, "");
+    List<BootstrapModelState> starts = List.of(new BootstrapModelState(size));
+    for (int a = 0; a < size; a++) {
+      int member = a;
+      starts = starts.stream().flatMap(start -> withEachList(start, member).stream()).toList();
+    }
+    starts.forEach(start -> add(start, -1, ""));
     for (int i = 0; i < worlds.size() && violation.isEmpty(); i++) {
       BootstrapModelState world = worlds.get(i);
       worlds.set(i, null); // keep only its key and predecessor, to save memory
@@ -120,7 +151,8 @@ final class BootstrapModelChecker {
         BootstrapModelState next = world.copy();
         next.becomeDurable(a, without.newestAnswers());
         addAndCheckSafety(at, next, a, name(a, world) + " has persisted " + text(next.durable[a]));
-      } else if (!BootstrapStateEncoder.isComplete(world.durable[a])) {
+      } else if (!BootstrapStateEncoder.isComplete(world.durable[a])
+          && isListed(a, world.durable[a])) {
         isQuiet &= !decide(at, world, a, 0, new int[size]);
         for (int b = 0; b < size; b++) {
           if (b != a && !world.isAlive[a][b]) {
@@ -133,13 +165,15 @@ final class BootstrapModelChecker {
       if (world.wipes < wipes) {
         BootstrapModelState next = world.copy();
         next.wipe(a);
-        add(next, at, name(a, world) + " is wiped");
+        for (BootstrapModelState listed : withEachList(next, a)) {
+          add(listed, at, name(a, world) + " is wiped");
+        }
       }
       if (world.restarts < restarts) {
         restart(at, world, a);
       }
     }
-    if (isQuiet && violation.isEmpty()) {
+    if (isQuiet && violation.isEmpty() && lists.size() == 1) { // differing lists may block
       terminalStates++;
       checkLiveness(at, world);
     }
@@ -148,13 +182,49 @@ final class BootstrapModelChecker {
   private void restart(int at, BootstrapModelState world, int a) {
     BootstrapModelState lost = world.copy();
     lost.restart(a);
-    add(lost, at, name(a, world) + " restarts");
+    for (BootstrapModelState listed : withEachList(lost, a)) {
+      add(listed, at, name(a, world) + " restarts");
+    }
     if (world.pending[a] >= 0) {
       BootstrapModelState kept = world.copy();
       kept.durable[a] = kept.pending[a];
       kept.restart(a);
-      addAndCheckSafety(at, kept, a, name(a, world) + " restarts with " + text(kept.durable[a]));
+      for (BootstrapModelState listed : withEachList(kept, a)) {
+        addAndCheckSafety(
+            at, listed, a, name(a, world) + " restarts with " + text(kept.durable[a]));
+      }
     }
+  }
+
+  /** Returns one state for each list that a starting member may use. */
+  private List<BootstrapModelState> withEachList(BootstrapModelState world, int a) {
+    if (!BootstrapStateEncoder.isFresh(world.durable[a]) && without != Without.KEEPING_THE_LIST) {
+      return List.of(world);
+    }
+    List<BootstrapModelState> all = new ArrayList<>();
+    for (int list = 0; list < lists.size(); list++) {
+      BootstrapModelState next = world.copy();
+      next.durable[a] = BootstrapStateEncoder.withList(world.durable[a], list);
+      all.add(next);
+    }
+    return all;
+  }
+
+  private Membership listOf(int encodedState) {
+    return lists.get(BootstrapStateEncoder.list(encodedState));
+  }
+
+  private boolean isListed(int member, int encodedState) {
+    return listOf(encodedState).member(BootstrapFixtures.id(member + 1)) != null;
+  }
+
+  private DirectoryState stateOf(int member, int encodedState) {
+    boolean joins = BootstrapStateEncoder.isFresh(encodedState) && !isListed(member, encodedState);
+    return BootstrapFixtures.state(
+        member + 1,
+        BootstrapStateEncoder.incarnation(encodedState),
+        joins ? Founding.JOINING : encoder.decode(encodedState),
+        listOf(encodedState));
   }
 
   /**
@@ -185,7 +255,7 @@ final class BootstrapModelChecker {
       key.append((char) each);
     }
     Decision decision =
-        decisions.computeIfAbsent(key.toString(), k -> runProtocol(world, a, choice));
+        decisions.computeIfAbsent(key.toString(), k -> runProtocol(at, world, a, choice));
     boolean isNew = decision.isExcluded && !world.isExcluded[a];
     if (decision.next < 0 && !isNew) {
       return false;
@@ -208,16 +278,14 @@ final class BootstrapModelChecker {
    * Creates a real protocol instance with the stored state of member {@code a}, feeds it the
    * handshake replies in {@code choice}, and returns its reaction.
    */
-  private Decision runProtocol(BootstrapModelState world, int a, int[] choice) {
-    Membership list = BootstrapFixtures.list(size);
+  private Decision runProtocol(int at, BootstrapModelState world, int a, int[] choice) {
     int durableState = world.durable[a];
-    DirectoryState state =
-        BootstrapFixtures.state(
-            a + 1,
-            BootstrapStateEncoder.incarnation(durableState),
-            encoder.decode(durableState),
-            list);
-    BootstrapProtocol protocol = newProtocol(BootstrapFixtures.id(a + 1), state, list);
+    Membership list = listOf(durableState);
+    BootstrapProtocol protocol =
+        newProtocol(BootstrapFixtures.id(a + 1), stateOf(a, durableState), list);
+    if (isAutopilot && without != Without.PERMISSION) {
+      protocol.onPermissionEnded();
+    }
     List<BootstrapEffect> acts = new ArrayList<>(protocol.start());
     Map<GroupLink, Long> numbers = new LinkedHashMap<>();
     for (int b = 0; b < size; b++) {
@@ -238,26 +306,35 @@ final class BootstrapModelChecker {
     for (int b = 0; b < size; b++) {
       if (choice[b] != 0) {
         GroupLink link = BootstrapFixtures.link(b + 1, "to");
-        int encodedState = choice[b] - 1;
-        DirectoryState theirs =
-            BootstrapFixtures.state(
-                b + 1,
-                BootstrapStateEncoder.incarnation(encodedState),
-                encoder.decode(encodedState),
-                list);
+        DirectoryState theirs = stateOf(b, choice[b] - 1);
         long number = without.newestAnswers() ? 0 : requireNonNull(numbers.get(link));
         acts.addAll(protocol.onHelloReply(link, number, theirs));
       }
     }
-    return decision(BootstrapStateEncoder.incarnation(durableState), acts);
+    if (isAutopilot) {
+      // A step without the permission is also a step with it, so only the latter is explored.
+      int next = decision(durableState, acts).next;
+      if (next >= 0 && Arrays.stream(choice).noneMatch(reply -> holdsRecord(reply - 1, next))) {
+        reportViolation(at, name(a, world) + " creates " + text(next) + " without a permission");
+      }
+      acts.addAll(protocol.onPermissionGranted());
+    }
+    return decision(durableState, acts);
   }
 
-  private Decision decision(int directory, List<BootstrapEffect> acts) {
+  private static boolean holdsRecord(int encodedState, int other) {
+    return encodedState >= 0
+        && !BootstrapStateEncoder.isFresh(encodedState)
+        && encodedState >> 8 == other >> 8;
+  }
+
+  private Decision decision(int durableState, List<BootstrapEffect> acts) {
     int next = -1;
     boolean isExcluded = false;
     for (BootstrapEffect act : acts) {
       if (act instanceof BootstrapEffect.Write write) {
-        next = encoder.encode(directory, write.next());
+        next = encoder.encode(BootstrapStateEncoder.incarnation(durableState), write.next());
+        next = BootstrapStateEncoder.withList(next, BootstrapStateEncoder.list(durableState));
       }
       isExcluded |= act instanceof BootstrapEffect.Excluded;
     }
@@ -334,7 +411,7 @@ final class BootstrapModelChecker {
 
   private void reportViolation(int at, String what) {
     List<String> steps = new ArrayList<>();
-    for (int i = at; i > 0; i = reached.get(i).before) {
+    for (int i = at; reached.get(i).before >= 0; i = reached.get(i).before) {
       steps.add(0, reached.get(i).step);
     }
     steps.add(what);
@@ -343,7 +420,7 @@ final class BootstrapModelChecker {
 
   /** Queues a state and returns its number, or -1 if it was seen before. */
   private int add(BootstrapModelState world, int before, String step) {
-    String name = world.canonicalKey(encoder, checksDataLoss);
+    String name = world.canonicalKey(encoder, checksDataLoss, lists.size() == 1);
     if (known.putIfAbsent(name, worlds.size()) != null) {
       return -1;
     }
@@ -366,7 +443,9 @@ final class BootstrapModelChecker {
     StringBuilder names = new StringBuilder();
     int[] directories = encoder.incarnations(encodedState);
     for (int i = 0; i < directories.length; i++) {
-      names.append(i == 0 ? "" : " ").append('n').append(i + 1).append("'".repeat(directories[i]));
+      if (directories[i] >= 0) {
+        names.append(names.isEmpty() ? "n" : " n").append(i + 1).append("'".repeat(directories[i]));
+      }
     }
     return founding.state() + " (" + names + ")";
   }

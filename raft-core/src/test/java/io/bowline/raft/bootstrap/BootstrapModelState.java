@@ -218,11 +218,12 @@ final class BootstrapModelState {
 
   /**
    * Returns a key for recognising states that were already explored. All members except the first
-   * behave alike, so states that differ only by a rotation of those members get the same key.
+   * behave alike, so states that differ only by a rotation of those members get the same key,
+   * unless lists tell them apart.
    */
-  String canonicalKey(BootstrapStateEncoder encoder, boolean withService) {
+  String canonicalKey(BootstrapStateEncoder encoder, boolean withService, boolean isSymmetric) {
     String best = keyFor(0, order(0), encoder, withService);
-    for (int rotation = 1; rotation < size - 1; rotation++) {
+    for (int rotation = 1; isSymmetric && rotation < size - 1; rotation++) {
       String name = keyFor(rotation, order(rotation), encoder, withService);
       best = name.compareTo(best) < 0 ? name : best;
     }

@@ -3,6 +3,7 @@ package io.bowline.raft.bootstrap;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,6 +19,12 @@ final class BootstrapStateEncoder {
   private final List<int[]> rotations = new ArrayList<>();
   private final List<Membership> memberships = new ArrayList<>();
   private final Map<List<Integer>, Integer> numbers = new HashMap<>();
+
+  private final int size;
+
+  BootstrapStateEncoder(int size) {
+    this.size = size;
+  }
 
   int record(int[] incarnations) {
     List<Integer> key = new ArrayList<>();
@@ -61,16 +68,17 @@ final class BootstrapStateEncoder {
 
   /**
    * Packs a replica's state into an int. Bits 0 to 3 hold the number of its data directory, bits 4
-   * to 7 its bootstrap phase, and the higher bits a number that stands for its stored initial
-   * membership.
+   * and 5 its bootstrap phase, bits 6 and 7 its {@link #list}, and the higher bits a number that
+   * stands for its stored initial membership.
    */
   int encode(int incarnation, Founding founding) {
     Membership record = founding.record();
     int number = 0;
     if (record != null) {
-      int[] incarnations = new int[record.members().size()];
-      for (int i = 0; i < incarnations.length; i++) {
-        incarnations[i] = (int) requireNonNull(record.members().get(i).incarnation()).low();
+      int[] incarnations = new int[size];
+      for (int i = 0; i < size; i++) {
+        Member member = record.member(BootstrapFixtures.id(i + 1));
+        incarnations[i] = member == null ? -1 : (int) requireNonNull(member.incarnation()).low();
       }
       number = record(incarnations);
     }
@@ -88,8 +96,17 @@ final class BootstrapStateEncoder {
     return encoded & 15;
   }
 
+  /** Returns the number of the list of initial members that the replica's process uses. */
+  static int list(int encoded) {
+    return (encoded >> 6) & 3;
+  }
+
+  static int withList(int encoded, int list) {
+    return (encoded & ~(3 << 6)) | (list << 6);
+  }
+
   private static Founding.State state(int encoded) {
-    return STATES.get((encoded >> 4) & 15);
+    return STATES.get((encoded >> 4) & 3);
   }
 
   static boolean isComplete(int encoded) {

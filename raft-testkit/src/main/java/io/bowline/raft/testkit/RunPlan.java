@@ -111,6 +111,13 @@ public record RunPlan(
             : Nemesis.needsRebuilding(schedule));
   }
 
+  /** Returns whether hosts run autopilot, which a given schedule also decides by its faults. */
+  boolean usesAutopilot() {
+    return schedule == null
+        ? isOpen() && RunCatalog.nameOf(seed).equals(RunCatalog.AUTOPILOT)
+        : Nemesis.needsAutopilot(schedule) && (nodes == 0 || nodes >= 3);
+  }
+
   /** Returns whether the plan fixes nothing but the seed, which then chooses the kind of run. */
   boolean isOpen() {
     return equals(of(seed));

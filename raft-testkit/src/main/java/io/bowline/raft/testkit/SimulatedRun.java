@@ -18,6 +18,7 @@ import io.bowline.raft.testkit.cluster.LeadershipTransferOperator;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.faultfree.FaultFreeChecks;
+import io.bowline.raft.testkit.cluster.healed.ConvergenceChecks;
 import io.bowline.raft.testkit.cluster.healed.HealingChecks;
 import io.bowline.raft.testkit.cluster.healed.IdleResourceChecks;
 import io.bowline.raft.testkit.cluster.healed.LivenessBound;
@@ -142,6 +143,10 @@ public final class SimulatedRun {
                 || (given != null && Nemesis.needsDatabase(given)));
     this.served = served;
     int drawn = SIZES[simulation.random("voters").nextInt(SIZES.length)];
+    boolean usesAutopilot = served instanceof Ledger && plan.usesAutopilot();
+    if (usesAutopilot) {
+      drawn = Math.max(3, drawn - 2); // leaves room for the spare machines
+    }
     int nodes = plan.nodes() == 0 ? drawn : plan.nodes();
     int commandBytes = served instanceof Ledger ? Ledger.MOST_BYTES : DEFAULT_MAX_COMMAND_BYTES;
     ClusterSettings initialSettings =
@@ -156,11 +161,15 @@ public final class SimulatedRun {
       layout = StorageLayout.GROUP_DIRECTORY;
     }
     HostSettings hosts = HostSettings.draw(simulation.random("hosts"), layout);
-    if (plan.rebuilds() && (served instanceof Ledger || plan.schedule() != null)) {
+    if (!usesAutopilot
+        && plan.rebuilds()
+        && (served instanceof Ledger || plan.schedule() != null)) {
       hosts = hosts.withRebuilding(simulation.random("rebuilding"), layout);
     }
     initialSettings = initialSettings.withHosts(hosts);
-    if (given != null && Nemesis.needsGenerousSettings(given)) {
+    if (usesAutopilot) {
+      initialSettings = initialSettings.withAutopilot(simulation.random("spares"), commandBytes);
+    } else if (given != null && Nemesis.needsGenerousSettings(given)) {
       initialSettings = initialSettings.withGenerousLimits(simulation.random("generous limits"));
     } else if (plan.areas().contains(FaultArea.OPERATOR) && !hosts.rebuilds()) {
       initialSettings = initialSettings.withDrawnSpares(simulation.random("spares"), commandBytes);
@@ -260,12 +269,14 @@ public final class SimulatedRun {
 
   private RunReport runManyGroups() {
     Simulation own = new Simulation(plan.seed());
-    ManyGroupsRun run = new ManyGroupsRun(own);
+    ManyGroupsRun run =
+        new ManyGroupsRun(own, RunCatalog.nameOf(plan.seed()).equals(RunCatalog.PLACEMENT));
     SimulationFailure failure = null;
     try {
       switch (RunCatalog.nameOf(plan.seed())) {
         case RunCatalog.RESTORED_HOST -> run.runWithRestoredHost();
         case RunCatalog.HUNG_HOST -> run.runWithHungHost();
+        case RunCatalog.PLACEMENT -> run.runWithPlacement();
         default -> run.run();
       }
     } catch (SimulationFailure seen) {
@@ -289,6 +300,9 @@ public final class SimulatedRun {
     if (settings.hosts().rebuilds()) {
       cluster.heal();
       new HealingChecks(cluster).awaitHealed();
+    } else if (settings.hosts().autopilot()) {
+      cluster.heal();
+      new ConvergenceChecks(cluster).awaitList();
     } else {
       heal(simulation.random("ending"));
     }
@@ -302,6 +316,10 @@ public final class SimulatedRun {
     }
     if (simulation.random("black box").nextInt(HISTORY_CHECK_ONE_IN) == 0) {
       cluster.service().checkHistory();
+    }
+    if (settings.hosts().autopilot()) { // Its hosts are never idle, because they send reports.
+      new ConvergenceChecks(cluster).checkOneEnding(simulation.random("ending"));
+      return;
     }
     // The checks of cost and memory test Bowline, so a user's service does not pay for them.
     if (served instanceof Ledger && cluster.service().nextDeadline(healthySlots()).isEmpty()) {
@@ -367,9 +385,10 @@ public final class SimulatedRun {
 
   private Duration length() {
     Duration pinned = plan.length();
+    long shortest = settings.hosts().autopilot() ? 25 : 10; // autopilot takes 10 s to agree
     return pinned != null
         ? pinned
-        : Duration.ofNanos(simulation.random("length").nextLong(10, 40) * SECOND);
+        : Duration.ofNanos(simulation.random("length").nextLong(shortest, 40) * SECOND);
   }
 
   /**

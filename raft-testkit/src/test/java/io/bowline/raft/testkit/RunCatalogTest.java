@@ -30,7 +30,8 @@ class RunCatalogTest {
     for (String name : RunCatalog.names()) {
       long seed = seedsOf(name).findFirst().orElseThrow();
       String script = RunCatalog.scriptOf(seed);
-      if (!name.equals(RunCatalog.MAIN) && !RunCatalog.hasManyGroups(seed)) {
+      if (!Set.of(RunCatalog.MAIN, RunCatalog.AUTOPILOT).contains(name)
+          && !RunCatalog.hasManyGroups(seed)) {
         RunPlan plan = PlanFile.parse(requireNonNull(script)).withSeed(seed);
         long length = requireNonNull(plan.length()).toNanos();
 
@@ -76,7 +77,8 @@ class RunCatalogTest {
   @Test
   @Tag("slow")
   void recordedPlanRepeatsTheRunEventForEvent() {
-    LongStream.concat(seedsOf(RunCatalog.MAIN).limit(8), seedsOf("joint_changes").limit(1))
+    Stream.of(RunCatalog.MAIN, RunCatalog.AUTOPILOT, "joint_changes")
+        .flatMapToLong(name -> seedsOf(name).limit(name.equals(RunCatalog.MAIN) ? 7 : 1))
         .forEach(
             seed -> {
               SimulatedRun first = new SimulatedRun(RunPlan.of(seed), RunObserver.NONE);

@@ -135,13 +135,16 @@ final class AutopilotPlanner {
     if (applicant.bootstrapId() != null && !applicant.bootstrapId().equals(view.bootstrapId())) {
       obstacle = id + " has the data of another bootstrap: stop it, and move that data aside";
     }
+    // A replica that has joined is added even where it is not wanted, because its host destroys it
+    // only after a removal.
+    boolean hasJoined = applicant.bootstrapId() != null && obstacle == null;
     Member member = membership.member(id);
     if (member != null) {
       // The host itself paces the replacements in placed groups.
       if (view.isRoot()) {
         replace(member, isReachable(member) ? "another process runs as " + id : obstacle);
       }
-    } else if (view.isRoot() || target.contains(id)) {
+    } else if (view.isRoot() || target.contains(id) || hasJoined) {
       if (membership.members().size() >= HostList.MAX_HOSTS && !target.contains(id)) {
         obstacle = "the group has " + HostList.MAX_HOSTS + " members: remove a learner";
       }

@@ -95,7 +95,10 @@ final class GroupController {
         Optional.ofNullable(now.blockedBy()));
   }
 
-  /** Returns the request to be made a member, or null if this replica needs none. */
+  /**
+   * Returns the request to be made a member, or null if this replica needs none. Even a replica
+   * that has joined may need one, because the entry that added it can be overwritten.
+   */
   HostMessage.@Nullable Applicant application() {
     return runtime.view().leader() == null
             && runtime.removedAt().isEmpty()

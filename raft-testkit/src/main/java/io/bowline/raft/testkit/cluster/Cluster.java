@@ -29,6 +29,7 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +75,7 @@ public final class Cluster {
   private final FaultFreePhases faultFreePhases;
 
   private final MembershipOperators operators;
+  private final @Nullable AutopilotOperator autopilot;
   private @Nullable Listener listener;
 
   public Cluster(Simulation simulation, ClusterSettings settings, Served<?, ?> application) {
@@ -132,6 +134,7 @@ public final class Cluster {
     if (!age.isNew()) {
       ClusterAger.installDirectories(this, settings);
     }
+    this.autopilot = hosts.autopilot() ? new AutopilotOperator(this, settings) : null;
     if (settings.onlyCommands()) {
       history().requestGenerator().onlyCommands();
     }
@@ -200,6 +203,11 @@ public final class Cluster {
   /** Returns the simulated operators that change the membership. */
   public MembershipOperators operators() {
     return operators;
+  }
+
+  /** Returns the operator of a cluster whose hosts run autopilot. */
+  public AutopilotOperator autopilot() {
+    return Objects.requireNonNull(autopilot, "the hosts run without autopilot");
   }
 
   /** Returns the number of node machines, including those that are not members. */

@@ -64,8 +64,9 @@ public final class MembershipOperators {
    * entry that removes {@code id} from the voters.
    */
   boolean mayHaveRemovedVoter(int slot, NodeId id) {
-    return unresolvedRequests().stream()
-        .anyMatch(request -> request.change().revokesVote(slot, id));
+    return cluster.hosts().autopilot()
+        || unresolvedRequests().stream()
+            .anyMatch(request -> request.change().revokesVote(slot, id));
   }
 
   private List<OperatorRequest> unresolvedRequests() {
@@ -138,6 +139,7 @@ public final class MembershipOperators {
     return history.isEmpty()
             || isBusy
             || cluster.hosts().rebuilds()
+            || cluster.hosts().autopilot()
             || (suspended && !cluster.isHealed())
         ? null
         : history.get(history.size() - 1);

@@ -161,6 +161,9 @@ public final class NodeProcess {
     if (cluster.hosts().rebuilds()) {
       builder.rebuildFromPeers(Duration.ZERO);
     }
+    if (cluster.hosts().autopilot()) {
+      builder.autopilot(cluster.autopilot().config(slot));
+    }
     return builder.open();
   }
 
@@ -182,6 +185,9 @@ public final class NodeProcess {
     serve(cluster.service(), opened, shared, initial, random.split("embedder"));
     if (neighbour != null) {
       serve(neighbour, opened, shared, initial, random.split("neighbour's embedder"));
+    }
+    if (shared != null && cluster.hosts().autopilot()) {
+      var unused = shared.resumeAll(count -> {});
     }
   }
 

@@ -115,7 +115,9 @@ public final class NodeStartupPolicy {
   /** Opens the group on the given storage. */
   <C, R> RaftNode<C, R> open(GroupBuilder<C, R> group, StorageProvider storage, Membership initial)
       throws RaftException {
-    if (mode == StartMode.BOOTSTRAP_OR_RESUME) {
+    if (cluster.hosts().autopilot()) {
+      return group.open();
+    } else if (mode == StartMode.BOOTSTRAP_OR_RESUME) {
       return group.bootstrapOrResume(initial);
     }
     return exists(storage) ? group.resume() : group.join();

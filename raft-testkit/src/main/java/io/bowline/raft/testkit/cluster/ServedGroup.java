@@ -347,6 +347,9 @@ public final class ServedGroup<C, R> {
 
     @Override
     public void healthChanged(boolean serving) {
+      if (isMainGroup && !life.isDead()) {
+        machine.onHealthChanged(serving);
+      }
       userCode.called(Seam.LISTENER);
     }
 

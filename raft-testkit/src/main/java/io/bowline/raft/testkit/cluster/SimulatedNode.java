@@ -63,6 +63,7 @@ public final class SimulatedNode {
 
   private boolean healed;
   private boolean hasHalted;
+  private boolean isServing;
   private long endedAt;
   private long startedAt;
 
@@ -94,6 +95,18 @@ public final class SimulatedNode {
 
   public boolean isUp() {
     return process != null && !process.life().isDead();
+  }
+
+  /** Returns whether the node last told its listener that it serves, and is not being stopped. */
+  public boolean isReady() {
+    return isUp() && isServing && shutdown == null;
+  }
+
+  void onHealthChanged(boolean serving) {
+    isServing = serving;
+    if (serving && cluster.hosts().autopilot()) {
+      cluster.autopilot().onReady(slot);
+    }
   }
 
   public int slot() {
@@ -175,6 +188,7 @@ public final class SimulatedNode {
     shutdown = null;
     restartPending = false;
     hasHalted = false;
+    isServing = false;
     userCode.started();
     failuresBefore = disk.failures();
     startedAt = simulation.now();

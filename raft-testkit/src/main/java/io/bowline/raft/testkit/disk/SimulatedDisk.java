@@ -306,7 +306,7 @@ public final class SimulatedDisk {
 
   // File operations, which a process reaches through its ProcessDisk.
 
-  void createDirectories(Path directory) {
+  public void createDirectories(Path directory) {
     for (Path at = directory; at != null; at = at.getParent()) {
       directories.computeIfAbsent(at, path -> new SimulatedDirectory());
     }

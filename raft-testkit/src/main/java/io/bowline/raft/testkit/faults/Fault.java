@@ -17,6 +17,7 @@ public sealed interface Fault
         ClockFault,
         ClientFault,
         OperatorFault,
+        AutopilotFault,
         MemberFault,
         LeadershipFault,
         ForeignFault,

@@ -45,6 +45,9 @@ final class FaultGenerator {
     if (cluster.hosts().rebuilds()) {
       new CorruptionFaultGenerator(this, nemesis, simulation.random("corruption")).begin();
     }
+    if (cluster.hosts().autopilot()) {
+      scheduleAutopilotOperator();
+    }
     new BootstrapFaultGenerator(this, nemesis, cluster, simulation.random("founding")).begin();
     new UserCodeFaultGenerator(this, simulation.random("foreign code")).begin();
     new SnapshotFaultGenerator(this, simulation.random("snapshots"))
@@ -173,6 +176,35 @@ final class FaultGenerator {
     injectRepeatedly(
         oneIn(2), randomNanos(5, 60), () -> new OperatorFault.Stop(pickTarget()), 0.5, 5);
     injectOnce(oneIn(10), randomNanos(3, 30), this::rollingRestart, 1, 2);
+  }
+
+  private void scheduleAutopilotOperator() {
+    // This changes nothing, but makes a replay of the recorded faults use autopilot.
+    nemesis.inject(
+        new AutopilotFault.Scale(cluster.protocol().bootstrap().initialMemberCount()), 0);
+    injectOnce(true, 3 * SECOND, () -> new AutopilotFault.Scale(cluster.size()), 1, 2);
+    injectOnce(true, 5 * SECOND, this::listHosts, 1, 2);
+    injectRepeatedly(true, randomNanos(10, 40), this::listHosts, 1, 2);
+    injectRepeatedly(
+        oneIn(2),
+        randomNanos(5, 30),
+        () -> new AutopilotFault.Scale(random.nextInt(3, cluster.size() + 1)),
+        1,
+        2);
+    injectRepeatedly(
+        !oneIn(3), randomNanos(3, 20), () -> new AutopilotFault.WipePod(pickTarget()), 2, 20);
+  }
+
+  private Fault listHosts() {
+    TreeSet<NodeId> hosts = new TreeSet<>();
+    TreeSet<NodeId> missed = new TreeSet<>();
+    for (int count = random.nextInt(3, cluster.size() + 1); hosts.size() < count; ) {
+      hosts.add(randomNode());
+    }
+    while (oneIn(4)) {
+      missed.add(randomNode());
+    }
+    return new AutopilotFault.ListHosts(hosts, missed, random.nextLong(1L << 32));
   }
 
   private void scheduleScenarios() {

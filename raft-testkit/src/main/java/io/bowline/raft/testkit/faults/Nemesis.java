@@ -69,6 +69,11 @@ public final class Nemesis {
                 fault instanceof CorruptionFault || fault instanceof SnapshotFault.CorruptDatabase);
   }
 
+  /** Returns whether the schedule has an action of autopilot's operator. */
+  public static boolean needsAutopilot(FaultSchedule schedule) {
+    return schedule.strikes().stream().anyMatch(strike -> strike.fault() instanceof AutopilotFault);
+  }
+
   /** Returns whether the schedule has a fault that needs the state to be in a database. */
   public static boolean needsDatabase(FaultSchedule schedule) {
     return schedule.strikes().stream()
@@ -178,7 +183,8 @@ public final class Nemesis {
     if (stopped || !areas.contains(fault.area()) || !FaultTextCodec.targetsExist(fault, cluster)) {
       return;
     }
-    if (cluster.hosts().rebuilds() && CorruptionFault.excludes(fault)) {
+    if ((cluster.hosts().rebuilds() && CorruptionFault.excludes(fault))
+        || AutopilotFault.excludes(fault, cluster)) {
       return;
     }
     if (cluster.faultFreePhases().faultsSuppressed()) {

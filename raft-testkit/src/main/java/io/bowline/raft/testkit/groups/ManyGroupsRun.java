@@ -46,8 +46,13 @@ public final class ManyGroupsRun {
   private final MultiGroupFaultInjector faults;
 
   public ManyGroupsRun(Simulation simulation) {
+    this(simulation, false);
+  }
+
+  /** Creates a run whose hosts use autopilot if {@code isPlaced}, for {@link #runWithPlacement}. */
+  public ManyGroupsRun(Simulation simulation, boolean isPlaced) {
     this.simulation = simulation;
-    this.cluster = new MultiGroupCluster(simulation);
+    this.cluster = new MultiGroupCluster(simulation, isPlaced);
     this.workload = new BurstWorkload(cluster);
     this.operator = new GroupOperator(cluster);
     this.faults = new MultiGroupFaultInjector(cluster, operator);
@@ -89,6 +94,29 @@ public final class ManyGroupsRun {
         .hitIf(
             cluster.hosts.stream().anyMatch(SimulatedHost::hasFreedASegment),
             MultiGroupCoverage.SHARED_SEGMENT_FREED);
+  }
+
+  /**
+   * Lets autopilot move the groups after each edit of the list of hosts, during random faults. In
+   * the end every group must be on its chosen hosts.
+   */
+  public void runWithPlacement() {
+    PlacementOperator placement = Objects.requireNonNull(cluster.placement);
+    cluster.hosts.forEach(SimulatedHost::start);
+    simulation.run(placement::bootstrap);
+    simulation.run(Duration.ofSeconds(5));
+    simulation.run(placement::createAll);
+    requireAllGroupsCommit();
+    workload.begin();
+    faults.begin();
+    for (int edits = simulation.random("length").nextInt(1, 4); edits > 0; edits--) {
+      simulation.run(placement.editList());
+    }
+    faults.heal();
+    workload.stop();
+    simulation.run(Duration.ofSeconds(8));
+    await("PLACEMENT_CONVERGES", BALANCE_NANOS, () -> firstProblem(placement::misplacement));
+    requireAllGroupsCommit();
   }
 
   /**

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Three to five simulated hosts with randomly placed groups. The first group has a replica on every
@@ -30,10 +31,14 @@ final class MultiGroupCluster {
   /** The simulated time, in nanoseconds, at which any group last sent a Raft message. */
   long lastMessageAt;
 
-  MultiGroupCluster(Simulation simulation) {
+  /** Null unless the hosts run autopilot. */
+  final @Nullable PlacementOperator placement;
+
+  /** Under autopilot there are six hosts, so that a group can move to three entirely new ones. */
+  MultiGroupCluster(Simulation simulation, boolean isPlaced) {
     this.simulation = simulation;
     Prng random = simulation.random("many groups");
-    int size = random.nextInt(3, 6);
+    int size = isPlaced ? 6 : random.nextInt(3, 6);
     this.network =
         new SimulatedNetwork(
             simulation,
@@ -46,12 +51,13 @@ final class MultiGroupCluster {
     }
     for (int number = (int) random.logUniform(3, 20); number >= 0; number--) {
       List<Integer> slots = new ArrayList<>(IntStream.range(0, size).boxed().toList());
-      while (number > 0 && slots.size() > 3) {
+      while (!isPlaced && number > 0 && slots.size() > 3) {
         slots.remove(random.nextInt(slots.size()));
       }
       GroupId id = GroupId.of("g" + number);
       groups.put(id, new ReferenceGroup(simulation, id, slots));
     }
+    this.placement = isPlaced ? new PlacementOperator(this) : null;
   }
 
   ReferenceGroup group(GroupId id) {

@@ -59,8 +59,16 @@ final class MultiGroupFaultInjector {
       case 9 -> pause(host, nanos);
       case 10 -> closeOne(host, nanos);
       case 11 -> drawMessageFaultRates();
-      case 12 -> operator.destroyOne();
-      default -> operator.moveOne();
+      case 12 -> operate(operator::destroyOne);
+      default -> operate(operator::moveOne);
+    }
+  }
+
+  private void operate(Runnable manually) {
+    if (cluster.placement == null) {
+      manually.run();
+    } else {
+      cluster.placement.createAll();
     }
   }
 

@@ -33,6 +33,9 @@ record ObservedTransport(MultiGroupCluster cluster, int slot, Transport delegate
   public boolean sendHostMessage(NodeId to, Payload payload) {
     HostMessage decoded = Objects.requireNonNull(HostMessageCodec.decode(payload));
     cluster.balanceChecks.onHostMessageSent(slot, decoded);
+    if (cluster.placement != null && decoded instanceof HostMessage.Invitation invitation) {
+      cluster.placement.checks.onInvitation(slot, cluster.group(invitation.group()));
+    }
     return !cluster.stalled.drops(decoded) && delegate.sendHostMessage(to, payload);
   }
 

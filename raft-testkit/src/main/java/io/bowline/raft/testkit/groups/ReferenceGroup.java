@@ -2,14 +2,17 @@ package io.bowline.raft.testkit.groups;
 
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,9 @@ final class ReferenceGroup {
    * includes both its old and its new host.
    */
   final List<Integer> slots;
+
+  /** The replicas that any membership has listed as removed. */
+  final Set<Incarnation> removed = new HashSet<>();
 
   /** The state hash after each command that any replica has applied. */
   private final List<Long> hashes = new ArrayList<>();

@@ -13,6 +13,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.storage.Identity;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.ProcessDisk;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
@@ -44,6 +45,7 @@ final class SimulatedHost {
     final ProcessDisk disk;
     final SimulatedEnvironment environment;
     final Map<GroupId, HashingStateMachine> replicas = new TreeMap<>();
+    final Map<GroupId, Membership> memberships = new TreeMap<>();
     final Set<GroupId> halted = new TreeSet<>();
     final long failuresBefore;
     @Nullable RaftHost host;
@@ -126,7 +128,10 @@ final class SimulatedHost {
             .hostBuilder(process, transport -> new ObservedTransport(cluster, slot, transport))
             .cacheBytes(random.nextBoolean() ? 0 : 1 << 20)
             .balanceLeaders();
-
+    if (cluster.placement != null) {
+      disk.createDirectories(Names.VOLUME);
+      builder.autopilot(cluster.placement.config(slot));
+    }
     try {
       RaftHost host = builder.open();
       fresh.host = host;
@@ -146,12 +151,15 @@ final class SimulatedHost {
     if (now == null || now.directory == null) {
       return;
     }
+    if (cluster.placement != null && node(MultiGroupCluster.ALL_HOSTS_GROUP) == null) {
+      openDirectly(now, MultiGroupCluster.ALL_HOSTS_GROUP, GroupBuilder::open);
+    }
     Map<GroupId, Membership> initial = new TreeMap<>();
     cluster.groups.values().stream()
         .filter(group -> group.slots.contains(slot))
         .forEach(group -> initial.put(group.id, group.initial()));
     var unused =
-        (hasBootstrapped
+        (hasBootstrapped || cluster.placement != null
                 ? now.directory.resumeAll(count -> {})
                 : now.directory.bootstrapOrResumeAll(initial, count -> {}))
             .thenAccept(outcome -> opened(now, outcome));
@@ -159,11 +167,19 @@ final class SimulatedHost {
 
   /** Creates a new group's replica on this running host. */
   void bootstrap(ReferenceGroup group) {
-    Running now = Objects.requireNonNull(running);
+    openDirectly(
+        Objects.requireNonNull(running), group.id, builder -> builder.bootstrap(group.initial()));
+  }
+
+  private interface Opener {
+    void open(GroupBuilder<?, ?> builder) throws RaftException;
+  }
+
+  private void openDirectly(Running now, GroupId group, Opener opener) {
     try {
-      describe(now, Objects.requireNonNull(now.host), group.id)
-          .storage(Objects.requireNonNull(now.directory).place(group.id))
-          .bootstrap(group.initial());
+      opener.open(
+          describe(now, Objects.requireNonNull(now.host), group)
+              .storage(Objects.requireNonNull(now.directory).place(group)));
     } catch (RaftException e) {
       onFailure(now, String.valueOf(e.getMessage()));
     }
@@ -171,11 +187,21 @@ final class SimulatedHost {
 
   /** Returns whether this running host has recorded that its directory is an outdated copy. */
   boolean isFenced(GroupId group) {
+    return Objects.requireNonNull(identity(group)).fenced();
+  }
+
+  /** Returns the last membership that the running process told the group's listener, or null. */
+  @Nullable Membership membership(GroupId group) {
+    return running == null ? null : running.memberships.get(group);
+  }
+
+  /** Returns the stored identity of a replica, or null if there is none or the host is down. */
+  @Nullable Identity identity(GroupId group) {
+    HostDirectory directory = running == null ? null : running.directory;
     try {
-      return Objects.requireNonNull(Objects.requireNonNull(running).directory)
-          .place(group)
-          .owner()
-          .fenced();
+      return directory == null || !directory.place(group).exists()
+          ? null
+          : directory.place(group).owner();
     } catch (StorageException e) {
       throw simulation.failure("GROUP_RUNS", Names.id(slot) + ": " + e.getMessage());
     }
@@ -233,6 +259,12 @@ final class SimulatedHost {
               @Override
               public void leadershipGained(long term) {
                 group.recordLeader(slot, term);
+              }
+
+              @Override
+              public void membershipChanged(Membership membership) {
+                life.memberships.put(id, membership);
+                membership.removed().forEach(removal -> group.removed.add(removal.incarnation()));
               }
 
               @Override

@@ -4,6 +4,7 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
+import java.util.Collection;
 
 /**
  * The IDs, addresses and paths used in simulations. Node names derive from the machine's zero-based
@@ -17,6 +18,9 @@ public final class Names {
    * The ID of a second Raft group that some runs place on the same hosts as the group under test.
    */
   public static final GroupId NEIGHBOUR = GroupId.of("neighbour");
+
+  /** The parent of the data directories, which must exist under autopilot. */
+  public static final Path VOLUME = Path.of("/data");
 
   /** The data directory of the Raft group under test, on each machine. */
   public static final Path DIRECTORY = Path.of("/data/group");
@@ -39,6 +43,11 @@ public final class Names {
   /** Returns the address of a node. */
   public static String address(NodeId id) {
     return id + ":7000";
+  }
+
+  /** Returns autopilot's list of the given hosts. */
+  public static String hostList(Collection<NodeId> ids) {
+    return String.join("\n", ids.stream().map(id -> id + "=" + address(id)).toList());
   }
 
   /** Returns a second address of the same machine, used to test address changes. */

@@ -7,16 +7,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.GroupsOutcome;
 import io.bowline.raft.NodeStatus;
+import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
+import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Names;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -126,6 +130,45 @@ class PlacementTest {
       cluster.open(number);
     }
     assertThat(cluster.host(number).refusal).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void replicaWhoseAdditionWasOverwrittenIsAddedAgainOrDestroyed(boolean staysListed) {
+    GroupId group = placed.get(0);
+    assertThat(create(group).problems()).isEmpty();
+    int leader = cluster.hosts.leader(group).slot;
+    int[] followers = IntStream.range(0, 3).filter(slot -> slot != leader).toArray();
+    SimulatedNetwork network = cluster.hosts.network;
+    network.onSend(
+        (of, to, message) -> {
+          if (of.equals(group)
+              && message instanceof Message.AppendEntries
+              && cluster.host(4).runs(group)) {
+            network.onSend((any, next, later) -> {});
+            IntStream.of(followers).forEach(slot -> network.block(leader, slot, true));
+          }
+        });
+    cluster.start(4);
+    cluster.list(followers[0] + 1, followers[1] + 1, 4);
+    cluster.hosts.await(
+        "n4 has joined",
+        () ->
+            cluster.host(4).runs(group)
+                && cluster.hosts.get(cluster.host(4).node(group)::status).founding().state()
+                    == Founding.State.COMPLETE);
+    cluster.host(leader + 1).crash();
+    IntStream.of(followers).forEach(slot -> network.block(3, slot, true));
+    cluster.hosts.write(group, "takes the index of the addition");
+    assertThat(cluster.leaderStatus(group).membershipIndex()).isZero();
+
+    network.heal();
+    if (!staysListed) {
+      cluster.list(1, 2, 3);
+    }
+    cluster.start(leader + 1);
+    cluster.run(2);
+    cluster.hosts.await(group + " is placed", () -> isPlaced(group));
   }
 
   @Test

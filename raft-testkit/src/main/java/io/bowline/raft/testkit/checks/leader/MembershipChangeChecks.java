@@ -32,6 +32,9 @@ import java.util.stream.Stream;
  * that the outcomes and removals that nodes report agree with the log.
  */
 public final class MembershipChangeChecks {
+  /** How long before the checks see an entry its leader may have appended it. */
+  private static final long APPEND_DELAY_NANOS = 1_000_000_000L;
+
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final ReferenceMembershipHistory members;
@@ -45,6 +48,7 @@ public final class MembershipChangeChecks {
   private final Map<Peer, Long> rebuiltAt = new HashMap<>();
 
   private boolean allRequestsKnown;
+  private boolean isAutopilot;
 
   /** Creates the checker and subscribes it to new membership entries. */
   public MembershipChangeChecks(
@@ -65,6 +69,11 @@ public final class MembershipChangeChecks {
    */
   public void forbidUnrequestedChanges() {
     allRequestsKnown = true;
+  }
+
+  /** Declares that autopilot makes all changes, which {@link AutopilotChecks} then explains. */
+  void expectAutopilot() {
+    isAutopilot = true;
   }
 
   /** Records an operator's request for a membership change. */
@@ -118,7 +127,8 @@ public final class MembershipChangeChecks {
     chain.forEach(at -> earlier.add(at.membership()));
     Membership before = earlier.get(earlier.size() - 1);
     String wrong =
-        MembershipTransitionRules.findViolation(earlier, entry.id().index(), entry.membership());
+        MembershipTransitionRules.findViolation(
+            earlier, entry.id().index(), entry.membership(), isAutopilot);
     if (wrong != null) {
       throw simulation.failure("LEGAL_CHANGE", wrong + ": " + entry + " follows " + before);
     }
@@ -128,6 +138,10 @@ public final class MembershipChangeChecks {
       simulation
           .marks()
           .hitIf(joint.term() < entry.id().term(), MembershipCoverage.JOINT_ENDED_BY_NEXT_LEADER);
+    } else if (isAutopilot) {
+      if (entry.membership().isJoint()) {
+        readiness.requireReady(leader, simulation.now() - APPEND_DELAY_NANOS, entry);
+      }
     } else if (allRequestsKnown && differs(before, entry.membership())) {
       requireRequested(chain, before, entry);
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Voters may change only through a joint configuration, which must be followed by the configuration
  * of its new voters. A new voter must have been a learner first. A removed replica must be recorded
  * with the index of its removal, and may never be added again. No two node IDs may share an
- * address.
+ * address. Autopilot may also drop a learner without a record, and that replica may return.
  */
 public final class MembershipTransitionRules {
   private MembershipTransitionRules() {}
@@ -32,16 +32,22 @@ public final class MembershipTransitionRules {
    * Describes the rule that the new membership violates, or returns null if it is legal.
    *
    * @param earlier all preceding memberships, starting with the bootstrap record
+   * @param mayDrop whether autopilot manages the group
    */
   public static @Nullable String findViolation(
-      List<Membership> earlier, long index, Membership after) {
+      List<Membership> earlier, long index, Membership after, boolean mayDrop) {
     Membership before = earlier.get(earlier.size() - 1);
     String violation =
         before.isJoint() ? checkAfterJoint(before, after) : checkAfterStable(before, after);
-    violation = violation != null ? violation : checkRemovals(before, index, after);
+    // The checks above let only a learner leave a membership that is not joint.
+    boolean isDrop = mayDrop && !before.isJoint() && after.removed().equals(before.removed());
+    violation = violation != null || isDrop ? violation : checkRemovals(before, index, after);
     for (Member member : after.members()) {
       if (findReplica(before, member) == null
-          && earlier.stream().anyMatch(one -> findReplica(one, member) != null)) {
+          && earlier.stream()
+              .anyMatch(
+                  one ->
+                      mayDrop ? lists(one.removed(), member) : findReplica(one, member) != null)) {
         return member.peer() + " was added again after its removal";
       }
       if (after.members().stream()
@@ -52,6 +58,10 @@ public final class MembershipTransitionRules {
       }
     }
     return violation;
+  }
+
+  private static boolean lists(List<Removal> removals, Member member) {
+    return removals.stream().anyMatch(one -> one.incarnation().equals(member.incarnation()));
   }
 
   private static @Nullable String checkAfterJoint(Membership joint, Membership after) {

@@ -196,7 +196,7 @@ public final class ReferenceMembershipHistory {
   public long removedAt(Peer replica) {
     for (int at = 1; at < history.size(); at++) {
       if (ReferenceQuorum.contains(history.get(at - 1).membership(), replica)
-          && !ReferenceQuorum.contains(history.get(at).membership(), replica)) {
+          && history.get(at).membership().removedAt(replica.incarnation()).isPresent()) {
         return history.get(at).index();
       }
     }

@@ -25,7 +25,7 @@ public final class ReferenceQuorum {
    * Returns the voters of the old configuration. They differ from those of the new configuration
    * only if the membership is joint.
    */
-  static List<Member> outgoing(Membership membership) {
+  public static List<Member> outgoing(Membership membership) {
     return membership.members().stream()
         .filter(member -> member.role() != Role.LEARNER && member.role() != Role.JOINING)
         .toList();

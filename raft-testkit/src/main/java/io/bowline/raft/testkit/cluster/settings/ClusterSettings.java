@@ -116,6 +116,31 @@ public record ClusterSettings(
   }
 
   /**
+   * Returns a copy under autopilot, with one group and two spare machines. Autopilot forms a group
+   * with the default settings, so only an aged cluster keeps its own. The load is light, because
+   * the runs are long.
+   */
+  public ClusterSettings withAutopilot(Prng random, int commandBytes) {
+    GroupSettings usual =
+        GroupSettings.defaults().withLevels(group.featureLevel(), group.applicationLevel());
+    List<ClientSettings> few =
+        clients.stream().limit(2).map(any -> ClientSettings.patient()).toList();
+    return new ClusterSettings(
+            network,
+            nodes,
+            few,
+            age.isNew() ? usual : group,
+            onlyCommands,
+            false,
+            0,
+            age,
+            hosts.withAutopilot())
+        .withSpares(
+            List.of(
+                NodeSettings.draw(random, commandBytes), NodeSettings.draw(random, commandBytes)));
+  }
+
+  /**
    * Returns a copy in which no limit or timeout can make a call fail. It keeps the numbers of nodes
    * and clients and the feature level.
    */

@@ -13,13 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param rebuilds whether hosts rebuild corrupt directories from their peers. No operator then
  *     changes the membership or replaces a disk
  * @param compareNanos the longest time between two comparisons of the replicas' replies
+ * @param autopilot whether hosts run autopilot, and the operator only edits lists and runs pods
  */
 public record HostSettings(
     StorageLayout layout,
     long quiesceAfterNanos,
     long scrubPauseNanos,
     boolean rebuilds,
-    long compareNanos) {
+    long compareNanos,
+    boolean autopilot) {
   private static final long MILLI = 1_000_000;
   private static final long DEFAULT_SCRUB_PAUSE = 10_000 * MILLI;
   private static final long DEFAULT_COMPARE_INTERVAL = 60_000 * MILLI;
@@ -38,7 +40,8 @@ public record HostSettings(
         layout == StorageLayout.HOST_DIRECTORY ? 1_000 * MILLI : 0,
         DEFAULT_SCRUB_PAUSE,
         false,
-        DEFAULT_COMPARE_INTERVAL);
+        DEFAULT_COMPARE_INTERVAL,
+        false);
   }
 
   /**
@@ -54,7 +57,8 @@ public record HostSettings(
           layout == StorageLayout.HOST_DIRECTORY ? idleNanos : 0,
           DEFAULT_SCRUB_PAUSE,
           false,
-          DEFAULT_COMPARE_INTERVAL);
+          DEFAULT_COMPARE_INTERVAL,
+          false);
     }
     boolean sharesLog = random.nextInt(4) == 0;
     boolean quiesces = random.nextInt(4) == 0;
@@ -63,7 +67,8 @@ public record HostSettings(
         quiesces ? idleNanos : 0,
         random.nextInt(4) == 0 ? MIN_SCRUB_PAUSE : DEFAULT_SCRUB_PAUSE,
         false,
-        random.logUniform(100 * MILLI, DEFAULT_COMPARE_INTERVAL));
+        random.logUniform(100 * MILLI, DEFAULT_COMPARE_INTERVAL),
+        false);
   }
 
   /** Returns whether a campaign turns rebuilding on for the seed: for one seed in six. */
@@ -82,7 +87,11 @@ public record HostSettings(
     long pause =
         random.nextBoolean() ? MIN_SCRUB_PAUSE : random.logUniform(500 * MILLI, 2_000 * MILLI);
     return new HostSettings(
-        fixed == null ? drawn : fixed, quiesceAfterNanos, pause, true, compareNanos);
+        fixed == null ? drawn : fixed, quiesceAfterNanos, pause, true, compareNanos, false);
+  }
+
+  HostSettings withAutopilot() {
+    return new HostSettings(layout, quiesceAfterNanos, scrubPauseNanos, false, compareNanos, true);
   }
 
   public boolean sharesLog() {

@@ -21,6 +21,12 @@ public final class RunCatalog {
   /** One group with random faults. */
   public static final String MAIN = "main";
 
+  /** One group under autopilot, with random faults. */
+  public static final String AUTOPILOT = "autopilot";
+
+  /** Many groups that autopilot places, with random faults. */
+  public static final String PLACEMENT = "placement";
+
   /** Many groups with random faults. */
   public static final String GROUPS = "groups";
 
@@ -53,24 +59,28 @@ public final class RunCatalog {
 
   /** Returns the names of all kinds of run. */
   public static List<String> names() {
-    List<String> names = new ArrayList<>(List.of(MAIN));
+    List<String> names = new ArrayList<>(List.of(MAIN, AUTOPILOT, PLACEMENT));
     names.addAll(MULTI_GROUP);
     names.addAll(CASE_NAMES);
     return names;
   }
 
-  /** Returns the seed's kind of run. Of 64 seeds, 16 run a scripted case and 4 run many groups. */
+  /** Returns the seed's kind of run. The shares, out of 64, are in docs/development.md. */
   public static String nameOf(long seed) {
     Prng random = new Prng(seed).split("kind of run");
     int share = random.nextInt(64);
     if (share < 16) {
       return CASE_NAMES.get(random.nextInt(CASE_NAMES.size()));
+    } else if (share < 20) {
+      return MULTI_GROUP.get(share % 16 % MULTI_GROUP.size());
+    } else if (share < 22) {
+      return PLACEMENT;
     }
-    return share < 20 ? MULTI_GROUP.get(share % 16 % MULTI_GROUP.size()) : MAIN;
+    return share < 36 ? AUTOPILOT : MAIN;
   }
 
   public static boolean hasManyGroups(long seed) {
-    return MULTI_GROUP.contains(nameOf(seed));
+    return MULTI_GROUP.contains(nameOf(seed)) || nameOf(seed).equals(PLACEMENT);
   }
 
   /** Returns the plan of the seed's scripted case, with its numbers filled in, or null for none. */
