@@ -14,6 +14,8 @@ module io.bowline.raft {
   exports io.bowline.raft.storage.directory;
   exports io.bowline.raft.storage.snapshot;
   exports io.bowline.raft.transport;
+  exports io.bowline.raft.host.autopilot to
+      io.bowline.raft.testkit;
   exports io.bowline.raft.host.common to
       io.bowline.raft.testkit;
   exports io.bowline.raft.host.rebuild to
