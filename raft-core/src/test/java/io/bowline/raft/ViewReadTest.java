@@ -149,6 +149,23 @@ class ViewReadTest {
   }
 
   @Test
+  void readIsRefusedIfTooManyWaitForAView() {
+    List<CompletableFuture<Outcome<Long>>> reads = new ArrayList<>();
+    for (int i = 0; i < 16; i++) {
+      reads.add(read("0"));
+    }
+    eventually(() -> openViews.get() == 16);
+    for (int i = 0; i < 1024; i++) {
+      reads.add(read("0"));
+    }
+
+    assertThat(read("0").join().toString()).contains("Overloaded", "open views");
+
+    release.countDown();
+    reads.forEach(OneNodeGroups::committed);
+  }
+
+  @Test
   void watchRunsOnAViewAndSeesASignalFromWhileItRan() {
     long before = committed(node.propose("x"));
     CompletableFuture<Outcome<Long>> watch =

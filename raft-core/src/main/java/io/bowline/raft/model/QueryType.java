@@ -224,7 +224,9 @@ public final class QueryType<Q, A> {
    * read is also cancelled at its caller's timeout, and when its client disconnects. A node does
    * not know the timeout of a remote {@code ReadMode.atLeast} read, so that read has none there.
    *
-   * <p>A replica has at most 16 open views. Further reads, and those of watches, wait for one.
+   * <p>A replica has at most 16 open views. Further reads, and those of watches, wait for one. A
+   * read is refused as overloaded if 1,024 are waiting, or after half its timeout while others
+   * wait.
    *
    * @param opener opens the view between batches, on the thread that runs {@code apply}, so it must
    *     be quick. Later commands must not change the view. Another thread uses and closes it. An

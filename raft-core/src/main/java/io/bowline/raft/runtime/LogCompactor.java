@@ -58,8 +58,10 @@ final class LogCompactor {
     }
     long othersBytes = setup.hostLoad().retainedLogBytes().addAndGet(-retainedBytes);
     int percent = setup.config().absentLogPercent();
+    long usable = writer.isDiskFull() ? 0 : freeBytes; // a quota may not show in the free space
     long limit =
-        SnapshotPolicy.absentLogLimit(percent, allowed.databaseBytes(), freeBytes, othersBytes);
+        SnapshotPolicy.absentLogLimit(percent, allowed.databaseBytes(), usable, othersBytes);
+    boolean wasRetaining = retainedBytes > 0;
     long index = allowed.index();
     retainedBytes = 0;
     timer.resetIfDue();
@@ -76,7 +78,11 @@ final class LogCompactor {
       }
     }
     setup.hostLoad().retainedLogBytes().addAndGet(retainedBytes);
-    writer.compact(index);
+    if (wasRetaining && index <= status.durableIndex()) {
+      writer.release(index);
+    } else {
+      writer.compact(index);
+    }
   }
 
   void stop() {

@@ -38,6 +38,9 @@ public final class TickScheduler implements LeaderServices.Service {
   private static final long STUCK_INTERVAL_NANOS = 1_000 * MILLI;
   private static final int MAX_TICKS_PER_DEADLINE = 100;
 
+  /** After this many ticks for one deadline, a faulty apply is likelier than a burst of timers. */
+  private static final int MAX_FAST_TICKS_PER_DEADLINE = 10_000;
+
   /** Bounds the idle time that is not in the log, which a restart of all members would lose. */
   private static final long RECORD_TIME_INTERVAL_NANOS = 60_000 * MILLI;
 
@@ -207,7 +210,9 @@ public final class TickScheduler implements LeaderServices.Service {
     } else if (deadline != tickDeadline) {
       failures.clear(Work.TICK);
     } else if (++ineffectiveTicks >= MAX_TICKS_PER_DEADLINE) {
-      // Keep the pace, because apply may be working through many timers with one deadline.
+      if (ineffectiveTicks >= MAX_FAST_TICKS_PER_DEADLINE) {
+        nextTickAt = environment.nanoTime() + STUCK_INTERVAL_NANOS;
+      }
       warn(
           "ticks do not change an overdue deadline. Unless very many timers share it, apply fails"
               + " to fire a timer whose deadline is at or before timeNanos()",

@@ -242,7 +242,8 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Allows the storage to discard entries up to {@code upTo}, inclusive. The node calls this
-   * between log writes, and it may block. A failure is logged and retried on the next call.
+   * between log writes, or during one while the storage {@linkplain #onRoom lacks space}. It may
+   * block. A failure is logged and retried on the next call.
    */
   default void compact(long upTo) {}
 

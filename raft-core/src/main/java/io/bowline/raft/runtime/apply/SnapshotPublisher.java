@@ -288,7 +288,8 @@ final class SnapshotPublisher {
     private long writeFile(SnapshotMeta meta, Contents contents, SnapshotProgress.Operation work)
         throws Exception {
       requireWanted();
-      if (plan.kind() == Kind.COPY) {
+      // A damaged replica needs its log until it has healed (durability.md rule P8).
+      if (plan.kind() == Kind.COPY && !damage.isDamaged()) {
         // The synced database already allows the compaction, and the copy may take an hour.
         files.publishMetadata(meta, false);
         compact.accept(plan.compactTo(), plan.mayRetainLog());

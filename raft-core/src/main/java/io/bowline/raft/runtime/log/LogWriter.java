@@ -87,6 +87,9 @@ public final class LogWriter extends Actor {
   /** The index up to which to compact the log, or 0 if no compaction is pending. */
   private final AtomicLong compactTo = new AtomicLong();
 
+  /** Like {@link #compactTo}, but also served while a write waits for disk space. */
+  private final AtomicLong releaseTo = new AtomicLong();
+
   private volatile CloseState closeState = CloseState.OPEN;
   private volatile Runnable whenClosed = () -> {};
 
@@ -219,6 +222,20 @@ public final class LogWriter extends Actor {
   }
 
   /**
+   * Like {@link #compact}, for retained entries whose space a blocked write may need. No queued
+   * write may touch them, so they must be committed and durable in this log. Thread-safe.
+   */
+  public void release(long upTo) {
+    releaseTo.accumulateAndGet(upTo, Math::max);
+    compact(upTo);
+  }
+
+  /** Whether the log's storage has reported a lack of space. Thread-safe. */
+  public boolean isDiskFull() {
+    return diskFull;
+  }
+
+  /**
    * Calls {@link RaftStorage#idle} before the next write, so that even a busy storage can repair
    * its files. Thread-safe.
    */
@@ -262,6 +279,11 @@ public final class LogWriter extends Actor {
   @Override
   public void runIteration() {
     if (diskSpaceTimer.resetIfDue() && closeState == CloseState.OPEN) {
+      long upTo = releaseTo.getAndSet(0);
+      if (upTo > 0 && diskFull && state == State.WRITING) {
+        storage.compact(upTo);
+        listener.onCompacted(storage.beginsBehind());
+      }
       storage.seekRoom();
       // No notification arrives if the disk is still full.
       scheduleDiskSpaceCheck(); // the storage reports only changes, so keep polling

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 public final class ViewReads {
   static final int MAX_OPEN_VIEWS = 16;
 
+  /** Leaves most of the limit on waiting reads to those that need no view. */
+  static final int MAX_WAITING_SCANS = 1024;
+
   private static final Refusal ABANDONED =
       new Refusal.TimedOut("the read on a view did not finish before its deadline");
 
@@ -54,11 +57,35 @@ public final class ViewReads {
     this.onViewClosed = onViewClosed;
   }
 
+  /** Queues a read until a view is free. On the apply stage. */
+  void add(Query query, CompletionBatch outcomes) {
+    if (!query.isWatch && waiting.others.size() >= MAX_WAITING_SCANS) {
+      shed(query, outcomes);
+    } else {
+      waiting.add(query);
+    }
+  }
+
+  private void shed(Query query, CompletionBatch outcomes) {
+    if (query.tryStart()) {
+      Refusal refusal =
+          new Refusal.Overloaded("open views", MAX_OPEN_VIEWS, openViews() + waiting.others.size());
+      outcomes.finish(query, () -> query.refused(refusal));
+    }
+    outcomes.settle(query);
+  }
+
   /** Opens views for waiting reads, and queues their handlers. On the apply stage. */
   void startWaiting(long lastApplied, CompletionBatch outcomes) {
     for (int free = MAX_OPEN_VIEWS - openViews(); free > 0 && !waiting.isEmpty(); ) {
       Query query = waiting.remove();
-      if (!query.tryStart()) {
+      long now = environment.nanoTime();
+      // Under overload, every scan would otherwise start just before its deadline, and none finish.
+      boolean isLate = now - query.queuedAtNanos > query.deadlineNanos - now;
+      if (isLate && !query.isWatch && !waiting.others.isEmpty()) {
+        shed(query, outcomes);
+        continue;
+      } else if (!query.tryStart()) {
         outcomes.settle(query);
         continue;
       }

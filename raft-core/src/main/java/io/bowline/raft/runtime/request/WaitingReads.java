@@ -126,7 +126,7 @@ public final class WaitingReads {
         bytes += outcomes.answer(query, lastApplied);
         UserCodeGuard.clearInterrupt("the state machine's query");
       } else {
-        views.waiting.add(query);
+        views.add(query, outcomes);
       }
       answered++;
     }

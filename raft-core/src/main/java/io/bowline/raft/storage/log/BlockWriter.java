@@ -182,6 +182,8 @@ final class BlockWriter {
     BlockHeader[] written = new BlockHeader[pieces.size()];
     for (int i = 0; i < written.length; i++) {
       EntryBatch batch = pieces.get(i).batch();
+      // A forced recovery may overwrite entries that were committed.
+      commit = Math.min(commit, batch.firstIndex() - 1);
       written[i] = block(pieces.get(i).kind(), batch.firstIndex(), batch.last(), batch);
       stage(written[i], batch);
       termIndex.append(batch);

@@ -54,6 +54,8 @@ public final class SegmentedLog {
   private final CommitSizeAverage commitSizes = new CommitSizeAverage();
   private final AtomicBoolean preparing = new AtomicBoolean();
   private volatile @Nullable BlockedWrite blockedWrite;
+
+  private boolean isFsyncPending;
   private boolean closing;
 
   private volatile long openBytes;
@@ -254,10 +256,12 @@ public final class SegmentedLog {
       done.completed(poison.by(e));
       return;
     }
+    isFsyncPending = true;
     writer
         .file()
         .force(
             failure -> {
+              isFsyncPending = false;
               if (failure == null) {
                 writer.markDurable();
                 writer.segment().setDurableBytes(writer.position());
@@ -329,7 +333,7 @@ public final class SegmentedLog {
   /** Removes the oldest segments whose entries are all at or below {@code upTo}. */
   public void compact(long upTo) {
     if (!poison.isSet()) {
-      sealed.compact(upTo, writer.segment(), !writer.isEmpty());
+      sealed.compact(upTo, writer.segment(), !writer.isEmpty() && !isFsyncPending);
       termIndex.forgetTo(Math.min(Math.min(upTo, baseIndex()), termIndex.last().index()));
     }
   }

@@ -350,6 +350,23 @@ class MetadataSnapshotTest {
   }
 
   @Test
+  void retainedLogIsReleasedWhileAWriteWaitsForSpace() {
+    start(Layout.GROUP_DIRECTORY, 3);
+    Machine leader = cluster.leader(GROUP);
+    missATenth(follower());
+    long retained = leader.disk.bytes();
+
+    leader.disk.full(true);
+    cluster.simulation.run(
+        () -> {
+          var unused = leader.node(GROUP).propose("x".repeat(200_000));
+        });
+    cluster.simulation.run(Duration.ofSeconds(3));
+
+    assertThat(leader.disk.bytes()).isLessThan(retained - LARGE_BYTES / 15);
+  }
+
+  @Test
   void restartedLeaderReleasesRetainedLogWithoutAWrite() {
     start(Layout.GROUP_DIRECTORY, 3);
     Machine leader = cluster.leader(GROUP);
