@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -23,10 +22,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Runs the RocksDB metadata service on four processes, and injects every kind of {@link
- * MetadataFaults.Kind fault} in shuffled rounds. The {@link MetadataWorkload}s check their calls
- * throughout. After each fault, all groups must serve again with equal states, and the resources
- * are sampled. Needs {@code openssl} and {@code kill}.
+ * Runs the RocksDB metadata service on five processes under autopilot, and injects every kind of
+ * {@link MetadataFaults.Kind fault} in shuffled rounds. A round consists of episodes of up to three
+ * overlapping faults. The {@link MetadataWorkload}s check their calls throughout. After each
+ * episode, every replica must heal without an operator, all groups must have equal states, and the
+ * resources are sampled. Needs {@code openssl} and {@code kill}.
  *
  * <p>The system properties are:
  *
@@ -34,15 +34,21 @@ import org.junit.jupiter.api.parallel.Isolated;
  *   <li>{@code bowline.chaos.seconds}: how long to run; at least one round runs.
  *   <li>{@code bowline.chaos.seed}: selects the faults and their hosts, but not their timing.
  *   <li>{@code bowline.chaos.faults}: a comma-separated list of kinds, to inject only those.
+ *   <li>{@code bowline.chaos.voters}: the voters of each group, by default 3; 0 for all listed
+ *       hosts.
  * </ul>
  */
 @Tag("long")
 @Isolated
 class MetadataChaosTest {
-  // The mean time between faults. The first round is faster, so that a short run has all kinds.
-  // Later rounds keep the whole run under half a core, of which restarts take the most.
-  private static final Duration FIRST_ROUND_INTERVAL = Duration.ofSeconds(8);
-  private static final Duration FAULT_INTERVAL = Duration.ofSeconds(30);
+  private static final int HOSTS = 5;
+  private static final int MAX_OVERLAPPING_FAULTS = 3;
+
+  /** Shorter than a long episode, so that autopilot drops silent hosts that are not listed. */
+  private static final Duration DROP_AFTER = Duration.ofSeconds(45);
+
+  /** Outlasts the clients' timeout, which causes unknown outcomes, and makes doctor run. */
+  private static final Duration LONG_OVERLAP = MetadataCluster.MAX_UNDIAGNOSED.plusSeconds(10);
 
   /** The run proves nothing unless each of these counts is positive. */
   private static final List<String> REQUIRED_WORK =
@@ -53,6 +59,7 @@ class MetadataChaosTest {
           "changes watched without a gap",
           "changes equal in a directory's watch",
           "listings equal to the watched changes",
+          "calls that had to succeed",
           "state comparisons",
           "leaderships held by a fault's host");
 
@@ -78,14 +85,16 @@ class MetadataChaosTest {
   private static List<Kind> parseKinds(String names) {
     return names.isEmpty()
         ? List.of(Kind.values())
-        : Stream.of(names.split(",", -1)).map(Kind::valueOf).toList();
+        : Stream.of(names.split(",", -1)).map(Kind::valueOf).distinct().toList();
   }
 
   @Test
   @Timeout(value = 30, unit = TimeUnit.DAYS) // Each step has a limit of its own.
   void serviceStaysCorrectUnderAllFaults() throws IOException {
     ChaosMonitor monitor = new ChaosMonitor();
-    try (MetadataCluster cluster = new MetadataCluster("metadata-" + seed, monitor)) {
+    int voters = Integer.getInteger("bowline.chaos.voters", 3);
+    try (MetadataCluster cluster =
+        new MetadataCluster("metadata-" + seed, HOSTS, voters, DROP_AFTER, monitor)) {
       String where = "-Dbowline.chaos.seed=" + seed + ", logs and data in " + cluster.directory();
       monitor.print("running for " + duration.toSeconds() + " s with " + where);
       try {
@@ -95,43 +104,39 @@ class MetadataChaosTest {
       } finally {
         workloads.values().forEach(MetadataWorkload::close);
       }
-      Optional<Throwable> failure = monitor.failure();
-      Thread.interrupted(); // A failure interrupts this thread.
-      monitor.counts().forEach((event, count) -> System.out.printf("%,10d  %s%n", count, event));
-      if (failure.isPresent()) {
-        cluster.printDiagnostics();
-        monitor.print("FAILED: " + failure.get().getMessage());
-        throw new AssertionError(failure.get().getMessage() + " (" + where + ")", failure.get());
-      }
+      cluster.report(where);
       trends.forEach(trend -> System.out.println(trend.summary()));
-      monitor.print("PASSED in " + cluster.cpuTime().toSeconds() + " s of CPU time with " + where);
     }
   }
 
   private void run(MetadataCluster cluster, ChaosMonitor monitor)
       throws IOException, InterruptedException {
     Random random = new Random(seed);
-    for (int host = 0; host < MetadataCluster.HOSTS; host++) {
-      cluster.start(host);
-    }
-    cluster.awaitHealthy();
+    cluster.bootstrap(IntStream.range(0, HOSTS).boxed().toList());
     for (String group : MetadataCluster.GROUPS) {
       workloads.put(group, new MetadataWorkload(group, cluster, monitor));
-      workloads.get(group).start(group.equals(MetadataFaults.SPARSE_GROUP), random);
+      workloads.get(group).start(random);
     }
     verifyService(cluster, monitor);
     sampleResources(cluster);
 
     MetadataFaults faults = new MetadataFaults(cluster, workloads, monitor);
-    List<Kind> round = new ArrayList<>(kinds);
-    Duration due = monitor.elapsed();
-    for (int step = 0; step < round.size() || monitor.elapsed().compareTo(duration) < 0; step++) {
-      Thread.sleep(Math.max(0, due.minus(monitor.elapsed()).toMillis()));
-      due = due.plus(step < round.size() ? FIRST_ROUND_INTERVAL : FAULT_INTERVAL);
-      if (step % round.size() == 0) {
+    List<Kind> round = new ArrayList<>();
+    boolean isFirstRoundOver = false;
+    while (!isFirstRoundOver || monitor.elapsed().compareTo(duration) < 0) {
+      if (round.isEmpty()) {
+        round.addAll(kinds);
         Collections.shuffle(round, random);
       }
-      faults.inject(round.get(step % round.size()), random.nextLong());
+      // The first round has the fewest episodes, so that a short run has all kinds.
+      int size =
+          isFirstRoundOver ? random.nextInt(MAX_OVERLAPPING_FAULTS) + 1 : MAX_OVERLAPPING_FAULTS;
+      List<Kind> episode = takeEpisode(round, size);
+      // The first episode with a host that stays down is long, so that a short run tests doctor.
+      boolean isLong = random.nextInt(5) == 0 || (episode.contains(Kind.KILL) && !isFirstRoundOver);
+      Duration overlap = Duration.ofSeconds(random.nextInt(15));
+      isFirstRoundOver |= round.isEmpty();
+      faults.runEpisode(episode, isLong ? LONG_OVERLAP : overlap, random.nextLong());
       verifyService(cluster, monitor);
       sampleResources(cluster);
       monitor.print(
@@ -149,10 +154,26 @@ class MetadataChaosTest {
     }
     cluster.awaitHealthy();
     REQUIRED_WORK.forEach(check -> assertThat(monitor.countOf(check)).as(check).isPositive());
+    if (kinds.contains(Kind.KILL)) {
+      assertThat(monitor.countOf("broken hosts that doctor named")).as("diagnoses").isPositive();
+    }
     if (kinds.contains(Kind.FULL_DISK) && kinds.contains(Kind.FLIP_BIT_WHILE_STOPPED)) {
       assertThat(monitor.countOf("snapshots taken")).as("snapshots taken").isPositive();
       assertThat(monitor.countOf("snapshots restored")).as("snapshots restored").isPositive();
     }
+  }
+
+  /** Removes the next faults from the round, skipping any second one that destroys data. */
+  private static List<Kind> takeEpisode(List<Kind> round, int size) {
+    List<Kind> episode = new ArrayList<>();
+    for (Kind kind : round) {
+      if (episode.size() < size
+          && !(kind.destroysData() && episode.stream().anyMatch(Kind::destroysData))) {
+        episode.add(kind);
+      }
+    }
+    round.removeAll(episode);
+    return episode;
   }
 
   private void verifyService(MetadataCluster cluster, ChaosMonitor monitor)
@@ -172,8 +193,6 @@ class MetadataChaosTest {
     heap.add(used.number("heapBytes") >> 10);
     threads.add(used.number("threads"));
     descriptors.add(used.number("descriptors"));
-    disk.add(
-        IntStream.range(0, MetadataCluster.HOSTS).mapToLong(cluster::diskBytes).max().orElseThrow()
-            >> 10);
+    disk.add(IntStream.range(0, HOSTS).mapToLong(cluster::diskBytes).max().orElseThrow() >> 10);
   }
 }

@@ -2,6 +2,7 @@ package io.bowline.raft.systemtests;
 
 import static io.bowline.raft.systemtests.ChaosMonitor.unless;
 
+import io.bowline.raft.cli.OperatorCommands;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
@@ -14,13 +15,19 @@ import io.bowline.raft.examples.recipes.MetadataApi.Command;
 import io.bowline.raft.examples.recipes.MetadataApi.Result;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.Tls;
+import io.bowline.raft.host.autopilot.HostList;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -33,36 +40,61 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import picocli.CommandLine;
 
 /**
- * A {@link ChaosCluster} of {@link MetadataHost}s, as its operator sees it. It knows where each
- * replica should be, and fails the run if a process exits, a replica halts or diverges, or a
- * replica is replaced, unless a fault has announced that.
+ * A {@link ChaosCluster} of {@link MetadataHost}s, as its operator sees it. The operator bootstraps
+ * it, and then only starts processes and edits the list of hosts. This class knows where each
+ * replica should be, and fails the run if:
  *
- * <p>Not thread-safe, except for {@link #directory}.
+ * <ul>
+ *   <li>a process exits, a replica halts or diverges, or a replica is replaced, unless a fault has
+ *       announced that;
+ *   <li>a host has been broken for a minute, and {@code doctor} does not name it.
+ * </ul>
+ *
+ * <p>Not thread-safe, except for {@link #directory} and {@link #hasHadMajoritySince}.
  */
 final class MetadataCluster implements AutoCloseable {
-  static final int HOSTS = 4;
-
-  /** This host is never restarted, so that a leak has the whole run to show. */
+  /** This host is never restarted by a fault, so that a leak has the whole run to show. */
   static final int LONG_LIVED_HOST = 0;
 
-  static final List<String> GROUPS = MetadataHost.INITIAL_HOSTS.keySet().stream().sorted().toList();
+  static final String ROOT_GROUP = MetadataHost.ROOT_GROUP;
+  static final String SPARSE_GROUP = "sparse";
+  static final List<String> BUSY_GROUPS = List.of(ROOT_GROUP, "busy");
+  static final List<String> GROUPS = List.of(ROOT_GROUP, "busy", SPARSE_GROUP);
+
+  static final Duration MAX_UNDIAGNOSED = Duration.ofMinutes(1);
+
+  /** Allows for several elections on a busy machine. */
+  private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(40);
 
   private static final String CLIENT_IDENTITY = "client/chaos";
+  private static final String ADMIN_IDENTITY = "admin/operator";
+
+  @CommandLine.Command(name = "bowline")
+  static final class Cli {
+    @CommandLine.Mixin final OperatorCommands commands = new OperatorCommands();
+  }
 
   private record Replica(String group, int host) {}
 
-  final ProxyNetwork network = new ProxyNetwork(Ports.freeForLongRun(HOSTS));
+  final ProxyNetwork network;
   private final ChaosMonitor monitor;
+  private final int voters;
+  private final Duration dropAfter;
   private final ChaosCluster processes;
   private final LocalCluster nodes;
   private final OpenSslCa ca;
   private final Tls clientTls;
   private final GrpcClientTransport clientTransport;
-  private final Map<String, SortedSet<Integer>> placement = new TreeMap<>();
+  private List<Integer> listed = List.of();
+
+  /** The voters that each group may have had since the cluster was last healthy. */
+  private final Map<String, Set<List<Integer>>> possibleVoters = new HashMap<>();
 
   /** The last known incarnations. A fault removes those that it is going to replace. */
   private final Map<Replica, String> incarnations = new HashMap<>();
@@ -70,44 +102,125 @@ final class MetadataCluster implements AutoCloseable {
   /** The last status of each host's current process. */
   private final Map<Integer, Report> lastStatus = new TreeMap<>();
 
+  /** The hosts that have been started and not retired. Each belongs in the root group. */
+  private final SortedSet<Integer> deployed = new TreeSet<>();
+
   /** The hosts that are neither stopped nor paused. */
   private final SortedSet<Integer> responsive = new TreeSet<>();
 
-  private final Set<Integer> wiped = new HashSet<>();
+  /** The hosts that do not count towards a healthy majority, because of a fault. */
+  private final Set<Integer> impaired = new HashSet<>();
+
+  /** The impaired hosts whose fault has ended. They count again as soon as they serve. */
+  private final Set<Integer> recovering = new HashSet<>();
+
+  /** Has an entry for each group that has a healthy majority now. */
+  private final Map<String, Long> majoritySinceNanos = new ConcurrentHashMap<>();
+
+  /** Since when each host has been broken, or when {@code doctor} last named it. */
+  private final Map<Integer, Long> undiagnosedSinceNanos = new TreeMap<>();
+
   private Duration endedCpuTime = Duration.ZERO;
   private volatile long crashingPid;
   private volatile boolean closed;
 
-  MetadataCluster(String name, ChaosMonitor monitor) throws IOException {
+  /**
+   * Creates a cluster without starting a host.
+   *
+   * @param size the number of hosts that get an address and a certificate
+   * @param voters the voters of each group, or 0 for all listed hosts
+   */
+  MetadataCluster(String name, int size, int voters, Duration dropAfter, ChaosMonitor monitor)
+      throws IOException {
     this.monitor = monitor;
+    this.voters = voters;
+    this.dropAfter = dropAfter;
+    network = new ProxyNetwork(Ports.freeForLongRun(size));
     processes = new ChaosCluster(name, MetadataHost.class, "real", network, this::options);
     nodes = processes.nodes;
     ca = new OpenSslCa(directory().resolve("certificates"), MetadataHost.CLUSTER);
     issueCertificates(90);
+    ca.issue(ADMIN_IDENTITY);
     clientTls = OpenSslCa.tls(ca.directory().resolve(CLIENT_IDENTITY));
     clientTransport = GrpcClientTransport.builder().tls(clientTls).build();
-    MetadataHost.INITIAL_HOSTS.forEach(
-        (group, hosts) -> placement.put(group, new TreeSet<>(hosts)));
   }
 
   private List<String> options(int host) {
-    List<String> options =
-        new ArrayList<>(
-            List.of(
-                "-Xmx192m",
-                "-XX:+UnlockDiagnosticVMOptions",
-                "-XX:-BytecodeVerificationRemote", // Saves CPU time at each start.
-                "-XX:+ExitOnOutOfMemoryError",
-                "-Xlog:disable", // The JVM would log to stdout, which carries the replies.
-                "-Xlog:all=warning:stderr",
-                "-XX:ErrorFile=" + directory().resolve("jvm-crash-%p.log"),
-                "-Dbowline.log=INFO",
-                "-Djava.io.tmpdir=" + temporaryDirectory(host),
-                "tls=" + ca.directory().resolve("node/" + name(host))));
-    if (wiped.contains(host)) {
-      options.add("start=empty");
+    return List.of(
+        "-Xmx192m",
+        "-XX:+UnlockDiagnosticVMOptions",
+        "-XX:-BytecodeVerificationRemote", // Saves CPU time at each start.
+        "-XX:+ExitOnOutOfMemoryError",
+        "-Xlog:disable", // The JVM would log to stdout, which carries the replies.
+        "-Xlog:all=warning:stderr",
+        "-XX:ErrorFile=" + directory().resolve("jvm-crash-%p.log"),
+        "-Dbowline.log=INFO",
+        "-Djava.io.tmpdir=" + temporaryDirectory(host),
+        "tls=" + ca.directory().resolve("node/" + name(host)),
+        "hosts=" + hostsFile(host),
+        "voters=" + voters,
+        "dropAfterSeconds=" + dropAfter.toSeconds());
+  }
+
+  /** Lists and starts these hosts, forms the root group, and creates the other groups. */
+  void bootstrap(List<Integer> hosts) throws IOException, InterruptedException {
+    list(hosts);
+    for (int host : hosts) {
+      start(host);
     }
-    return options;
+    awaitOpen(hosts);
+    monitor.await("the bootstrap", () -> call(hosts.get(0), "bootstrap " + ROOT_GROUP));
+    for (String group : GROUPS) {
+      if (!group.equals(ROOT_GROUP)) {
+        monitor.await("group " + group, () -> call(hosts.get(0), "create " + group));
+      }
+    }
+    awaitHealthy();
+  }
+
+  /** Gives every host a new list of hosts. */
+  void list(List<Integer> hosts) throws IOException {
+    listed = hosts.stream().sorted().toList();
+    monitor.print("  listing " + names(listed));
+    for (String group : GROUPS) {
+      possibleVoters.computeIfAbsent(group, any -> new HashSet<>()).add(votersOf(group));
+    }
+    incarnations
+        .keySet()
+        .removeIf(
+            replica ->
+                !replica.group().equals(ROOT_GROUP)
+                    && !votersOf(replica.group()).contains(replica.host()));
+    updateMajorities();
+    for (int host = 0; host < size(); host++) {
+      writeList(host, "");
+    }
+  }
+
+  /** Replaces a host's file with the current list, followed by the given text. */
+  void writeList(int host, String suffix) throws IOException {
+    String list =
+        listed.stream()
+            .map(one -> name(one) + "=" + address(one) + "\n")
+            .collect(Collectors.joining());
+    Path next = Files.writeString(directory().resolve("next.hosts"), list + suffix);
+    Files.move(next, hostsFile(host), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private Path hostsFile(int host) {
+    return directory().resolve(name(host) + ".hosts");
+  }
+
+  List<Integer> listed() {
+    return listed;
+  }
+
+  int size() {
+    return nodes.size();
+  }
+
+  private String names(Collection<Integer> hosts) {
+    return hosts.stream().map(this::name).collect(Collectors.joining(","));
   }
 
   /** Returns the directory that has the logs, the data and the certificates. */
@@ -138,17 +251,29 @@ final class MetadataCluster implements AutoCloseable {
         .commands(MetadataApi.COMMANDS)
         .replies(MetadataApi.RESULTS)
         .addresses(nodes.addresses())
+        .timeout(CLIENT_TIMEOUT)
+        .attemptTimeout(MetadataHost.ELECTION_TIMEOUT)
+        .standby(false) // Saves a TLS handshake for each client and host.
         .transport(clientTransport);
   }
 
-  List<Integer> hostsOf(String group) {
-    return List.copyOf(placement.get(group));
+  /** Returns the hosts that should vote in the group under the current list. */
+  List<Integer> votersOf(String group) {
+    Map<NodeId, HostList.Host> hosts = new TreeMap<>();
+    listed.forEach(host -> hosts.put(NodeId.of(name(host)), new HostList.Host(address(host), "")));
+    Set<NodeId> chosen = new HostList(hosts, voters, 0).votersOf(GroupId.of(group));
+    return listed.stream().filter(host -> chosen.contains(NodeId.of(name(host)))).toList();
+  }
+
+  /** Returns the hosts that should have a replica of the group. */
+  private List<Integer> hostsOf(String group) {
+    return group.equals(ROOT_GROUP) ? List.copyOf(deployed) : votersOf(group);
   }
 
   /** Replaces the key and the certificate of every host and of the clients. */
   void issueCertificates(int days) throws IOException {
-    for (int host = 0; host <= HOSTS; host++) {
-      String identity = host < HOSTS ? "node/" + name(host) : CLIENT_IDENTITY;
+    for (int host = 0; host <= size(); host++) {
+      String identity = host < size() ? "node/" + name(host) : CLIENT_IDENTITY;
       ca.issue(identity, MetadataHost.CLUSTER + "/" + identity, days);
     }
   }
@@ -162,7 +287,7 @@ final class MetadataCluster implements AutoCloseable {
     Files.createDirectories(temporaryDirectory(host));
     Files.createDirectories(data(host));
     nodes.start(host);
-    wiped.remove(host);
+    deployed.add(host);
     lastStatus.remove(host);
     responsive.add(host);
     monitor.count("process starts");
@@ -189,6 +314,12 @@ final class MetadataCluster implements AutoCloseable {
     awaitExit(host);
   }
 
+  /** Kills a host, and expects autopilot to drop it once it is no longer listed. */
+  void retire(int host) throws IOException, InterruptedException {
+    kill(host);
+    deployed.remove(host);
+  }
+
   /** Ends the host's process when it applies the group's next put, before it can reply. */
   void crashOnNextPut(int host, String group) throws IOException, InterruptedException {
     prepareForExit(host);
@@ -203,11 +334,12 @@ final class MetadataCluster implements AutoCloseable {
 
   private void prepareForExit(int host) {
     status(host); // The last chance to see a halt.
+    impair(host);
     responsive.remove(host);
     endedCpuTime = endedCpuTime.plus(cpuTime(nodes.process(host).pid()));
   }
 
-  /** Returns the CPU time of this process and of all hosts so far. No host may be stopped. */
+  /** Returns the CPU time of this process and of all hosts so far. No host may be paused. */
   Duration cpuTime() {
     return responsive.stream()
         .map(host -> cpuTime(nodes.process(host).pid()))
@@ -226,6 +358,7 @@ final class MetadataCluster implements AutoCloseable {
   }
 
   void pause(int host) {
+    impair(host);
     responsive.remove(host);
     nodes.process(host).pause();
   }
@@ -235,10 +368,48 @@ final class MetadataCluster implements AutoCloseable {
     responsive.add(host);
   }
 
-  /** Deletes a stopped host's directory and databases. */
-  void wipe(int host) throws IOException {
+  /** Stops counting the host towards a healthy majority. Call it before the fault begins. */
+  void impair(int host) {
+    impaired.add(host);
+    recovering.remove(host);
+    updateMajorities();
+  }
+
+  /** Announces the end of the host's fault. */
+  void expectRecovery(int host) {
+    recovering.add(host);
+  }
+
+  private void updateMajorities() {
+    possibleVoters.forEach(
+        (group, choices) -> {
+          if (choices.stream().allMatch(this::isMostlyHealthy)) {
+            majoritySinceNanos.putIfAbsent(group, System.nanoTime());
+          } else {
+            majoritySinceNanos.remove(group);
+          }
+        });
+  }
+
+  private boolean isMostlyHealthy(List<Integer> hosts) {
+    return 2 * hosts.stream().filter(impaired::contains).count() < hosts.size();
+  }
+
+  boolean hasMajority(String group) {
+    return majoritySinceNanos.containsKey(group);
+  }
+
+  /** Whether most of the group's voters have been healthy from that time until now. */
+  boolean hasHadMajoritySince(String group, long nanos) {
+    Long since = majoritySinceNanos.get(group);
+    return since != null && nanos - since >= 0;
+  }
+
+  /** Kills a host, and deletes its directory and databases. Returns its old incarnations. */
+  Set<String> wipe(int host) throws IOException, InterruptedException {
+    kill(host);
     LocalCluster.wipe(data(host));
-    wiped.add(host);
+    return expectNewReplicas(host);
   }
 
   /** Announces that the host's replicas get new incarnations, and returns the old ones. */
@@ -253,15 +424,7 @@ final class MetadataCluster implements AutoCloseable {
     return incarnations.values().stream().anyMatch(candidates::contains);
   }
 
-  void expectMove(String group, int from, int to) {
-    placement.get(group).remove(from);
-    placement.get(group).add(to);
-    incarnations.remove(new Replica(group, from));
-  }
-
-  /**
-   * Sends a request and returns the reply. A starting host replies after it has opened its groups.
-   */
+  /** Sends a request and returns the reply. A starting host replies once it listens. */
   String ask(int host, String request) {
     return nodes
         .process(host)
@@ -278,16 +441,6 @@ final class MetadataCluster implements AutoCloseable {
     monitor.count("operator calls that did not succeed at once");
     monitor.print("  " + name(host) + " answered '" + request + "' with " + reply);
     return Optional.of(reply);
-  }
-
-  /** Repeats an operator's call on the group's current leader until it succeeds. */
-  void callLeader(String group, String request) throws IOException, InterruptedException {
-    monitor.await(
-        "'" + request + "'",
-        () -> {
-          OptionalInt leader = leader(group);
-          return leader.isEmpty() ? Optional.of("no leader") : call(leader.getAsInt(), request);
-        });
   }
 
   Report status(int host) {
@@ -321,45 +474,160 @@ final class MetadataCluster implements AutoCloseable {
     return leader;
   }
 
-  /** Waits until every group has exactly its expected voters, and all of them are healthy. */
+  /** Lets time pass, and keeps checking the hosts meanwhile. */
+  void observe(Duration duration) throws IOException, InterruptedException {
+    Duration end = monitor.elapsed().plus(duration);
+    do {
+      checkHosts();
+      Thread.sleep(1_000);
+    } while (monitor.elapsed().compareTo(end) < 0);
+  }
+
+  /** Reads each host's status, and runs {@code doctor} if one has been broken for too long. */
+  private void checkHosts() {
+    undiagnosedSinceNanos.keySet().retainAll(deployed);
+    for (int host : deployed) {
+      if (defect(host).isPresent()) {
+        undiagnosedSinceNanos.putIfAbsent(host, System.nanoTime());
+      } else {
+        undiagnosedSinceNanos.remove(host);
+        if (recovering.remove(host)) {
+          impaired.remove(host);
+          updateMajorities();
+        }
+      }
+    }
+    List<Integer> overdue =
+        undiagnosedSinceNanos.entrySet().stream()
+            .filter(since -> System.nanoTime() - since.getValue() > MAX_UNDIAGNOSED.toNanos())
+            .map(Map.Entry::getKey)
+            .toList();
+    if (!overdue.isEmpty()) {
+      requireDiagnosis(overdue);
+    }
+  }
+
+  /** Returns what is wrong with a host according to its own status, or empty if nothing is. */
+  private Optional<String> defect(int host) {
+    if (!responsive.contains(host)) {
+      return Optional.of(name(host) + " does not run");
+    }
+    Report status = status(host);
+    return status.values().entrySet().stream()
+        .filter(value -> value.getKey().matches("corrupt|.*\\.(trouble|failures)"))
+        .filter(value -> !value.getValue().isEmpty())
+        .map(value -> name(host) + " reports " + value)
+        .findFirst()
+        .or(() -> unless(status.text("open").equals("true"), name(host) + " is opening"));
+  }
+
+  private void requireDiagnosis(List<Integer> broken) {
+    String addresses = deployed.stream().map(this::address).collect(Collectors.joining(","));
+    String tls = ca.directory().resolve(ADMIN_IDENTITY).toString();
+    String findings = runCli("doctor", "--tls", tls, "--nodes", addresses);
+    monitor.print(
+        "  doctor, because of " + names(broken) + ":\n" + findings.indent(20).stripTrailing());
+    if (!findings.contains("nodes that answer: " + responsive.size())) {
+      return; // The machine is too busy, which proves nothing. The next check tries again.
+    }
+    for (int host : broken) {
+      // The host must be the subject of a finding, and an earlier repair is no defect.
+      String pattern = "- (" + name(host) + "|" + address(host) + ")\\b(?! has repaired).*";
+      if (findings.lines().anyMatch(line -> line.matches(pattern))) {
+        monitor.count("broken hosts that doctor named");
+      } else {
+        defect(host)
+            .ifPresent(
+                defect -> {
+                  throw new AssertionError("doctor: " + defect + ", but no finding names it");
+                });
+      }
+      undiagnosedSinceNanos.remove(host);
+    }
+  }
+
+  /**
+   * Runs the {@code bowline} command, and returns its output. It runs in this JVM, because a new
+   * one can use up the command's timeouts while it loads its classes on a busy machine.
+   */
+  String runCli(String... arguments) {
+    PrintStream console = System.out;
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
+    try {
+      OperatorCommands.commandLine(new Cli()).execute(arguments);
+    } finally {
+      System.setOut(console);
+    }
+    return output.toString(StandardCharsets.UTF_8);
+  }
+
+  /** Waits until the hosts have opened their directories and groups. */
+  void awaitOpen(List<Integer> hosts) throws IOException, InterruptedException {
+    for (int host : hosts) {
+      monitor.await(
+          name(host) + " to open",
+          () -> unless(status(host).text("open").equals("true"), "it has not"));
+    }
+  }
+
+  /** Waits for what a readiness probe checks: that the host serves in the root group. */
+  void awaitReady(int host) throws IOException, InterruptedException {
+    monitor.await(
+        name(host) + " to be ready",
+        () -> {
+          Report status = status(host);
+          return unless("".equals(status.values().get(ROOT_GROUP + ".trouble")), status);
+        });
+    impaired.remove(host);
+    updateMajorities();
+  }
+
+  /** Waits until every group has exactly its expected members, and all of them are healthy. */
   void awaitHealthy() throws IOException, InterruptedException {
     monitor.await("all replicas to be healthy", this::findUnhealthyReplica);
-    placement.forEach(
-        (group, hosts) -> {
-          for (int host : hosts) {
-            String now = lastStatus.get(host).text(group + ".incarnation");
-            String before = incarnations.put(new Replica(group, host), now);
-            if (before != null && !before.equals(now)) {
-              throw new AssertionError(
-                  name(host) + " rebuilt group " + group + " without an injected cause");
-            }
-          }
-        });
+    for (String group : GROUPS) {
+      possibleVoters.get(group).retainAll(Set.of(votersOf(group)));
+      for (int host : hostsOf(group)) {
+        String now = lastStatus.get(host).text(group + ".incarnation");
+        String before = incarnations.put(new Replica(group, host), now);
+        if (before != null && !before.equals(now)) {
+          throw new AssertionError(
+              name(host) + " rebuilt group " + group + " without an injected cause");
+        }
+      }
+    }
+    impaired.clear();
+    updateMajorities();
   }
 
   private Optional<String> findUnhealthyReplica() {
-    for (int host = 0; host < HOSTS; host++) {
-      Report status = status(host);
-      for (String group : GROUPS) {
-        Set<Integer> hosts = placement.get(group);
-        boolean isAsExpected =
-            hosts.contains(host)
-                ? status.text(group + ".listedAs").equals("VOTER")
-                    && status.number(group + ".members") == hosts.size()
-                    && status.number(group + ".level") == 3
-                    && status.text(group + ".trouble").isEmpty()
-                : status.text(group + ".role").isEmpty();
-        if (!isAsExpected || !status.text("corrupt").isEmpty()) {
-          return Optional.of(
-              "group "
-                  + group
-                  + " belongs on hosts "
-                  + hosts.stream().map(this::name).toList()
-                  + ", and "
-                  + name(host)
-                  + " reports "
-                  + status.values());
-        }
+    checkHosts();
+    for (int host : deployed) {
+      Optional<String> problem = defect(host).or(() -> findMisplacedReplica(host));
+      if (problem.isPresent()) {
+        return problem;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> findMisplacedReplica(int host) {
+    Report status = lastStatus.get(host);
+    for (String group : GROUPS) {
+      String members = names(hostsOf(group));
+      String voting = names(votersOf(group));
+      boolean isAsExpected =
+          hostsOf(group).contains(host)
+              ? status.text(group + ".isMember").equals("true")
+                  && status.text(group + ".members").equals(members)
+                  && status.text(group + ".voters").equals(voting)
+                  && status.number(group + ".level") == 3
+              : status.text(group + ".role").isEmpty();
+      if (!isAsExpected) {
+        return Optional.of(
+            "group %s belongs on %s with the voters %s, and %s reports %s"
+                .formatted(group, members, voting, name(host), status.values()));
       }
     }
     return Optional.empty();
@@ -373,7 +641,7 @@ final class MetadataCluster implements AutoCloseable {
 
   private Optional<String> compareStates(String group) {
     int leader = leader(group).orElse(-1);
-    if (!placement.get(group).contains(leader)) {
+    if (!hostsOf(group).contains(leader)) {
       return Optional.of("no leader");
     }
     // The leader goes last, because its call appends the entry at which all replicas hash.
@@ -415,9 +683,23 @@ final class MetadataCluster implements AutoCloseable {
         .sum();
   }
 
+  /** Prints the counts and the result of the run, and throws its first failure, if any. */
+  void report(String where) {
+    Optional<Throwable> failure = monitor.failure();
+    Thread.interrupted(); // A failure interrupts this thread.
+    monitor.counts().forEach((event, count) -> System.out.printf("%,10d  %s%n", count, event));
+    if (failure.isPresent()) {
+      printDiagnostics();
+      monitor.print("FAILED: " + failure.get().getMessage());
+      throw new AssertionError(failure.get().getMessage() + " (" + where + ")", failure.get());
+    }
+    monitor.print("PASSED in " + cpuTime().toSeconds() + " s of CPU time with " + where);
+  }
+
   /** Prints each host's last status, and makes the hosts write their threads to their logs. */
-  void printDiagnostics() {
-    lastStatus.forEach((host, status) -> monitor.print(name(host) + ": " + status.values()));
+  private void printDiagnostics() {
+    lastStatus.forEach(
+        (host, status) -> monitor.print(name(host) + ": " + new TreeMap<>(status.values())));
     for (int host : responsive) {
       if (nodes.process(host).isAlive()) {
         nodes.process(host).ask("threads", Duration.ofSeconds(5));
@@ -430,7 +712,7 @@ final class MetadataCluster implements AutoCloseable {
     closed = true;
     clientTransport.close();
     processes.close();
-    for (int host = 0; host < HOSTS; host++) {
+    for (int host = 0; host < size(); host++) {
       LocalCluster.wipe(temporaryDirectory(host));
     }
   }

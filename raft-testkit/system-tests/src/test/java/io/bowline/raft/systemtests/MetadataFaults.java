@@ -9,57 +9,69 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Injects faults into a healthy {@link MetadataCluster}, one at a time. Each method injects its
- * fault, waits for evidence that the fault took effect, and repairs it as docs/operations says.
- * While a fault leaves a quorum, the busy groups must keep accepting writes.
+ * Injects overlapping faults into a healthy {@link MetadataCluster}. Each fault of an episode hits
+ * other hosts. A fault ends when its cause does: a process restarts, a link returns, or space is
+ * freed. Nothing here repairs a replica, so the cluster must heal by itself.
  */
 final class MetadataFaults {
   enum Kind {
     /** A leader dies between committing a put and replying, so that its client must retry. */
-    CRASH_BEFORE_REPLY(true),
-    /** Two hosts are killed, which leaves most groups without a quorum. */
-    KILL_TWO_HOSTS(true),
-    PAUSE(false),
-    /** One host is isolated, or the hosts are split in halves. */
-    PARTITION(false),
-    FLIP_BIT_WHILE_RUNNING(false),
-    FLIP_BIT_WHILE_STOPPED(true),
-    FULL_DISK(false),
-    WIPE_HOST(true),
-    /** A replica moves to another host, and a voter becomes a learner for a while. */
-    CHANGE_MEMBERS(false),
-    RENEW_CERTIFICATES(false);
+    CRASH_BEFORE_REPLY,
+    KILL,
+    PAUSE,
+    /** One or two hosts are split from the others. */
+    PARTITION,
+    LONG_ROUND_TRIPS,
+    FLIP_BIT_WHILE_RUNNING,
+    FLIP_BIT_WHILE_STOPPED,
+    CORRUPT_DATABASE,
+    FULL_DISK,
+    FULL_DATABASE,
+    WIPE_HOST,
+    /** The list gains or loses hosts, and one host may get an invalid file at first. */
+    EDIT_HOSTS,
+    RENEW_CERTIFICATES;
 
-    final boolean restartsHosts;
+    /** An episode has at most one such fault, because two could destroy a majority. */
+    boolean destroysData() {
+      return Set.of(FLIP_BIT_WHILE_RUNNING, FLIP_BIT_WHILE_STOPPED, CORRUPT_DATABASE, WIPE_HOST)
+          .contains(this);
+    }
 
-    Kind(boolean restartsHosts) {
-      this.restartsHosts = restartsHosts;
+    boolean restartsHost() {
+      return Set.of(CRASH_BEFORE_REPLY, KILL, FLIP_BIT_WHILE_STOPPED, WIPE_HOST).contains(this);
     }
   }
 
-  static final String SPARSE_GROUP = "sparse";
-  private static final String SHARED_GROUP = MetadataHost.SHARED_GROUP;
-  private static final List<String> BUSY_GROUPS = List.of(SHARED_GROUP, "busy");
+  private interface Step {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private static final String ROOT_GROUP = MetadataCluster.ROOT_GROUP;
+  private static final Duration TRAFFIC_DELAY = Duration.ofMillis(250);
 
   /** A segment's first block follows a header of one page. */
   private static final int FIRST_BLOCK_OFFSET = 4096;
 
   private static final int BLOCK_HEADER_BYTES = 48;
 
-  /** A snapshot and an identity file each start with at least this many checksummed bytes. */
+  /** Snapshots, tables and identity files start with at least this many checksummed bytes. */
   private static final int CHECKSUMMED_BYTES = 72;
 
   private final MetadataCluster cluster;
@@ -69,6 +81,16 @@ final class MetadataFaults {
   /** Seeded again for each fault, so that retries do not change the choices of later faults. */
   private final Random random = new Random();
 
+  /** The hosts that no fault of the current episode has hit, in random order. */
+  private final List<Integer> spared = new ArrayList<>();
+
+  /** The steps that end the current faults. */
+  private final List<Step> endings = new ArrayList<>();
+
+  /** The checks that the current faults have healed. They run after all faults have ended. */
+  private final List<Step> checks = new ArrayList<>();
+
+  private boolean isMovingReplicas;
   private int renewals;
 
   MetadataFaults(
@@ -78,213 +100,296 @@ final class MetadataFaults {
     this.monitor = monitor;
   }
 
-  void inject(Kind kind, long seed) throws IOException, InterruptedException {
-    random.setSeed(seed);
-    List<Integer> hosts =
-        IntStream.range(0, MetadataCluster.HOSTS)
-            .filter(host -> !kind.restartsHosts || host != MetadataCluster.LONG_LIVED_HOST)
-            .boxed()
-            .collect(Collectors.toCollection(ArrayList::new));
-    Collections.shuffle(hosts, random);
-    int victim = hosts.get(0);
-    int second = hosts.get(1);
-    String group =
-        pick(BUSY_GROUPS.stream().filter(busy -> cluster.hostsOf(busy).contains(victim)).toList());
-    monitor.print(
-        kind
-            + " at "
-            + cluster.name(victim)
-            + "; CPU time so far "
-            + cluster.cpuTime().toSeconds()
-            + " s");
-    tryToLead(victim, group);
-    if (cluster.hostsOf(SPARSE_GROUP).contains(victim) && random.nextBoolean()) {
-      tryToLead(victim, SPARSE_GROUP);
+  /** Begins the faults in turn, lets all of them last for a time, and ends them in random order. */
+  void runEpisode(List<Kind> kinds, Duration overlap, long seed)
+      throws IOException, InterruptedException {
+    Random episode = new Random(seed);
+    spared.clear();
+    IntStream.range(0, cluster.size()).forEach(spared::add);
+    Collections.shuffle(spared, episode);
+    isMovingReplicas = false;
+    for (Kind kind : kinds) {
+      random.setSeed(episode.nextLong());
+      begin(kind);
+      monitor.count("fault " + kind);
+      cluster.observe(Duration.ofMillis(episode.nextInt(6_000)));
     }
-    switch (kind) {
-      case CRASH_BEFORE_REPLY -> crash(victim, group);
-      case KILL_TWO_HOSTS -> killTwo(victim, second);
-      case PAUSE -> pause(victim);
-      case PARTITION -> partition(random.nextBoolean() ? Set.of(victim) : Set.of(victim, second));
-      case FLIP_BIT_WHILE_RUNNING -> flipBitWhileRunning(victim);
-      case FLIP_BIT_WHILE_STOPPED -> flipBitWhileStopped(victim);
-      case FULL_DISK -> fillDisk(victim);
-      case WIPE_HOST -> wipe(victim);
-      case CHANGE_MEMBERS -> changeMembers(victim);
-      case RENEW_CERTIFICATES -> renewCertificates();
+    monitor.count("episodes with " + kinds.size() + " faults");
+    for (String group : MetadataCluster.BUSY_GROUPS) {
+      if (cluster.hasMajority(group)) {
+        workloads.get(group).awaitWrites();
+      }
+      // The leader compacts its log, so a host that is away will need a snapshot.
+      for (int i = episode.nextInt(4); i > 0; i--) {
+        growLog(group);
+      }
     }
-    monitor.count("fault " + kind);
+    cluster.observe(overlap);
+    monitor.print("  ending the faults");
+    Collections.shuffle(endings, episode);
+    while (!endings.isEmpty()) {
+      endings.remove(0).run();
+      cluster.observe(Duration.ofMillis(episode.nextInt(4_000)));
+    }
+    while (!checks.isEmpty()) {
+      checks.remove(0).run();
+    }
   }
 
-  /**
-   * Aims the fault at a leader. A transfer may fail on a busy machine, and then it hits a follower.
-   */
+  private void begin(Kind kind) throws IOException, InterruptedException {
+    int host =
+        spared.stream()
+            .filter(one -> !kind.restartsHost() || one != MetadataCluster.LONG_LIVED_HOST)
+            .findFirst()
+            .orElseThrow();
+    spared.remove((Integer) host);
+    // A host can lose its replica of a placed group at any time during a move.
+    String group =
+        pick(
+            MetadataCluster.BUSY_GROUPS.stream()
+                .filter(
+                    busy ->
+                        busy.equals(ROOT_GROUP)
+                            || (!isMovingReplicas && cluster.votersOf(busy).contains(host)))
+                .toList());
+    monitor.print(kind + " at " + cluster.name(host));
+    tryToLead(host, group);
+    if (random.nextBoolean()) {
+      tryToLead(host, MetadataCluster.SPARSE_GROUP);
+    }
+    switch (kind) {
+      case CRASH_BEFORE_REPLY -> crash(host, group);
+      case KILL -> kill(host);
+      case PAUSE -> pause(host);
+      case PARTITION ->
+          partition(random.nextBoolean() ? Set.of(host) : Set.of(host, spared.remove(0)));
+      case LONG_ROUND_TRIPS -> delayTraffic();
+      case FLIP_BIT_WHILE_RUNNING -> flipBitWhileRunning(host);
+      case FLIP_BIT_WHILE_STOPPED -> flipBitWhileStopped(host);
+      case CORRUPT_DATABASE -> corruptDatabase(host, group);
+      case FULL_DISK -> fillDisk(host);
+      case FULL_DATABASE -> fillDatabaseDisk(host);
+      case WIPE_HOST -> wipe(host);
+      case EDIT_HOSTS -> editHosts(host);
+      case RENEW_CERTIFICATES -> renewCertificates();
+    }
+  }
+
+  /** Aims the fault at a leader. If the transfer fails, the fault hits a follower. */
   private void tryToLead(int host, String group) {
-    cluster.ask(host, "undrain"); // A member declines to lead for a while after some faults.
-    for (int attempt = 0; attempt < 3; attempt++) {
+    if (cluster.hasMajority(group) && cluster.votersOf(group).contains(host)) {
       int leader = cluster.leader(group).orElse(-1);
       if (leader == host
           || (leader >= 0
               && cluster.call(leader, "transfer " + group + " " + cluster.name(host)).isEmpty())) {
         monitor.count("leaderships held by a fault's host");
-        return;
       }
     }
+  }
+
+  /** Takes the host out of the healthy majority until it serves again after the given ending. */
+  private void impairUntil(int host, Step ending) {
+    cluster.impair(host);
+    endings.add(
+        () -> {
+          ending.run();
+          cluster.expectRecovery(host);
+        });
+  }
+
+  private void growLog(String group) throws InterruptedException {
+    if (cluster.hasMajority(group)) {
+      workloads.get(group).growLog();
+    }
+  }
+
+  /** Writes until the condition holds. Gives up if other faults have taken the majority. */
+  private void growLogUntil(String group, String goal, ChaosMonitor.Condition condition)
+      throws IOException, InterruptedException {
+    monitor.await(
+        goal,
+        () -> {
+          Optional<String> obstacle =
+              condition.obstacle().filter(any -> cluster.hasMajority(group));
+          if (obstacle.isPresent()) {
+            growLog(group);
+          }
+          return obstacle;
+        });
   }
 
   private void crash(int host, String group) throws IOException, InterruptedException {
-    cluster.crashOnNextPut(host, group);
-    continueWithout(host);
-    cluster.start(host);
-  }
-
-  private void killTwo(int one, int other) throws IOException, InterruptedException {
-    cluster.kill(one);
-    cluster.kill(other);
-    awaitNoLeader();
-    hold();
-    cluster.start(one);
-    cluster.start(other);
-  }
-
-  private void pause(int host) throws IOException, InterruptedException {
-    cluster.pause(host);
-    try {
-      continueWithout(host);
-    } finally {
-      cluster.resume(host);
-    }
-  }
-
-  private void partition(Set<Integer> side) throws IOException, InterruptedException {
-    cluster.network.split(side);
-    if (side.size() == 1) {
-      continueWithout(side.iterator().next());
+    if (cluster.hasMajority(group)) {
+      cluster.crashOnNextPut(host, group);
+      impairUntil(host, () -> cluster.start(host));
     } else {
-      monitor.print("  split off " + side.stream().sorted().map(cluster::name).toList());
-      awaitNoLeader();
-      hold();
+      kill(host); // No put can commit.
     }
-    cluster.network.heal();
   }
 
-  private void awaitNoLeader() throws IOException, InterruptedException {
-    monitor.await(
-        "the loss of the quorum",
-        () -> unless(cluster.leader(SHARED_GROUP).isEmpty(), "a leader remains"));
+  private void kill(int host) throws IOException, InterruptedException {
+    cluster.kill(host);
+    impairUntil(host, () -> cluster.start(host));
   }
 
-  /** Waits until a leader misses the host, and checks that the others serve without it. */
-  private void continueWithout(int host) throws IOException, InterruptedException {
-    monitor.await(
-        "a leader that misses " + cluster.name(host),
+  private void pause(int host) {
+    cluster.pause(host);
+    impairUntil(host, () -> cluster.resume(host));
+  }
+
+  private void partition(Set<Integer> side) {
+    monitor.print("  split off " + side.stream().sorted().map(cluster::name).toList());
+    side.forEach(cluster::impair);
+    cluster.network.split(side);
+    endings.add(
         () -> {
-          int leader = cluster.leader(SHARED_GROUP).orElse(host);
-          return unless(
-              leader != host
-                  && cluster
-                      .status(leader)
-                      .text(SHARED_GROUP + ".silent")
-                      .contains(cluster.name(host)),
-              "there is none");
+          cluster.network.heal();
+          side.forEach(cluster::expectRecovery);
         });
-    awaitWrites();
-    if (random.nextBoolean()) { // The leader compacts its log, so the host will need a snapshot.
-      MetadataWorkload workload = workloads.get(pick(BUSY_GROUPS));
-      for (int i = 0; i < 3; i++) {
-        workload.growLog();
-      }
-    }
-    hold();
   }
 
-  private void awaitWrites() throws IOException, InterruptedException {
-    for (String group : BUSY_GROUPS) {
-      workloads.get(group).awaitWrites();
-    }
-  }
-
-  /**
-   * Lets the fault last. Some faults outlast the clients' timeout, which causes unknown outcomes.
-   */
-  private void hold() throws InterruptedException {
-    Thread.sleep(random.nextInt(6) == 0 ? 12_000 : random.nextInt(1_500));
+  /** Distance impairs no host, so calls must still succeed. */
+  private void delayTraffic() {
+    Thread delayer =
+        new Thread(
+            () -> {
+              try {
+                while (true) {
+                  cluster.network.delayTraffic(TRAFFIC_DELAY);
+                  Thread.sleep(TRAFFIC_DELAY.toMillis() / 10);
+                }
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // The fault has ended.
+              }
+            },
+            "traffic delay");
+    delayer.setDaemon(true);
+    delayer.start();
+    endings.add(
+        () -> {
+          delayer.interrupt();
+          delayer.join();
+        });
   }
 
   /** The host must repair the file by itself (damaged-log.md, "Repair while running"). */
   private void flipBitWhileRunning(int host) throws IOException, InterruptedException {
     long repaired = cluster.status(host).number("repaired");
+    cluster.impair(host);
+    flipBitInAnyFile(host);
     // The host may replace the file before its scrubber reads it. Another bit is flipped then.
+    checks.add(
+        () ->
+            monitor.await(
+                "a repair on " + cluster.name(host),
+                () -> {
+                  if (awaitScrub(host, repaired)) {
+                    return Optional.empty();
+                  }
+                  flipBitInAnyFile(host);
+                  return Optional.of("the scrubber finds no flipped bit");
+                }));
+  }
+
+  private void flipBitInAnyFile(int host) throws IOException, InterruptedException {
+    Path directory = hostDirectory(host);
+    List<Path> files =
+        switch (random.nextInt(4)) {
+          case 0 -> List.of();
+          case 1 -> files(directory.resolve("snapshots"), ".snapshot");
+          default -> awaitSealedSegments(host);
+        };
+    flipBit(files.isEmpty() ? directory.resolve("identity") : pick(files));
+  }
+
+  /** Waits for a whole pass of the scrubber. Returns whether it has repaired a further file. */
+  private boolean awaitScrub(int host, long repaired) throws IOException, InterruptedException {
+    // The second pass from now is the first that is sure to have begun after the flip.
+    long passes = cluster.status(host).number("scrubPasses") + 2;
     monitor.await(
-        "a repair on " + cluster.name(host),
+        "the scrubber of " + cluster.name(host),
         () -> {
-          Path directory = hostDirectory(host);
-          Path file =
-              switch (random.nextInt(4)) {
-                case 0 -> directory.resolve("identity");
-                case 1 ->
-                    pick(
-                        files(
-                            directory.resolve("snapshots"),
-                            ".snapshot",
-                            directory.resolve("identity")));
-                default -> pick(awaitSealedSegments(host));
-              };
-          flipBit(file);
-          // The second pass from now is the first that is sure to have begun after the flip.
-          long passes = cluster.status(host).number("scrubPasses") + 2;
-          monitor.await(
-              "the scrubber of " + cluster.name(host),
-              () -> {
-                Report status = cluster.status(host);
-                boolean hasRead =
-                    status.number("repaired") > repaired || status.number("scrubPasses") >= passes;
-                return unless(hasRead && status.text("corrupt").isEmpty(), status);
-              });
-          return unless(
-              cluster.status(host).number("repaired") > repaired,
-              "the scrubber finds no flipped bit");
+          Report status = cluster.status(host);
+          boolean hasRead =
+              status.number("repaired") > repaired || status.number("scrubPasses") >= passes;
+          return unless(hasRead && status.text("corrupt").isEmpty(), status);
         });
+    return cluster.status(host).number("repaired") > repaired;
   }
 
   /** The host must get its data from the leaders (damaged-log.md, "Rebuild from peers"). */
   private void flipBitWhileStopped(int host) throws IOException, InterruptedException {
-    Path setAside = hostDirectory(host).resolve("set-aside");
+    Set<String> old = new HashSet<>(restartWithCorruptLog(host));
     // The kill may interrupt the deletion of the oldest segment, which the next start then ignores.
-    monitor.await(
-        "a rebuild of " + cluster.name(host),
+    checks.add(
+        () ->
+            monitor.await(
+                "a rebuild of " + cluster.name(host),
+                () -> {
+                  cluster.awaitHealthy();
+                  if (!cluster.hasAnyIncarnation(old)) {
+                    return Optional.empty();
+                  }
+                  old.addAll(restartWithCorruptLog(host));
+                  return Optional.of("it started with a corrupt log");
+                }));
+    checks.add(
+        () ->
+            monitor.await(
+                "the end of the rebuild",
+                () -> {
+                  List<File> left = MetadataCluster.filesUnder(setAside(host)).toList();
+                  return unless(left.size() == 1 && left.get(0).getName().endsWith(".done"), left);
+                }));
+  }
+
+  /** Returns the incarnations that the host should lose. */
+  private Set<String> restartWithCorruptLog(int host) throws IOException, InterruptedException {
+    awaitSealedSegments(host);
+    cluster.kill(host);
+    // Only three rebuilds are allowed in 90 days. This stands for the time between real faults.
+    LocalCluster.wipe(setAside(host));
+    List<Path> segments = sealedSegments(host);
+    if (!segments.isEmpty()) {
+      flipBit(segments.get(0));
+    }
+    cluster.start(host);
+    return cluster.expectNewReplicas(host);
+  }
+
+  private Path setAside(int host) {
+    return hostDirectory(host).resolve("set-aside");
+  }
+
+  /** The replica must get the leader's snapshot (damaged-database.md, "What the node does"). */
+  private void corruptDatabase(int host, String group) throws IOException, InterruptedException {
+    Path database = MetadataHost.databaseDirectory(cluster.data(host), group);
+    growLogUntil(
+        group, "a table file", () -> unless(!files(database, ".sst").isEmpty(), "there is none"));
+    cluster.impair(host);
+    List<Path> tables = files(database, ".sst");
+    for (Path table : tables) {
+      flipBit(table);
+    }
+    // A merge may rewrite a file from a cached copy of its bad block, which also removes the fault.
+    checks.add(
         () -> {
-          awaitSealedSegments(host);
-          cluster.kill(host);
-          LocalCluster.wipe(setAside); // Resets the count of rebuilds, of which three are allowed.
-          List<Path> segments = sealedSegments(host);
-          if (!segments.isEmpty()) {
-            flipBit(segments.get(0));
-          }
-          Set<String> old = cluster.expectNewReplicas(host);
-          cluster.start(host);
-          cluster.awaitHealthy();
-          return unless(!cluster.hasAnyIncarnation(old), "it started with a corrupt log");
-        });
-    monitor.await(
-        "the end of the rebuild",
-        () -> {
-          List<File> left = MetadataCluster.filesUnder(setAside).toList();
-          return unless(left.size() == 1 && left.get(0).getName().endsWith(".done"), left);
+          monitor.await(
+              "the corrupt tables of " + cluster.name(host) + " to be replaced",
+              () -> {
+                cluster.observe(Duration.ZERO);
+                growLog(group);
+                return unless(tables.stream().noneMatch(Files::exists), tables);
+              });
         });
   }
 
   private List<Path> awaitSealedSegments(int host) throws IOException, InterruptedException {
-    List<Path> sealed = new ArrayList<>();
-    monitor.await(
+    growLogUntil(
+        ROOT_GROUP,
         "a second log segment on " + cluster.name(host),
-        () -> {
-          if (!sealed.addAll(sealedSegments(host))) {
-            workloads.get(SHARED_GROUP).growLog();
-          }
-          return unless(!sealed.isEmpty(), "the log does not grow");
-        });
-    return sealed;
+        () -> unless(!sealedSegments(host).isEmpty(), "the log does not grow"));
+    return sealedSegments(host);
   }
 
   /** Returns all segments, oldest first, except the newest and the spare, which has number 0. */
@@ -297,13 +402,11 @@ final class MetadataFaults {
     return segments.subList(0, Math.max(0, segments.size() - 1));
   }
 
-  private static List<Path> files(Path directory, String suffix, Path fallback) {
-    List<Path> files =
-        MetadataCluster.filesUnder(directory)
-            .filter(file -> file.getName().endsWith(suffix))
-            .map(File::toPath)
-            .toList();
-    return files.isEmpty() ? List.of(fallback) : files;
+  private static List<Path> files(Path directory, String suffix) {
+    return MetadataCluster.filesUnder(directory)
+        .filter(file -> file.getName().endsWith(suffix))
+        .map(File::toPath)
+        .toList();
   }
 
   private void flipBit(Path path) throws IOException {
@@ -339,99 +442,85 @@ final class MetadataFaults {
 
   /** The host must resume without a restart when it has space again (overload.md, "Full disk"). */
   private void fillDisk(int host) throws IOException, InterruptedException {
+    impairUntil(host, () -> cluster.ask(host, "disk " + FillableDisk.Mode.FREE));
     cluster.ask(host, "disk " + FillableDisk.Mode.FULL);
-    monitor.await(
+    growLogUntil(
+        ROOT_GROUP,
         "a failed write on " + cluster.name(host),
-        () -> {
-          workloads.get(SHARED_GROUP).growLog();
-          return unless(cluster.status(host).number("refusedWrites") > 0, "there is none");
-        });
+        () -> unless(cluster.status(host).number("refusedWrites") > 0, "there is none"));
     // So far the host can keep going, because it frees its reserve and cleans its log.
-    awaitWrites();
     cluster.ask(host, "disk " + FillableDisk.Mode.STAYS_FULL);
-    monitor.await(
+    awaitFullDiskReport(host);
+  }
+
+  private void fillDatabaseDisk(int host) throws IOException, InterruptedException {
+    impairUntil(host, () -> cluster.ask(host, "database-disk " + FillableDisk.Mode.FREE));
+    cluster.ask(host, "database-disk " + FillableDisk.Mode.STAYS_FULL);
+    awaitFullDiskReport(host);
+  }
+
+  private void awaitFullDiskReport(int host) throws IOException, InterruptedException {
+    growLogUntil(
+        ROOT_GROUP,
         cluster.name(host) + " to report its full disk",
         () -> {
-          workloads.get(SHARED_GROUP).growLog();
           Report status = cluster.status(host);
           return unless(
               status.values().values().stream().anyMatch(value -> value.contains("no_space")),
               status);
         });
-    awaitWrites();
-    hold();
-    cluster.ask(host, "disk " + FillableDisk.Mode.FREE);
   }
 
-  /** Follows members.md, "Replace a host that lost its disk". */
+  /** The host restarts at once, so its replacement overlaps the other faults. */
   private void wipe(int host) throws IOException, InterruptedException {
-    cluster.kill(host);
-    cluster.wipe(host);
-    Set<String> old = cluster.expectNewReplicas(host);
+    Set<String> old = cluster.wipe(host);
     cluster.start(host);
-    monitor.await("replace-host", () -> cluster.call(host, "replace-host"));
-    cluster.awaitHealthy();
-    if (cluster.hasAnyIncarnation(old)) {
-      throw new AssertionError(cluster.name(host) + " kept a replica although it was wiped");
+    cluster.expectRecovery(host);
+    checks.add(
+        () -> {
+          cluster.awaitHealthy();
+          if (cluster.hasAnyIncarnation(old)) {
+            throw new AssertionError(cluster.name(host) + " kept a replica although it was wiped");
+          }
+        });
+  }
+
+  /** Unlisted hosts keep running, as learners of the root group. */
+  private void editHosts(int host) throws IOException {
+    List<Integer> hosts = new ArrayList<>(IntStream.range(0, cluster.size()).boxed().toList());
+    List<Integer> next;
+    do {
+      Collections.shuffle(hosts, random);
+      next = hosts.stream().limit(random.nextInt(3, cluster.size() + 1)).sorted().toList();
+    } while (next.equals(cluster.listed()));
+    isMovingReplicas = true;
+    cluster.list(next);
+    if (random.nextInt(3) == 0) {
+      monitor.print("  the file of " + cluster.name(host) + " is invalid");
+      cluster.writeList(host, "a line without an address");
+      endings.add(() -> cluster.writeList(host, ""));
     }
   }
 
-  /** Follows guide/multi-group.md, "Move a replica", and members.md. */
-  private void changeMembers(int host) throws IOException, InterruptedException {
-    String group = random.nextBoolean() ? "busy" : SPARSE_GROUP;
-    List<Integer> members = cluster.hostsOf(group);
-    int from = members.contains(host) ? host : pick(members);
-    int to =
-        IntStream.range(0, MetadataCluster.HOSTS)
-            .filter(other -> !members.contains(other))
-            .findFirst()
-            .orElseThrow();
-    monitor.print(
-        "  moving group " + group + " from " + cluster.name(from) + " to " + cluster.name(to));
-    cluster.callLeader(group, "join " + group + " " + cluster.name(to));
-    change(group, "replace " + cluster.name(from) + " " + cluster.name(to));
-    cluster.expectMove(group, from, to);
-    monitor.await(
-        "the old replica's deletion",
-        () -> cluster.call(to, "destroy " + group + " " + cluster.name(from)));
-
-    change(SHARED_GROUP, "demote " + cluster.name(host));
-    monitor.await(
-        cluster.name(host) + " to become a learner",
-        () -> {
-          Report status = cluster.status(host);
-          return unless(status.text(SHARED_GROUP + ".listedAs").equals("LEARNER"), status);
-        });
-    awaitWrites();
-    change(SHARED_GROUP, "promote " + cluster.name(host));
-  }
-
-  /** Repeats the change with the index that it first read, so that it happens at most once. */
-  private void change(String group, String change) throws IOException, InterruptedException {
-    // The previous change has committed, so a member has its index and none has a later one.
-    long index =
-        cluster.hostsOf(group).stream()
-            .mapToLong(host -> cluster.status(host).number(group + ".membershipIndex"))
-            .max()
-            .orElseThrow();
-    cluster.callLeader(group, "change " + group + " " + index + " " + change);
-  }
-
   /** Follows security.md, "Renew certificates", and then makes the hosts use the new ones. */
-  private void renewCertificates() throws IOException, InterruptedException {
+  private void renewCertificates() throws IOException {
     int days = renewals++ % 2 == 0 ? 60 : 90; // The lifetime shows which certificate is in use.
     cluster.issueCertificates(days);
-    monitor.await(
-        "certificates that are valid for " + days + " days",
+    endings.add(cluster.network::cutAll);
+    checks.add(
         () -> {
-          List<Long> inUse = new ArrayList<>(List.of(cluster.clientCertificateDays()));
-          IntStream.range(0, MetadataCluster.HOSTS)
-              .forEach(host -> inUse.add(cluster.status(host).number("certificateDays")));
-          return unless(
-              inUse.stream().allMatch(left -> left == days),
-              "the client and the hosts have " + inUse);
+          monitor.await(
+              "certificates that are valid for " + days + " days",
+              () -> {
+                List<Long> inUse = new ArrayList<>(List.of(cluster.clientCertificateDays()));
+                IntStream.range(0, cluster.size())
+                    .forEach(host -> inUse.add(cluster.status(host).number("certificateDays")));
+                return unless(
+                    inUse.stream().allMatch(left -> left == days),
+                    "the client and the hosts have " + inUse);
+              });
+          cluster.network.cutAll();
         });
-    cluster.network.cutAll();
   }
 
   private <T> T pick(List<T> choices) {

@@ -1,6 +1,8 @@
 package io.bowline.raft.systemtests;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.bowline.raft.AutopilotConfig;
+import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.GroupFactory;
 import io.bowline.raft.GroupsOutcome;
@@ -12,6 +14,7 @@ import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
@@ -28,9 +31,7 @@ import io.bowline.raft.examples.recipes.MetadataService;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
@@ -40,6 +41,7 @@ import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.ScrubStatus;
 import io.bowline.raft.model.StateHash;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.rocksdb.RocksOnDisk;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.storage.StorageOptions;
@@ -54,31 +56,34 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Main class of a host that runs groups of the RocksDB metadata service, with mutual TLS, a host
- * directory and feature level 3. Its parent sends it an operator's calls, one per line.
+ * Main class of a host that runs groups of the RocksDB metadata service under autopilot, with
+ * mutual TLS and a host directory. It starts in the same way every time. Its parent sends it
+ * requests, one per line, none of which repairs anything.
  *
- * <p>It takes the arguments of {@link ChaosNode}, and {@code tls}, the directory of its
- * certificate. With {@code start=empty} it opens an empty host directory, as after a lost disk.
+ * <p>It takes the arguments of {@link ChaosNode}, and these:
+ *
+ * <ul>
+ *   <li>{@code tls}: the directory of its certificate;
+ *   <li>{@code hosts}: its file with the list of hosts;
+ *   <li>{@code voters} and {@code dropAfterSeconds}: the settings of autopilot.
+ * </ul>
  */
 final class MetadataHost {
   static final String CLUSTER = "metadata";
   static final String OK = "ok";
 
-  /** The group that has a replica on every host, which lets any host manage another's replicas. */
-  static final String SHARED_GROUP = "shared";
+  /** The group that has a replica on every host. Autopilot places the others. */
+  static final String ROOT_GROUP = "root";
 
-  /** The groups and their initial hosts, by node number. */
-  static final Map<String, List<Integer>> INITIAL_HOSTS =
-      Map.of(
-          SHARED_GROUP, List.of(0, 1, 2, 3), "busy", List.of(0, 1, 2), "sparse", List.of(1, 2, 3));
+  /** Long, so that a busy machine causes few elections. */
+  static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(3);
 
   // Small limits make a modest load fill the caches, trim the history and compact the log.
   private static final long HISTORY_SIZE = 1_000;
@@ -91,15 +96,16 @@ final class MetadataHost {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(20);
 
   private final Path data;
-  private final Map<NodeId, String> addresses;
   private final Tls tls;
   private final FillableDisk disk = new FillableDisk(new FileDisk());
+  private final FillableDisk databaseDisk = new FillableDisk(new FileDisk());
   private final RaftHost host;
   private final Map<GroupId, RocksStateMachine<Command, Result>> databases =
       new ConcurrentHashMap<>();
   private final Map<String, CompletableFuture<Outcome<StateHash>>> hashes = new HashMap<>();
   private final AtomicLong snapshots = new AtomicLong();
   private final AtomicLong restores = new AtomicLong();
+  private volatile boolean isOpen;
   private volatile String haltedBecause = "";
 
   /** The group whose next put ends this process, or empty. */
@@ -107,10 +113,10 @@ final class MetadataHost {
 
   private MetadataHost(Report options) throws RaftException {
     data = Path.of(options.text("data"));
-    addresses = ChaosNode.addresses(options.text("nodes"));
     tls = OpenSslCa.tls(Path.of(options.text("tls")));
     NodeId self = NodeId.of(options.text("node"));
-    GrpcTransport transport = GrpcTransport.builder().listen(addresses.get(self)).tls(tls).build();
+    String address = ChaosNode.addresses(options.text("nodes")).get(self);
+    GrpcTransport transport = GrpcTransport.builder().listen(address).tls(tls).build();
     host =
         RaftHost.builder()
             .cluster(ClusterId.of(CLUSTER))
@@ -118,11 +124,17 @@ final class MetadataHost {
             .transport(
                 new ProxyRoutingTransport(
                     transport, ChaosNode.addresses(options.text("routes")), null))
+            .autopilot(
+                AutopilotConfig.watching(Path.of(options.text("hosts")))
+                    .withVoters((int) options.number("voters"))
+                    .withDropAfter(Duration.ofSeconds(options.number("dropAfterSeconds"))))
             .disk(disk)
+            .quiesceAfter(Duration.ofSeconds(1))
             .rebuildFromPeers(ChaosMonitor.TIMEOUT)
             .scrubPause(Duration.ofSeconds(3))
             .compareInterval(Duration.ofSeconds(5))
             .open();
+    transport.serveAdmin(host);
   }
 
   public static void main(String[] args) throws IOException, RaftException {
@@ -133,7 +145,10 @@ final class MetadataHost {
         });
     Report options = Report.of(List.of(args));
     MetadataHost self = new MetadataHost(options);
-    self.openGroups(options.text("start"));
+    // A rebuild waits for the peers, and the parent must get its answers meanwhile.
+    Thread opener = new Thread(self::openGroups, "opener");
+    opener.setDaemon(true);
+    opener.start();
     ParentLink.serve(line -> self.handle(line.split(" ", -1)).replace('\n', ' '));
     self.host.close();
     self.databases.values().forEach(RocksStateMachine::close);
@@ -148,40 +163,25 @@ final class MetadataHost {
     return data.resolve("crashed");
   }
 
-  private Path databaseDirectory(GroupId group) {
-    return data.resolve("database-" + group.value());
+  static Path databaseDirectory(Path data, String group) {
+    return data.resolve("database-" + group);
   }
 
-  private void openGroups(String start) throws RaftException {
-    Path path = hostDirectory(data);
+  private void openGroups() {
+    Factory factory = new Factory();
+    GroupId root = GroupId.of(ROOT_GROUP);
     StorageOptions options = StorageOptions.defaults().withSegmentBytes(SEGMENT_BYTES);
-    HostDirectory directory =
-        start.equals("later")
-            ? host.resumeDirectory(path, options, new Factory())
-            : host.directory(path, options, new Factory());
-    GroupsOutcome<GroupId> opened =
-        start.equals("first")
-            ? directory.bootstrapOrResumeAll(initialGroups(), count -> {}).join()
-            : directory.resumeAll(count -> {}).join();
-    if (!opened.isDone()) {
-      throw new IllegalStateException("groups did not open: " + opened.problems());
+    try {
+      HostDirectory directory = host.directory(hostDirectory(data), options, factory);
+      factory.describe(host, root).storage(directory.place(root)).open();
+      GroupsOutcome<GroupId> opened = directory.resumeAll(count -> {}).join();
+      if (!opened.isDone()) {
+        throw new IllegalStateException("groups did not open: " + opened.problems());
+      }
+      isOpen = true;
+    } catch (RaftException e) {
+      throw new IllegalStateException(e);
     }
-  }
-
-  private Map<GroupId, Membership> initialGroups() {
-    List<Member> all =
-        addresses.entrySet().stream()
-            .map(node -> Member.voter(node.getKey(), node.getValue()))
-            .toList();
-    Map<GroupId, Membership> groups = new TreeMap<>();
-    INITIAL_HOSTS.forEach(
-        (group, hosts) -> {
-          Membership members = Membership.of(hosts.stream().map(all::get).toArray(Member[]::new));
-          if (members.member(host.node()) != null) {
-            groups.put(GroupId.of(group), members.withFeatureLevel(3));
-          }
-        });
-    return groups;
   }
 
   private String handle(String[] words) {
@@ -197,40 +197,32 @@ final class MetadataHost {
         crashGroup = words[1];
         yield OK;
       }
-      case "undrain" -> {
-        host.undrain();
+      case "database-disk" -> {
+        databaseDisk.setMode(FillableDisk.Mode.valueOf(words[1]));
         yield OK;
       }
-      case "replace-host" -> {
-        HostReplacement result =
-            host.replaceLostReplicas(addresses, CALL_TIMEOUT, progress -> {}).join();
-        yield reply(result.isDone(), result);
+      case "create" -> {
+        GroupsOutcome<NodeId> outcome =
+            GroupAdmin.of(host, CALL_TIMEOUT).create(GroupId.of(words[1])).join();
+        yield reply(outcome.isDone(), outcome);
       }
       default -> administer(words[0], words[1], List.of(words).subList(2, words.length));
     };
   }
 
   private String administer(String action, String group, List<String> arguments) {
-    GroupId id = GroupId.of(group);
-    RaftAdmin admin =
-        Objects.requireNonNull(host.groups().get(id), group).admin().within(CALL_TIMEOUT);
+    RaftNode<?, ?> node = host.groups().get(GroupId.of(group));
+    if (node == null) {
+      return "refused=no_replica";
+    }
+    RaftAdmin admin = node.admin().within(CALL_TIMEOUT);
     return switch (action) {
       case "transfer" -> {
         TransferOutcome outcome = admin.transfer(NodeId.of(arguments.get(0))).join();
         yield reply(outcome instanceof TransferOutcome.Done, outcome);
       }
-      case "join" -> reply(admin.groups().join(id, NodeId.of(arguments.get(0))).join());
-      case "destroy" -> {
-        FoundingId bootstrapId = admin.status().join().founding().founding();
-        yield reply(
-            admin.groups().destroy(id, bootstrapId, List.of(NodeId.of(arguments.get(0)))).join());
-      }
-      case "change" -> {
-        MembershipOutcome outcome =
-            change(
-                    admin.at(Long.parseLong(arguments.get(0))),
-                    arguments.subList(1, arguments.size()))
-                .join();
+      case "bootstrap" -> {
+        MembershipOutcome outcome = admin.bootstrap().join();
         yield reply(outcome instanceof MembershipOutcome.Done, outcome);
       }
       case "start-hash" -> {
@@ -247,23 +239,6 @@ final class MetadataHost {
     };
   }
 
-  private CompletableFuture<MembershipOutcome> change(RaftAdmin admin, List<String> words) {
-    NodeId member = NodeId.of(words.get(1));
-    return switch (words.get(0)) {
-      case "demote" -> admin.demote(member);
-      case "promote" -> admin.promote(member);
-      case "replace" -> {
-        NodeId successor = NodeId.of(words.get(2));
-        yield admin.replace(member, successor, addresses.get(successor));
-      }
-      default -> throw new IllegalArgumentException("unknown change: " + words);
-    };
-  }
-
-  private static String reply(GroupsOutcome<?> outcome) {
-    return reply(outcome.isDone(), outcome);
-  }
-
   private static String reply(boolean isDone, Object outcome) {
     return isDone ? OK : outcome.toString();
   }
@@ -272,6 +247,7 @@ final class MetadataHost {
   private String status() {
     Map<String, Object> values = new LinkedHashMap<>();
     ScrubStatus scrub = host.scrubStatus();
+    values.put("open", isOpen);
     values.put("halted", haltedBecause);
     values.put("scrubPasses", scrub.passes());
     values.put("repaired", scrub.repairedFiles());
@@ -290,26 +266,40 @@ final class MetadataHost {
 
   private static Map<String, Object> describe(NodeStatus status) {
     Membership membership = status.membership();
-    Member self = membership.member(new Peer(status.self(), status.incarnation()));
     Map<String, Object> values = new LinkedHashMap<>();
     values.put("role", status.role());
     values.put("term", status.term());
     values.put("lastIndex", status.lastIndex());
     values.put("applied", status.lastApplied());
     values.put("incarnation", status.incarnation());
-    values.put("listedAs", self == null ? "" : self.role());
-    values.put("members", membership.members().size());
+    values.put("bootstrap", status.founding().state());
+    values.put("isMember", membership.names(new Peer(status.self(), status.incarnation())));
+    values.put("members", names(membership.members().stream()));
+    values.put(
+        "voters",
+        names(membership.members().stream().filter(member -> member.role() == Member.Role.VOTER)));
     values.put("membershipIndex", status.membershipIndex());
     values.put("level", membership.settings().featureLevel());
     values.put("trouble", status.service().trouble().orElse(""));
     values.put("diverged", String.join(";", status.service().divergedFrom().values()));
     values.put(
-        "silent",
-        status.members().stream()
-            .filter(member -> !member.alive())
-            .map(member -> member.member().id().value())
-            .collect(Collectors.joining(",")));
+        "failures",
+        status.service().failures().stream()
+            .map(failure -> failure.work() + ":" + failure.lastError())
+            .collect(Collectors.joining(";")));
+    status
+        .service()
+        .autopilot()
+        .ifPresent(
+            autopilot -> {
+              values.put("nextStep", autopilot.nextStep().orElse(""));
+              values.put("blockedBy", autopilot.blockedBy().orElse(""));
+            });
     return values;
+  }
+
+  private static String names(Stream<Member> members) {
+    return members.map(member -> member.id().value()).sorted().collect(Collectors.joining(","));
   }
 
   private String resources() {
@@ -390,7 +380,8 @@ final class MetadataHost {
           .whileLeader(LeaderTask.onThread("publisher", publisher))
           .config(
               RaftConfig.builder()
-                  .heartbeatInterval(Duration.ofMillis(200))
+                  .heartbeatInterval(Duration.ofMillis(300))
+                  .electionTimeout(ELECTION_TIMEOUT)
                   .tailCacheBytes(TAIL_CACHE_BYTES)
                   .build())
           .snapshots(SnapshotConfig.defaults().withEveryLogBytes(SNAPSHOT_INTERVAL_BYTES))
@@ -399,8 +390,11 @@ final class MetadataHost {
 
     private RocksStateMachine<Command, Result> openDatabase(GroupId group) {
       try {
-        return RocksStateMachine.open(
-            databaseDirectory(group), new CrashingService(group), DATABASE_MEMORY_BYTES);
+        return RocksOnDisk.open(
+            databaseDirectory(data, group.value()),
+            new CrashingService(group),
+            DATABASE_MEMORY_BYTES,
+            databaseDisk);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -412,7 +406,7 @@ final class MetadataHost {
       if (database != null) {
         database.close();
       }
-      LocalCluster.wipe(databaseDirectory(group));
+      LocalCluster.wipe(databaseDirectory(data, group.value()));
     }
 
     @Override

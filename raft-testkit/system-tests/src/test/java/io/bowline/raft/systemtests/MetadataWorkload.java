@@ -45,6 +45,8 @@ import java.util.function.Consumer;
  *   <li>In a sparse group, one writer sets a TTL, waits for the expiry and then idles. The group
  *       therefore quiesces, and only the leader's tick can fire a timer.
  * </ul>
+ *
+ * <p>A call may fail only if the group lacked a healthy majority at some time during the call.
  */
 final class MetadataWorkload implements AutoCloseable {
   private static final int WRITERS = 3;
@@ -71,7 +73,11 @@ final class MetadataWorkload implements AutoCloseable {
   }
 
   private interface Task {
-    void run() throws InterruptedException, ExecutionException;
+    void run() throws InterruptedException;
+  }
+
+  private interface Request<T> {
+    Outcome<T> send() throws InterruptedException, ExecutionException;
   }
 
   private final String group;
@@ -106,9 +112,11 @@ final class MetadataWorkload implements AutoCloseable {
     return open(cluster.clientBuilder(group).readFrom(cluster.address(host)));
   }
 
-  void start(boolean isSparse, Random seeds) {
+  void start(Random seeds) throws IOException, InterruptedException {
+    awaitWatchers(); // The first call loads the client's classes, which is slow on a busy machine.
+    boolean isSparse = group.equals(MetadataCluster.SPARSE_GROUP);
     RaftClient<Command, Result> leaderClient = open(cluster.clientBuilder(group));
-    RaftClient<Command, Result> followerClient = openReadingFrom(MetadataCluster.HOSTS - 1);
+    RaftClient<Command, Result> followerClient = openReadingFrom(cluster.size() - 1);
     watchers.add(spawn(() -> watch(leaderClient, "", checker::onChange)));
     watchers.add(
         spawn(
@@ -148,12 +156,13 @@ final class MetadataWorkload implements AutoCloseable {
   }
 
   private void watch(RaftClient<Command, Result> client, String directory, Consumer<Version> sink)
-      throws InterruptedException, ExecutionException {
+      throws InterruptedException {
     long revision = 0;
     while (!closed) {
+      Since since = new Since(directory, revision);
       Outcome<Changes> outcome =
-          client.await(MetadataApi.CHANGES, new Since(directory, revision), WATCH_WAIT).get();
-      if (tally("watch calls", outcome).hasReply()) {
+          tally("watch calls", () -> client.await(MetadataApi.CHANGES, since, WATCH_WAIT).get());
+      if (outcome.hasReply()) {
         Changes changes = outcome.orElseThrow();
         if (changes.forgotten()) {
           throw new AssertionError(
@@ -214,7 +223,9 @@ final class MetadataWorkload implements AutoCloseable {
   }
 
   private void list(RaftClient<Command, Result> client) throws InterruptedException {
-    tally("reads", client.readAndWait(MetadataApi.LIST, new Page("", null), ReadMode.anyMember()))
+    tally(
+            "reads",
+            () -> client.readAndWait(MetadataApi.LIST, new Page("", null), ReadMode.anyMember()))
         .ifCommitted(checker::onListing);
   }
 
@@ -251,7 +262,7 @@ final class MetadataWorkload implements AutoCloseable {
       throws InterruptedException {
     var call = target.recorder.invoked(id, Call.on(target.key, "read"));
     Outcome<Version> outcome =
-        tally("reads", client.readAndWait(MetadataApi.GET, target.key, mode));
+        tally("reads", () -> client.readAndWait(MetadataApi.GET, target.key, mode));
     if (outcome.hasReply()) {
       call.returned(valueOf(outcome.orElseThrow()));
       target.lastSeen = outcome.orElseThrow();
@@ -293,7 +304,7 @@ final class MetadataWorkload implements AutoCloseable {
   private Outcome<Result> put(RaftClient<Command, Result> client, Put put)
       throws InterruptedException {
     checker.onSubmit(put);
-    Outcome<Result> outcome = tally("puts", client.submitAndWait(put));
+    Outcome<Result> outcome = tally("puts", () -> client.submitAndWait(put));
     checker.onOutcome(put, outcome);
     if (isOk(outcome)) {
       acknowledgedPuts.incrementAndGet();
@@ -301,7 +312,21 @@ final class MetadataWorkload implements AutoCloseable {
     return outcome;
   }
 
-  private <T> Outcome<T> tally(String calls, Outcome<T> outcome) {
+  private <T> Outcome<T> tally(String calls, Request<T> request) throws InterruptedException {
+    long startNanos = System.nanoTime();
+    Outcome<T> outcome;
+    try {
+      outcome = request.send();
+    } catch (ExecutionException e) {
+      throw new AssertionError("a call threw instead of returning an outcome", e);
+    }
+    if (cluster.hasHadMajoritySince(group, startNanos)) {
+      if (!outcome.hasReply()) {
+        throw new AssertionError(
+            "one of the " + calls + " failed despite a healthy majority: " + outcome);
+      }
+      monitor.count("calls that had to succeed");
+    }
     if (outcome instanceof Outcome.NotCommitted<T> refused
         && refused.refusal() instanceof Refusal.Invalid) {
       throw new AssertionError("a valid request was refused: " + refused);

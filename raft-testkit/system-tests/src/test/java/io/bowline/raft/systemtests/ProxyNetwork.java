@@ -3,7 +3,9 @@ package io.bowline.raft.systemtests;
 import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.testkit.tcp.TcpProxy;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -17,6 +19,9 @@ final class ProxyNetwork implements Network {
 
   private final List<String> addresses;
   private final Map<Link, TcpProxy> proxies = new HashMap<>();
+
+  /** Guarded by this. */
+  private final Set<TcpProxy> partitioned = new HashSet<>();
 
   ProxyNetwork(int size) throws IOException {
     this(Ports.free(size));
@@ -62,13 +67,31 @@ final class ProxyNetwork implements Network {
   }
 
   /** Partitions these nodes from all others. Clients can still reach every node. */
-  void split(Set<Integer> side) {
+  synchronized void split(Set<Integer> side) {
     proxies.forEach(
         (link, proxy) -> {
           if (side.contains(link.from()) != side.contains(link.to())) {
+            partitioned.add(proxy);
             proxy.hold();
           }
         });
+  }
+
+  /**
+   * Holds back all traffic between nodes for the given time, and then delivers it, except across a
+   * partition. Repeated calls imitate a long and uneven round trip.
+   */
+  void delayTraffic(Duration delay) throws InterruptedException {
+    proxies.values().forEach(TcpProxy::hold);
+    try {
+      Thread.sleep(delay.toMillis());
+    } finally {
+      synchronized (this) {
+        proxies.values().stream()
+            .filter(proxy -> !partitioned.contains(proxy))
+            .forEach(TcpProxy::release);
+      }
+    }
   }
 
   /** Closes all connections between nodes, which may reconnect at once. */
@@ -101,7 +124,8 @@ final class ProxyNetwork implements Network {
   }
 
   @Override
-  public void heal() {
+  public synchronized void heal() {
+    partitioned.clear();
     proxies.values().forEach(TcpProxy::release);
   }
 
