@@ -2,7 +2,11 @@ package io.bowline.raft.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.HostDirectory;
+import io.bowline.raft.NodeStatus;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
@@ -20,6 +24,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.StateHash;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.storage.StorageOptions;
@@ -32,11 +37,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /**
- * A node or client process of {@link MixedClusterTest}. It uses only the released API, so the same
- * class file runs on both versions. It answers each line of standard input with one line.
+ * A node or client process of {@link MixedClusterTest}. Apart from autopilot, it uses only the
+ * released API, so the same class file runs on both versions. It answers each line of standard
+ * input with one line.
  */
 final class CounterProcess {
   static final String CLUSTER = "mixed";
@@ -44,6 +51,14 @@ final class CounterProcess {
   /** The nodes that bootstrap the group. Nodes with higher numbers join it. */
   static final int INITIAL_NODES = 3;
 
+  /** The system property that names the list of hosts, and so turns autopilot on. */
+  static final String HOSTS_PROPERTY = "hosts";
+
+  /** The system property that lengthens the timeouts and lightens the load, for long runs. */
+  static final String RELAXED_PROPERTY = "relaxed";
+
+  private static final boolean IS_RELAXED = Boolean.getBoolean(RELAXED_PROPERTY);
+  private static final String HOSTS_FILE = System.getProperty(HOSTS_PROPERTY, "");
   private static final GroupId GROUP = GroupId.of("counters");
 
   /** Small segments, so that a snapshot soon lets the leader delete entries. */
@@ -98,8 +113,13 @@ final class CounterProcess {
       database = RocksCounters.open(directory.resolve(id(number) + "-db"));
     }
     GrpcTransport.Builder transport = GrpcTransport.builder().listen(addresses.get(number));
+    RaftHost.Builder builder = RaftHost.builder();
+    if (!HOSTS_FILE.isEmpty()) {
+      builder.autopilot(
+          AutopilotConfig.watching(Path.of(HOSTS_FILE)).withDropAfter(Duration.ofSeconds(5)));
+    }
     try (RaftHost host =
-        RaftHost.builder()
+        builder
             .cluster(ClusterId.of(CLUSTER))
             .node(id(number))
             .transport(
@@ -123,6 +143,7 @@ final class CounterProcess {
                 case "add" ->
                     node.admin().add(id(number(request)), addresses.get(number(request))).join();
                 case "remove" -> node.admin().remove(id(number(request))).join();
+                case "isServingVoter" -> isServingVoter(node.status().join());
                 case "members" -> node.status().join().membership().describe();
                 default -> throw new IllegalArgumentException("unknown request " + request[0]);
               });
@@ -131,6 +152,12 @@ final class CounterProcess {
         database.close();
       }
     }
+  }
+
+  /** Whether this very replica votes and serves, and not only an earlier one with its ID. */
+  private static boolean isServingVoter(NodeStatus status) {
+    Member self = status.membership().member(new Peer(status.self(), status.incarnation()));
+    return self != null && self.role() == Member.Role.VOTER && status.service().trouble().isEmpty();
   }
 
   private long count(String key) {
@@ -149,10 +176,26 @@ final class CounterProcess {
   private RaftNode<Increment, Reply> open(RaftHost host, int number) throws RaftException {
     Path data = directory.resolve(id(number).value());
     GroupBuilder<Increment, Reply> group = describe(host);
+    if (IS_RELAXED) {
+      group.config(
+          RaftConfig.builder()
+              .heartbeatInterval(Duration.ofMillis(300))
+              .electionTimeout(Duration.ofSeconds(3))
+              .build());
+    }
+    HostDirectory shared = null;
     if (setup != Setup.BASIC && number % 2 == 1) {
-      group.storage(host.directory(data, STORAGE, (unused, id) -> describe(host)).place(GROUP));
+      shared = host.directory(data, STORAGE, (unused, id) -> describe(host));
+      group.storage(shared.place(GROUP));
     } else {
       group.directory(data);
+    }
+    if (!HOSTS_FILE.isEmpty()) {
+      RaftNode<Increment, Reply> node = group.open();
+      if (shared != null) {
+        shared.resumeAll(opened -> {}).join();
+      }
+      return node;
     }
     Member[] members = new Member[INITIAL_NODES];
     Arrays.setAll(members, i -> Member.voter(id(i), addresses.get(i)));
@@ -209,7 +252,7 @@ final class CounterProcess {
                 .commands(counters.codec(Increment.class))
                 .replies(counters.codec(Reply.class))
                 .addresses(addresses.subList(0, INITIAL_NODES))
-                .timeout(Duration.ofMinutes(1))
+                .timeout(Duration.ofMinutes(IS_RELAXED ? 3 : 1))
                 .transport(transport)
                 .open()) {
       AtomicLong acknowledged = new AtomicLong();
@@ -223,6 +266,7 @@ final class CounterProcess {
                   expect(next, client.submit(increment).join());
                   expect(next, client.query(increment).join());
                   acknowledged.set(next);
+                  LockSupport.parkNanos(IS_RELAXED ? 50_000_000 : 0);
                 }
               });
       serve(

@@ -8,21 +8,27 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.compatibility.CounterProcess.Setup;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
+import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.examples.lab.Ports;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 class MixedClusterTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int SPARE_NODES = 2;
 
   private enum Version {
@@ -50,6 +56,11 @@ class MixedClusterTest {
   private String releasedClassPath;
   private Setup setup;
   private String addresses;
+
+  /** If set, nodes of the current version start with autopilot. */
+  private Path hostsFile;
+
+  private boolean isRelaxed;
 
   @AfterEach
   void killProcesses() {
@@ -104,6 +115,68 @@ class MixedClusterTest {
 
     assertEveryWriteAppliedOnce();
     assertThat(number(nodes.get(0), "count " + RocksCounters.FIRED)).isPositive();
+  }
+
+  @Test
+  @Tag("long")
+  @Timeout(value = 30, unit = TimeUnit.MINUTES)
+  void clusterAdoptsAutopilotAndRollsBackAfterItsChanges() throws Exception {
+    isRelaxed = true;
+    startCluster("33adec5a", Setup.DATABASE);
+    hostsFile = directory.resolve("hosts");
+    listFirst(3);
+    rollTo(Version.CURRENT);
+
+    // Node 3 starts as a listed host, and node 4 as an unlisted one.
+    listFirst(4);
+    startNode(3, Version.CURRENT);
+    startNode(4, Version.CURRENT);
+    awaitMembers(members -> members.contains("n3 VOTER") && members.contains("n4 LEARNER"));
+    listFirst(5);
+    awaitServingVoter(4);
+
+    for (int id : List.of(1, 2)) { // one of each storage layout
+      nodes.get(id).kill();
+      LocalCluster.wipe(directory.resolve("n" + id));
+      LocalCluster.wipe(directory.resolve("n" + id + "-db"));
+      startNode(id, Version.CURRENT);
+      awaitServingVoter(id);
+    }
+
+    listFirst(4);
+    nodes.remove(4).close();
+    awaitMembers(members -> !members.contains("n4"));
+
+    rollTo(Version.RELEASED);
+    restart(3, Version.RELEASED);
+    // The release can change the membership that autopilot left, and add the dropped replica.
+    startNode(4, Version.RELEASED);
+    changeMembership(0, "add 4", members -> members.contains("n4 VOTER"));
+    awaitProgress();
+    assertDatabasesEqual(0);
+    assertEveryWriteAppliedOnce();
+  }
+
+  private void listFirst(int count) throws IOException {
+    String[] all = addresses.split(",", -1);
+    String list =
+        IntStream.range(0, count).mapToObj(id -> "n" + id + "=" + all[id]).collect(joining("\n"));
+    Path next = Files.writeString(directory.resolve("next-hosts"), list);
+    Files.move(next, hostsFile, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private void awaitMembers(Predicate<String> isExpected) {
+    await("autopilot's change; logs are in " + directory)
+        .atMost(TIMEOUT)
+        .until(() -> ask(nodes.get(0), "members"), isExpected);
+    awaitProgress();
+  }
+
+  private void awaitServingVoter(int id) {
+    await("n" + id + " votes and serves; logs are in " + directory)
+        .atMost(TIMEOUT)
+        .until(() -> Boolean.parseBoolean(ask(nodes.get(id), "isServingVoter")));
+    awaitProgress();
   }
 
   private void startCluster(String commit, Setup features) throws Exception {
@@ -290,6 +363,11 @@ class MixedClusterTest {
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",
             "-Xmx256m",
+            "-D"
+                + CounterProcess.HOSTS_PROPERTY
+                + "="
+                + (released || hostsFile == null ? "" : hostsFile),
+            "-D" + CounterProcess.RELAXED_PROPERTY + "=" + isRelaxed,
             "-cp",
             released ? releasedClassPath : System.getProperty("java.class.path"),
             CounterProcess.class.getName(),
