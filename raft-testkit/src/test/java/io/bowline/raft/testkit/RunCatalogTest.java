@@ -9,13 +9,17 @@ import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.cluster.settings.RunCatalog;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.faults.Nemesis;
+import io.bowline.raft.testkit.picture.RunPicture;
 import io.bowline.raft.testkit.simulation.RunObserver;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -74,11 +78,28 @@ class RunCatalogTest {
         .anyMatch(report -> report.marks().containsKey(event.text()));
   }
 
+  /** Shrinking starts from the recorded plan, which must turn autopilot on by its faults. */
+  @Test
+  @Tag("slow")
+  void autopilotRunRepeatsFromItsRecordedPlanAndCanBeDrawn(@TempDir Path directory)
+      throws IOException {
+    long seed = seedsOf(RunCatalog.AUTOPILOT).findFirst().orElseThrow();
+    SimulatedRun first = new SimulatedRun(RunPlan.of(seed), RunObserver.NONE);
+    RunReport original = first.run().requirePassed();
+    RunPlan recorded = PlanFile.parse(PlanFile.format(first.recordedPlan()));
+    RunPicture picture = new RunPicture(recorded.nodes(), recorded.clients());
+
+    RunReport replay = new SimulatedRun(recorded, picture).run();
+    picture.write(directory.resolve("run.html"), "autopilot");
+
+    assertThat(replay.hash()).isEqualTo(original.hash());
+    assertThat(directory.resolve("run.html")).content().contains("ListHosts");
+  }
+
   @Test
   @Tag("slow")
   void recordedPlanRepeatsTheRunEventForEvent() {
-    Stream.of(RunCatalog.MAIN, RunCatalog.AUTOPILOT, "joint_changes")
-        .flatMapToLong(name -> seedsOf(name).limit(name.equals(RunCatalog.MAIN) ? 7 : 1))
+    LongStream.concat(seedsOf(RunCatalog.MAIN).limit(8), seedsOf("joint_changes").limit(1))
         .forEach(
             seed -> {
               SimulatedRun first = new SimulatedRun(RunPlan.of(seed), RunObserver.NONE);

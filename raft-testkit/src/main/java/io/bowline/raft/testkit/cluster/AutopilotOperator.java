@@ -101,6 +101,10 @@ public final class AutopilotOperator {
     }
   }
 
+  public boolean hasCallEnded() {
+    return call.isDone();
+  }
+
   /** Writes a list, once the group has formed. It reaches each host that it does not miss later. */
   public void editList(Set<NodeId> hosts, Set<NodeId> missed, Prng delays) {
     if (hosts.size() < 3 || !cluster.protocol().bootstrap().isComplete()) {
@@ -131,7 +135,10 @@ public final class AutopilotOperator {
       node.script().isRetired = !runs.test(node.slot()) && !wiped.contains(node.slot());
       if (node.isRetired()) {
         node.stop();
+        long graceEnds = simulation.now() + 5 * SECOND;
+        simulation.world(graceEnds, node.slot(), "grace period ends", node::killIfShuttingDown);
       } else if (wasScaledAway) {
+        node.killIfShuttingDown();
         node.start();
       }
     }

@@ -104,7 +104,9 @@ public final class ManyGroupsRun {
     PlacementOperator placement = Objects.requireNonNull(cluster.placement);
     cluster.hosts.forEach(SimulatedHost::start);
     simulation.run(placement::bootstrap);
-    simulation.run(Duration.ofSeconds(5));
+    ReferenceGroup root = cluster.group(MultiGroupCluster.ALL_HOSTS_GROUP);
+    await("PLACEMENT_CONVERGES", FAILOVER_NANOS, () -> placement.misplacement(root));
+    simulation.run(Duration.ofSeconds(1));
     simulation.run(placement::createAll);
     requireAllGroupsCommit();
     workload.begin();

@@ -74,6 +74,7 @@ final class PlacementOperator {
       long delay = random.logUniform(SECOND / 100, 5 * SECOND);
       cluster.after(delay, "list arrives", () -> lists.set(host.slot, latest));
     }
+    cluster.after(6 * SECOND, "create the groups again", this::createAll); // before any has moved
     return Duration.ofNanos(random.nextLong(10 * SECOND, 25 * SECOND));
   }
 
@@ -97,7 +98,8 @@ final class PlacementOperator {
               && stored != null
               && stored.incarnation().equals(own.incarnation())
               && own.role() == (chosen.contains(id) ? Member.Role.VOTER : Member.Role.LEARNER);
-      if (isKept ? !isMember : stored != null) {
+      // A restarted host keeps a replica that never joined, because it cannot tell why it is empty.
+      if (isKept ? !isMember : (stored != null && stored.founding().isComplete())) {
         return group.id
             + " belongs on "
             + chosen

@@ -181,7 +181,7 @@ final class SimulatedHost {
           describe(now, Objects.requireNonNull(now.host), group)
               .storage(Objects.requireNonNull(now.directory).place(group)));
     } catch (RaftException e) {
-      onFailure(now, String.valueOf(e.getMessage()));
+      onOpenFailed(now, String.valueOf(e.getMessage()));
     }
   }
 
@@ -213,11 +213,18 @@ final class SimulatedHost {
         .problems()
         .forEach(
             (id, problem) -> {
-              boolean isRace = problem.contains("open on this host") || problem.contains("in use");
-              if (!cluster.group(id).isBeingRecreated && !isRace) {
-                onFailure(life, problem);
+              boolean isDestroyed = cluster.placement != null && identity(id) == null;
+              if (!cluster.group(id).isBeingRecreated && !isDestroyed) {
+                onOpenFailed(life, problem);
               }
             });
+  }
+
+  /** Ignores a race with the closing of the same replica. */
+  private void onOpenFailed(Running life, String problem) {
+    if (!problem.contains("open on this host") && !problem.contains("in use")) {
+      onFailure(life, problem);
+    }
   }
 
   /**

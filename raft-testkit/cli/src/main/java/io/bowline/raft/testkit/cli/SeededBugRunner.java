@@ -86,7 +86,11 @@ public final class SeededBugRunner implements AutoCloseable {
     try {
       compile(bug);
       if (!editsDeclaration(bug) && !editsStaticState(bug) && shared.patch(classes)) {
-        return search(bug, before, shared);
+        BugDetectionResult result = search(bug, before, shared);
+        // HotSpot 17 can crash in a class that it has redefined, which is no detection.
+        if (!result.message().equals(SimulationWorker.EXITED)) {
+          return result;
+        }
       }
       try (SimulationWorker own = new SimulationWorker(List.of(classes), roundSeconds)) {
         return search(bug, before, own);

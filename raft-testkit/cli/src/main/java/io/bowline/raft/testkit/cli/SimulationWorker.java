@@ -23,6 +23,9 @@ public final class SimulationWorker implements AutoCloseable {
   /** Reported in place of a check name when a run hangs or the child JVM exits. */
   static final String HANGS = "HANGS";
 
+  /** The message of a run during which the child JVM ended. */
+  static final String EXITED = "the child JVM exited";
+
   /** With less time per bug, the optimizing JIT compiler (C2) costs more than it saves. */
   private static final long OPTIMIZE_FROM_SECONDS = 30;
 
@@ -83,7 +86,7 @@ public final class SimulationWorker implements AutoCloseable {
       stop();
       return fields == null
           ? new Run(HANGS, "a simulation run hung", ChildJvm.CPU_TIMEOUT.toSeconds(), "")
-          : new Run(HANGS, "the child JVM exited", 1, "");
+          : new Run(HANGS, EXITED, 1, "");
     }
     Run run =
         new Run(fields.get(0), fields.get(1), Double.parseDouble(fields.get(2)), fields.get(3));

@@ -32,9 +32,6 @@ import java.util.stream.Stream;
  * that the outcomes and removals that nodes report agree with the log.
  */
 public final class MembershipChangeChecks {
-  /** How long before the checks see an entry its leader may have appended it. */
-  private static final long APPEND_DELAY_NANOS = 1_000_000_000L;
-
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final ReferenceMembershipHistory members;
@@ -140,7 +137,7 @@ public final class MembershipChangeChecks {
           .hitIf(joint.term() < entry.id().term(), MembershipCoverage.JOINT_ENDED_BY_NEXT_LEADER);
     } else if (isAutopilot) {
       if (entry.membership().isJoint()) {
-        readiness.requireReady(leader, simulation.now() - APPEND_DELAY_NANOS, entry);
+        readiness.requireReady(leader, readiness.earliestAppend(leader), entry);
       }
     } else if (allRequestsKnown && differs(before, entry.membership())) {
       requireRequested(chain, before, entry);

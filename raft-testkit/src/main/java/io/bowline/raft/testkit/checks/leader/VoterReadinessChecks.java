@@ -35,6 +35,9 @@ final class VoterReadinessChecks {
   /** Samples of the group's commit index, keyed by simulated time. */
   private final TreeMap<Long, Long> committed = new TreeMap<>();
 
+  /** For each node, the last sample at which no entry could be queued behind a write. */
+  private final long[] diskIdleAt;
+
   VoterReadinessChecks(
       Simulation simulation,
       ProtocolChecks protocol,
@@ -44,10 +47,20 @@ final class VoterReadinessChecks {
     this.protocol = protocol;
     this.contact = contact;
     this.settings = settings;
+    this.diskIdleAt = new long[settings.length];
   }
 
   void sampleCommitIndex() {
     committed.put(simulation.now(), protocol.commitIndex());
+    for (int slot = 0; slot < settings.length; slot++) {
+      diskIdleAt[slot] =
+          protocol.node(slot).writes().isBusy() ? diskIdleAt[slot] : simulation.now();
+    }
+  }
+
+  /** Returns a time before the leader appended the entry that it is now first to send or write. */
+  long earliestAppend(int leader) {
+    return diskIdleAt[leader] - SLACK_NANOS;
   }
 
   /**

@@ -53,7 +53,7 @@ public final class WriteOrderChecks {
   }
 
   /** Whether a write has not completed. */
-  boolean isBusy() {
+  public boolean isBusy() {
     return busy;
   }
 

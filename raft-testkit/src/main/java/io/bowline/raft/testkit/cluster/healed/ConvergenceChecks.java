@@ -48,6 +48,7 @@ public final class ConvergenceChecks {
     operator.scale(slot -> true);
     await("admitted all hosts", () -> operator.mayEvict() && hasMembers(cluster.size()));
     operator.deliverList();
+    simulation.run(Duration.ofSeconds(2)); // a change toward an older list may have started
     await("made the listed hosts its voters", () -> follows(cluster.size()));
   }
 
@@ -81,10 +82,12 @@ public final class ConvergenceChecks {
   private void checkTotalLoss() {
     cluster.nodes().forEach(node -> node.script().install(true));
     int absent = cluster.slot(Collections.max(operator.list()));
-    cluster.nodes().stream().filter(node -> node.slot() != absent).forEach(SimulatedNode::start);
+    operator.scale(slot -> slot != absent);
+    cluster.nodes().forEach(SimulatedNode::start);
     operator.bootstrap(cluster.slot(Collections.min(operator.list())));
-    simulation.run(Duration.ofSeconds(2));
-    cluster.restart(absent);
+    await("answered the call for a bootstrap", operator::hasCallEnded);
+    simulation.run(Duration.ofSeconds(1));
+    operator.scale(slot -> true);
     simulation.run(Duration.ofSeconds(3));
     if (cluster.protocol().bootstrap().isComplete(absent)) {
       throw simulation.failure("FORMS_ON_REQUEST", "empty hosts formed a group outside a call");
