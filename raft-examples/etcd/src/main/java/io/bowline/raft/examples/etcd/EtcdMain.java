@@ -38,6 +38,6 @@ public final class EtcdMain {
     Runtime.getRuntime().addShutdownHook(new Thread(host::close));
     var group = host.group(GroupId.of("etcd"), EtcdService.SERVICE);
     new EtcdServer().start(group.directory(data.resolve("n" + number)).open(), port);
-    System.out.println("n" + number + " serves at 127.0.0.1:" + port);
+    System.out.println("n" + number + " listens at 127.0.0.1:" + port);
   }
 }

@@ -56,7 +56,7 @@ class EtcdClientsTest {
     programs.startStore();
     await()
         .atMost(MINUTE)
-        .untilAsserted(() -> assertThat(programs.log("store")).contains("n3 serves"));
+        .untilAsserted(() -> assertThat(programs.log("store")).contains("n3 listens"));
     channel =
         Grpc.newChannelBuilder(programs.endpoint(2), InsecureChannelCredentials.create())
             .proxyDetector(address -> null)
@@ -167,6 +167,25 @@ class EtcdClientsTest {
     assertThat(stream.read().getCanceled()).isTrue();
     kv.put(put("progress/quiet", ""));
     assertThat(stream.read().getWatchId()).isEqualTo(quiet);
+    stream.cancel("done", null);
+  }
+
+  @Test
+  void quietWatchThatAsksForNotificationsLearnsOfLaterRevisions() throws Exception {
+    var stream = WatchGrpc.newBlockingV2Stub(channel).watch();
+    var watch = WatchCreateRequest.newBuilder().setKey(bytes("quiet")).setProgressNotify(true);
+    stream.write(WatchRequest.newBuilder().setCreateRequest(watch).build());
+    WatchResponse created = stream.read();
+    for (int i = 0; i < 100; i++) {
+      kv.put(put("busy", ""));
+    }
+
+    WatchResponse notification = stream.read();
+
+    assertThat(notification.getWatchId()).isEqualTo(created.getWatchId());
+    assertThat(notification.getEventsList()).isEmpty();
+    assertThat(notification.getHeader().getRevision())
+        .isGreaterThan(created.getHeader().getRevision());
     stream.cancel("done", null);
   }
 

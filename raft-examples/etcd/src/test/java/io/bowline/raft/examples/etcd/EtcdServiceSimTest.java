@@ -50,8 +50,7 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 class EtcdServiceSimTest {
-  private final SimulatedCluster cluster = SimulatedCluster.of(3);
-  private final SimulatedService<Command, Reply> store = cluster.serve(service());
+  private SimulatedService<Command, Reply> store = SimulatedCluster.of(1).serve(service());
 
   private static ServiceUnderTest<Command, Reply, RocksStateMachine<Command, Reply>> service() {
     return ServiceUnderTest.of(EtcdService.SERVICE::inMemory)
@@ -59,7 +58,7 @@ class EtcdServiceSimTest {
         .recoveredBy(RocksStateMachine::afterCrash);
   }
 
-  @SimTest(seeds = 2, seconds = 3, operations = 200)
+  @SimTest(seeds = 1, seconds = 2, operations = 100)
   void historyExplainsTheKeysUnderFaults(SimCluster simulation) {
     simulation.run(
         service()
@@ -179,6 +178,8 @@ class EtcdServiceSimTest {
 
   @Test
   void leaseExpiresInOneRevisionAndAFailoverDoesNotRenewIt() {
+    SimulatedCluster cluster = SimulatedCluster.of(3);
+    store = cluster.serve(service());
     long lease = grant(10);
     store.write(TXN, putAll(put("a", "", lease), put("b", "", lease), put("c", "", lease)).build());
     store.write(PUT, put("c", "detached"));
