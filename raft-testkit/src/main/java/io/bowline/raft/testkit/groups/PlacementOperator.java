@@ -66,7 +66,13 @@ final class PlacementOperator {
   /** Writes a list, which reaches the hosts one by one. Returns the time until the next edit. */
   Duration editList() {
     Set<NodeId> hosts = new TreeSet<>();
-    for (int count = random.nextInt(VOTERS, lists.size() + 1); hosts.size() < count; ) {
+    int count = random.nextInt(VOTERS, lists.size() + 1);
+    if (random.nextBoolean()) { // Prefers hosts that hold no replicas.
+      cluster.hosts.forEach(host -> hosts.add(Names.id(host.slot)));
+      hosts.removeAll(latest);
+      count = VOTERS;
+    }
+    while (hosts.size() < count) {
       hosts.add(Names.id(pickHost().slot));
     }
     latest = hosts;
