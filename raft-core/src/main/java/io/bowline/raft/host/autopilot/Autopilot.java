@@ -8,6 +8,7 @@ import io.bowline.raft.host.rebuild.ReplacementService;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.AutopilotStatus;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.Actor;
@@ -222,9 +223,10 @@ public final class Autopilot extends Actor {
     return known;
   }
 
-  /** Returns an address for each other host that is listed or has reported recently. */
+  /** Returns an address for each other host that is listed, has reported, or is said to lead. */
   Map<NodeId, String> addresses() {
     Map<NodeId, String> addresses = new TreeMap<>();
+    hosts.reports().values().forEach(report -> addresses.putAll(report.leaders()));
     hosts.reports().forEach((id, report) -> addresses.put(id, report.address()));
     list.hosts().forEach((id, host) -> addresses.put(id, host.address()));
     addresses.remove(self);
@@ -249,12 +251,21 @@ public final class Autopilot extends Actor {
             .filter(Objects::nonNull)
             .limit(HostReport.MAX_APPLICANTS)
             .toList();
+    Map<NodeId, String> leaders = new TreeMap<>();
+    for (GroupController root : roots()) {
+      NodeId id = root.runtime.view().leader();
+      Member leader = id == null ? null : root.runtime.membership().member(id);
+      if (leader != null) {
+        leaders.put(leader.id(), leader.address());
+      }
+    }
     HostReport report =
         new HostReport(
             transport.address(),
             list.digest(),
             pauseCount.get(),
             placed.acceptsReplicas(),
+            leaders,
             applicants);
     onReport(self, report);
     Set<NodeId> receivers = knownHosts();

@@ -7,6 +7,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.compare.HashReport;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -201,12 +202,14 @@ public sealed interface HostMessage {
    * @param digest identifies its list of hosts
    * @param pauseCount how often autopilot was paused or resumed
    * @param acceptsReplicas whether it would follow an {@link Invitation} now
+   * @param leaders the addresses of the leaders of its root groups, which a new host may not list
    */
   record HostReport(
       String address,
       long digest,
       long pauseCount,
       boolean acceptsReplicas,
+      Map<NodeId, String> leaders,
       List<Applicant> applicants)
       implements HostMessage {
     public static final int MAX_APPLICANTS = 64;

@@ -16,6 +16,8 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,8 +54,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>Hashes of a replica: group, bootstrap ID, incarnation (16), ID of its state since the last
  *       start or restore (8), application level (4), flag (1) and optional state index (8), version
  *       (4) and hash (8); per window of replies: first index, last index, hash.
- *   <li>Autopilot's report: digest, pause count, address, whether it accepts replicas (1); per
- *       applicant: group, incarnation (16), flag (1) and optional bootstrap ID.
+ *   <li>Autopilot's report: digest, pause count, address, whether it accepts replicas (1), number
+ *       of leaders (2), the ID and address of each; per applicant: group, incarnation (16), flag
+ *       (1) and optional bootstrap ID.
  *   <li>Invitation to create a replica: group.
  *   <li>Find a replica: request ID, digest, group.
  * </ol>
@@ -175,6 +178,11 @@ public final class HostMessageCodec {
       writeHeader(out, 18, report.digest(), report.pauseCount());
       out.writeUTF(report.address());
       out.writeBoolean(report.acceptsReplicas());
+      out.writeShort(report.leaders().size());
+      for (Map.Entry<NodeId, String> leader : report.leaders().entrySet()) {
+        out.writeUTF(leader.getKey().value());
+        out.writeUTF(leader.getValue());
+      }
       for (HostMessage.Applicant applicant : report.applicants()) {
         out.writeUTF(applicant.group().value());
         out.writeLong(applicant.incarnation().high());
@@ -325,6 +333,10 @@ public final class HostMessageCodec {
     long pauseCount = in.readLong();
     String address = in.readUTF();
     boolean acceptsReplicas = in.readBoolean();
+    Map<NodeId, String> leaders = new TreeMap<>();
+    for (int left = in.readShort(); left > 0; left--) {
+      leaders.put(NodeId.of(in.readUTF()), in.readUTF());
+    }
     List<HostMessage.Applicant> applicants = new ArrayList<>();
     while (in.available() > 0 && applicants.size() < HostMessage.HostReport.MAX_APPLICANTS) {
       applicants.add(
@@ -333,7 +345,8 @@ public final class HostMessageCodec {
               new Incarnation(in.readLong(), in.readLong()),
               in.readBoolean() ? new FoundingId(in.readLong(), in.readLong()) : null));
     }
-    return new HostMessage.HostReport(address, digest, pauseCount, acceptsReplicas, applicants);
+    return new HostMessage.HostReport(
+        address, digest, pauseCount, acceptsReplicas, leaders, applicants);
   }
 
   private static HostMessage.MembershipReport report(DataInputStream in) throws IOException {

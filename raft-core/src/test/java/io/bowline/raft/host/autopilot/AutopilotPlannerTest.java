@@ -140,7 +140,7 @@ class AutopilotPlannerTest {
             List<Applicant> applicants =
                 host.applies() ? List.of(new Applicant(GROUP, second, joined)) : List.of();
             if (host.condition() != Condition.SILENT && host.condition() != Condition.ABANDONED) {
-              reports.put(id, new HostReport(id + ":1", 0, 0, true, applicants));
+              reports.put(id, new HostReport(id + ":1", 0, 0, true, Map.of(), applicants));
             }
           });
       return AutopilotPlanner.plan(

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +84,7 @@ class HostMessageCodecTest {
               7,
               3,
               true,
+              Map.of(N1, "host:2"),
               List.of(
                   new HostMessage.Applicant(GROUP, new Incarnation(5, 6), null),
                   new HostMessage.Applicant(GROUP, new Incarnation(5, 6), new FoundingId(1, 2)))),

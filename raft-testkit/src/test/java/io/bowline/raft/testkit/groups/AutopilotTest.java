@@ -232,4 +232,15 @@ class AutopilotTest {
     cluster.awaitReady(3);
     assertThat(cluster.members()).isEqualTo("n1 n2 n3");
   }
+
+  @Test
+  void newHostIsAdmittedAlthoughItAndTheLeaderDoNotListEachOther() {
+    cluster.form();
+    int leader = cluster.hosts.leader(GROUP).slot + 1;
+    cluster.lists[3] = listOf(leader % 3 + 1, (leader + 1) % 3 + 1, 4);
+
+    cluster.start(4);
+
+    cluster.awaitMembers("n1 n2 n3 (n4)");
+  }
 }
