@@ -39,10 +39,10 @@ final class ServingMonitor {
 
   private long stalledSince;
 
-  /**
-   * Since when this leader has been {@code APPLY_LAGGING} at every sample, or {@link #NOT_LAGGING}.
-   */
+  /** Since when this leader has lagged with only brief breaks, or {@link #NOT_LAGGING}. */
   private long laggingSince = NOT_LAGGING;
+
+  private long lastLaggedAt;
 
   /** The no-op that tests the followers' disks in this shortage of space, or {@link #NO_PROBE}. */
   private long spaceProbeIndex = NO_PROBE;
@@ -66,10 +66,13 @@ final class ServingMonitor {
       stalledIndex = index;
       stalledSince = state.now();
     }
-    laggingSince =
-        isOwnStateMachineLagging()
-            ? Math.min(laggingSince, state.now() - lagNanos(state.applied()))
-            : NOT_LAGGING;
+    if (isOwnStateMachineLagging()) {
+      laggingSince = Math.min(laggingSince, state.now() - lagNanos(state.applied()));
+      lastLaggedAt = state.now();
+    } else if (state.now() - lastLaggedAt > 2 * timeoutNanos) {
+      // A slow state machine catches up with each batch, and then needs a timeout to lag again.
+      laggingSince = NOT_LAGGING;
+    }
     for (FollowerProgress peer : replicator.bySlot()) {
       if (peer != null) {
         peer.serving().record(followerProblem(peer), state.now());
@@ -202,7 +205,8 @@ final class ServingMonitor {
    * way. The duration counts and not the size of the backlog, which admission control limits.
    */
   boolean cannotApply() {
-    return laggingSince <= state.now() - GIVE_WAY_TIMEOUTS * timeoutNanos;
+    return isOwnStateMachineLagging()
+        && laggingSince <= state.now() - GIVE_WAY_TIMEOUTS * timeoutNanos;
   }
 
   /**
