@@ -30,6 +30,7 @@ import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.storage.StorageOptions;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -175,6 +176,7 @@ final class CounterProcess {
 
   private RaftNode<Increment, Reply> open(RaftHost host, int number) throws RaftException {
     Path data = directory.resolve(id(number).value());
+    boolean hasData = Files.exists(data);
     GroupBuilder<Increment, Reply> group = describe(host);
     if (IS_RELAXED) {
       group.config(
@@ -201,7 +203,11 @@ final class CounterProcess {
     Arrays.setAll(members, i -> Member.voter(id(i), addresses.get(i)));
     Membership initial =
         database == null ? Membership.of(members) : Membership.of(members).withFeatureLevel(3);
-    return number < INITIAL_NODES ? group.bootstrapOrResume(initial) : group.join();
+    if (number < INITIAL_NODES) {
+      return group.bootstrapOrResume(initial);
+    }
+    // join() refuses a directory that autopilot created on a listed host.
+    return hasData ? group.resume() : group.join();
   }
 
   private GroupBuilder<Increment, Reply> describe(RaftHost host) {
