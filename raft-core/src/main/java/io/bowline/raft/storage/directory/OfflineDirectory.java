@@ -46,8 +46,10 @@ final class OfflineDirectory implements Closeable {
   static OfflineDirectory open(Disk disk, Path path, String holder) throws IOException {
     UnfinishedRebuild.requireComplete(disk, path);
     if (!disk.exists(path.resolve(IdentityFile.NAME))) {
+      Path log = path.resolve("raft"); // where a group with a StateMachineFactory keeps its log
+      String remedy = disk.exists(log) ? log.toString() : "a node's data directory";
       throw new DirectoryRefusedException(
-          Reason.NO_DIRECTORY, path + " holds no storage: specify a node's data directory");
+          Reason.NO_DIRECTORY, path + " holds no storage: specify " + remedy);
     }
     if (SharedLogInspection.isHostDirectory(disk, path)) {
       throw new DirectoryRefusedException(

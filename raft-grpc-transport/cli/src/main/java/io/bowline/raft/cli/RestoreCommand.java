@@ -101,8 +101,9 @@ final class RestoreCommand implements Callable<Integer> {
           .add("tokens", describeTokens(done))
           .add(
               "next",
-              "move any old databases aside; start this node in resume mode; start the other"
-                  + " nodes in join mode, and add them to the group")
+              "move any old databases aside; start this node, and the others with empty"
+                  + " directories. Without autopilot, use resume here and join on the others,"
+                  + " and add them to the group")
           .print(isJson());
       return RESTORED;
     } catch (DirectoryRefusedException | StorageException e) {
