@@ -9,6 +9,7 @@ import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.common.LostReplica;
@@ -173,6 +174,13 @@ public final class ReplicaReplacer {
   private boolean needsReplacement(LostReplica replica, @Nullable GroupReport report) {
     if (known == null) {
       return !replica.incarnation().equals(local.incarnation(replica.group()));
+    }
+    Incarnation successor = local.incarnation(replica.group());
+    if (report != null
+        && successor != null
+        && report.membership().names(new Peer(self, successor))
+        && !report.membership().names(new Peer(self, replica.incarnation()))) {
+      return false; // autopilot may have dropped the lost replica, which records no removal
     }
     // Require a committed removal before the old files are deleted. Mere absence proves nothing,
     // because a lagging peer may report a membership from before the replica was added.

@@ -122,6 +122,31 @@ class PlacementTest {
     cluster.awaitReady(3);
   }
 
+  @Test
+  void rebuildEndsAlthoughTheLostReplicaWasDroppedInsteadOfRemoved() {
+    cluster.start(4);
+    cluster.hosts.write(GROUP, DamageCluster.LIVE_COMMAND);
+    cluster.awaitMembers("n1 n2 n3 (n4)");
+    cluster.hosts.write(GROUP, "later");
+    cluster.run(2);
+    Machine damaged = cluster.host(4);
+    damaged.crash();
+    Path data = cluster.hosts.directory(GROUP);
+    var entry = ByteKind.ENTRY.locate(damaged.disk, Layout.HOST_DIRECTORY, data, data).get(0);
+    damaged.disk.fileAt(entry.file()).damage(entry.offset(), new byte[] {4}, true);
+    startRebuilding(4);
+    damaged.crash();
+    cluster.awaitMembers("n1 n2 n3");
+
+    cluster.start(4);
+    cluster.awaitMembers("n1 n2 n3 (n4)");
+    cluster.run(5);
+
+    assertThat(damaged.disk.list(data.resolve("set-aside")))
+        .isNotEmpty()
+        .noneMatch(name -> name.endsWith(".replacing"));
+  }
+
   /** A simulated host cannot wait for the leaders' consent, so it tries again. */
   private void startRebuilding(int number) {
     cluster.start(number);
