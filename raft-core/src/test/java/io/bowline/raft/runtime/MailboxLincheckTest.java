@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Explores thread interleavings of the mailbox and its consumer, which the simulator cannot. */
-@Tag("slow")
+@Tag("long")
 class MailboxLincheckTest {
   private static final int INTERLEAVINGS = 500;
   private static final RuntimeConfig ONE_MESSAGE =

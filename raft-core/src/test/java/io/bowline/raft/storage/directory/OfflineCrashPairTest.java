@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Kills an offline command, or the node before it, and cuts the power during the next command or
  * start. Repeating the command must then give the complete result.
  */
-@Tag("slow")
+@Tag("long")
 class OfflineCrashPairTest {
   private final HostFixture hosts = new HostFixture();
 
