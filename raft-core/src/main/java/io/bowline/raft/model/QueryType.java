@@ -225,7 +225,7 @@ public final class QueryType<Q, A> {
    * not know the timeout of a remote {@code ReadMode.atLeast} read, so that read has none there.
    *
    * <p>A replica has at most 16 open views. Further reads, and those of watches, wait for one. A
-   * read is refused as overloaded if 1,024 are waiting, or after half its timeout while others
+   * read is refused as overloaded if 1,024 are waiting, or after half its timeout while 16 others
    * wait.
    *
    * @param opener opens the view between batches, on the thread that runs {@code apply}, so it must

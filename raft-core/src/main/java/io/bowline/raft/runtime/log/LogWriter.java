@@ -326,6 +326,7 @@ public final class LogWriter extends Actor {
   /** Compacts the log. Called only when no write is queued. */
   private void compact() {
     long upTo = compactTo.getAndSet(0);
+    releaseTo.updateAndGet(index -> index <= upTo ? 0 : index);
     if (state == State.IDLE) {
       storage.compact(upTo);
       listener.onCompacted(storage.beginsBehind());

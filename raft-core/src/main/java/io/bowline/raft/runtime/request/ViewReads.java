@@ -82,7 +82,7 @@ public final class ViewReads {
       long now = environment.nanoTime();
       // Under overload, every scan would otherwise start just before its deadline, and none finish.
       boolean isLate = now - query.queuedAtNanos > query.deadlineNanos - now;
-      if (isLate && !query.isWatch && !waiting.others.isEmpty()) {
+      if (isLate && !query.isWatch && waiting.others.size() >= MAX_OPEN_VIEWS) {
         shed(query, outcomes);
         continue;
       } else if (!query.tryStart()) {
