@@ -101,4 +101,6 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   opens io.bowline.raft.transport to
       io.bowline.raft.testkit;
+  opens io.bowline.raft.watch to
+      io.bowline.raft.testkit;
 }
