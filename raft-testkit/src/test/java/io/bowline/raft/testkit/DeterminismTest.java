@@ -102,6 +102,7 @@ class DeterminismTest {
   }
 
   @Test
+  @Tag("long")
   void anotherJdkWithAnotherCollectorGivesTheSameHashes() throws Exception {
     assertThat(hashesInChildJvm(otherJava(), 2, "-XX:+UseParallelGC"))
         .isEqualTo(hashesInThisJvm(2));

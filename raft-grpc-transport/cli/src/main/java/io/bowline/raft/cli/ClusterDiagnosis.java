@@ -136,7 +136,10 @@ final class ClusterDiagnosis {
     } else if (groups.stream().allMatch(GroupCondition::hasLeader)) {
       boolean isManaged = groups.stream().anyMatch(group -> group.best().hasAutopilot());
       remedy =
-          "start it, or " + (isManaged ? "take it off the list of hosts" : "replace the member");
+          "start it, or "
+              + (isManaged
+                  ? "take it off the list of hosts and wait until autopilot drops it"
+                  : "replace the member");
     } else {
       // Replacing a member is a membership change, which needs a leader.
       remedy = "start it";

@@ -33,6 +33,9 @@ class ManyGroupsRunTest {
         seen.addAll(run(new Simulation(seed, text)).marks().seen().keySet());
       }
     }
+    Simulation placed = new Simulation(1);
+    new ManyGroupsRun(placed, true).runWithPlacement();
+    seen.addAll(placed.marks().seen().keySet());
 
     assertThat(seen)
         .containsAll(
