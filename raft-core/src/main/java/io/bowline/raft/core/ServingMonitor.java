@@ -42,7 +42,8 @@ final class ServingMonitor {
   /** Since when this leader has lagged with only brief breaks, or {@link #NOT_LAGGING}. */
   private long laggingSince = NOT_LAGGING;
 
-  private long lastLaggedAt;
+  /** Until when a break in the lag counts as brief. Only a backlog of entries extends it. */
+  private long briefUntil = Long.MIN_VALUE;
 
   /** The no-op that tests the followers' disks in this shortage of space, or {@link #NO_PROBE}. */
   private long spaceProbeIndex = NO_PROBE;
@@ -68,8 +69,10 @@ final class ServingMonitor {
     }
     if (isOwnStateMachineLagging()) {
       laggingSince = Math.min(laggingSince, state.now() - lagNanos(state.applied()));
-      lastLaggedAt = state.now();
-    } else if (state.now() - lastLaggedAt > 2 * timeoutNanos) {
+      if (hasApplyBacklog()) {
+        briefUntil = state.now() + 2 * timeoutNanos;
+      }
+    } else if (state.now() > briefUntil) {
       // A slow state machine catches up with each batch, and then needs a timeout to lag again.
       laggingSince = NOT_LAGGING;
     }

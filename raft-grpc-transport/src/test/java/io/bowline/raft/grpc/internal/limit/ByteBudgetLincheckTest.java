@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Explores interleavings of two event loops whose connections share a full byte budget. */
-@Tag("slow")
+@Tag("long")
 class ByteBudgetLincheckTest {
   private static final int INTERLEAVINGS = 500;
   private static final TransportBudget BUDGET = TransportBudget.defaults();
