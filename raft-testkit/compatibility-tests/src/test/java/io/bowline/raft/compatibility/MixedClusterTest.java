@@ -90,6 +90,7 @@ class MixedClusterTest {
   }
 
   @Test
+  @Tag("long")
   void upgradeFromAnOlderReleaseAndRollbackKeepReplicasEqual() throws Exception {
     startCluster("988f9c4d", Setup.BASIC);
 
