@@ -244,6 +244,7 @@ public final class ManyGroupsRun {
    * stay silent, and that the log shared by each host's groups stays bounded in size.
    */
   private void settle() {
+    cluster.network.dropCopies(); // a late duplicate would wake its group
     await(
         "BALANCER_ENDS",
         BALANCE_NANOS,
