@@ -85,7 +85,8 @@ public final class ManyGroupsRun {
         () -> operator.isBusy() ? "an operator request is still pending" : null);
     workload.stop();
     requireAllGroupsServe();
-    simulation.runUntil(Math.max(simulation.now(), faults.duplicatesUntil));
+    // The last duplicate may wake its group, which then sends nothing until its next heartbeat.
+    simulation.runUntil(Math.max(simulation.now(), faults.duplicatesUntil + SECOND));
     settle();
     injectWhileQuiesced(simulation.random("last trouble"));
     simulation.marks().hit(MultiGroupCoverage.MANY_GROUPS_RAN);
@@ -244,7 +245,6 @@ public final class ManyGroupsRun {
    * stay silent, and that the log shared by each host's groups stays bounded in size.
    */
   private void settle() {
-    cluster.network.dropCopies(); // a late duplicate would wake its group
     await(
         "BALANCER_ENDS",
         BALANCE_NANOS,
