@@ -157,7 +157,7 @@ final class AutopilotPlanner {
     }
   }
 
-  /** Never dials a reported address, so a stranger with a copied configuration displaces nobody. */
+  /** Ignores the reported address, so a copied configuration cannot displace a member. */
   private void replace(Member lost, @Nullable String obstacle) {
     NodeId id = lost.id();
     String address = Objects.requireNonNullElse(list.address(id), lost.address());
