@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  * closes or stops answering probes. A notice can overtake the reply that announces the
  * registration, so it also marks the watches that are reading.
  *
- * <p>A read after the notice of a topic needs no quorum, because any state since the watch's last
- * linearizable read is recent enough. A cancelled watch reads once more, to end its registration.
+ * <p>Any state since the watch's last linearizable read is recent enough. A notice that answers the
+ * watch's query therefore completes it, and a read after the notice of a topic needs no quorum. A
+ * cancelled watch reads once more, to end its registration.
  *
  * <p>Watches and their reads do not count against the client's in-flight limits, so idle watches
  * never delay a command. Owned by the client loop.
@@ -246,8 +247,19 @@ final class WatchTracker {
 
   void onNotice(NodeConnection link, ClientReply.Done notice) {
     String topic = WatchProtocol.topicOf(notice);
-    for (Watch watch : topic == null ? byDueTime : byTopic.getOrDefault(topic, Set.of())) {
-      if (watch.registeredOn == null || watch.registeredOn == link) {
+    WatchProtocol.Answer answer = WatchProtocol.answerOf(notice);
+    for (Watch watch :
+        List.copyOf(topic == null ? byDueTime : byTopic.getOrDefault(topic, Set.of()))) {
+      if (watch.registeredOn == link
+          && answer != null
+          && answer.query().equals(watch.call.payload)
+          && watch.nextMode instanceof ReadMode.AtLeast confirmed
+          && answer.index() >= confirmed.index()) {
+        removeFrom(byConnection, link, watch);
+        watch.registeredOn = null;
+        complete(
+            watch, new Outcome.Committed<>(confirmed.founding(), answer.index(), answer.reply()));
+      } else if (watch.registeredOn == null || watch.registeredOn == link) {
         watch.nextMode = topic == null ? watch.call.mode : watch.nextMode;
         wake(watch);
       }

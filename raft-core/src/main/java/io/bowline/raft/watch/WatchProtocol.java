@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Reply otherwise: the reply header of {@code $watch} alone, which means that the node has
  *       registered the topic for this stream.
  *   <li>Notice: a {@code done} with ID 0 and index 0, holding a topic, or nothing for all topics.
+ *       The topic may be followed by an {@link Answer}: its index (8), the length of the query (2),
+ *       the query and the reply. A client of an older release ignores it.
  * </ul>
  */
 public final class WatchProtocol {
@@ -60,6 +62,9 @@ public final class WatchProtocol {
    * @param query the encoded typed query
    */
   public record Request(long waitNanos, String topic, Payload query) {}
+
+  /** The ready reply to a typed query, at a log index. */
+  public record Answer(Payload query, long index, Payload reply) {}
 
   private WatchProtocol() {}
 
@@ -111,9 +116,7 @@ public final class WatchProtocol {
     if (waitNanos < 0 || waitNanos > MAX_WAIT.toNanos() || topic == null) {
       return null;
     }
-    byte[] typed = new byte[in.remaining()];
-    in.get(typed);
-    return new Request(waitNanos, topic, Payload.of(typed));
+    return new Request(waitNanos, topic, getPayload(in, in.remaining()));
   }
 
   /** Returns the notice that ends a connection's registration of one topic. */
@@ -121,6 +124,35 @@ public final class WatchProtocol {
     ByteBuffer out = ByteBuffer.allocate(topicBytes(topic));
     putTopic(out, topic);
     return new ClientReply.Done(0, 0, Payload.of(out.array()));
+  }
+
+  /** Returns a notice that also answers a query, which must be shorter than 32 KiB. */
+  public static ClientReply.Done notice(String topic, Answer answer) {
+    int bytes = Long.BYTES + Short.BYTES + answer.query().length() + answer.reply().length();
+    ByteBuffer out = ByteBuffer.allocate(topicBytes(topic) + bytes);
+    putTopic(out, topic);
+    out.putLong(answer.index()).putShort((short) answer.query().length());
+    out.put(answer.query().view()).put(answer.reply().view());
+    return new ClientReply.Done(0, 0, Payload.of(out.array()));
+  }
+
+  /** Returns the answer in a notice, or null if it has none or is malformed. */
+  public static @Nullable Answer answerOf(ClientReply.Done notice) {
+    ByteBuffer in = notice.reply().view().slice();
+    if (getTopic(in) == null || in.remaining() < Long.BYTES + Short.BYTES) {
+      return null;
+    }
+    long index = in.getLong();
+    int queryBytes = in.getShort();
+    return queryBytes < 0 || queryBytes > in.remaining()
+        ? null
+        : new Answer(getPayload(in, queryBytes), index, getPayload(in, in.remaining()));
+  }
+
+  private static Payload getPayload(ByteBuffer in, int length) {
+    byte[] bytes = new byte[length];
+    in.get(bytes);
+    return Payload.of(bytes);
   }
 
   /** Returns the topic of a notice, or null if the notice concerns all topics or is malformed. */

@@ -79,6 +79,35 @@ class RaftClientWatchTest extends RaftClientTestBase {
     assertThat(other).isNotDone();
   }
 
+  private void notifyWithAnswer(String key, long index) {
+    Payload query = Payload.of(GET.requests().encode(key));
+    Payload reply = Payload.of(GET.replies().encode("1"));
+    leader.reply(WatchProtocol.notice("a", new WatchProtocol.Answer(query, index, reply)));
+    time.settle();
+  }
+
+  @Test
+  void noticeWithTheAnswerCompletesTheWatchWithoutARead() {
+    CompletableFuture<Outcome<String>> watch = register("a");
+
+    notifyWithAnswer("a", 10);
+
+    assertThat(watch.getNow(null).orElseThrow()).isEqualTo("1");
+    assertThat(reads(leader)).isEqualTo(1);
+  }
+
+  @Test
+  void answerThatIsOlderThanTheWatchOrForAnotherQueryOnlyWakesIt() {
+    CompletableFuture<Outcome<String>> watch = register("a");
+
+    notifyWithAnswer("a", 8);
+    leader.reply(registered(leader.lastRequest()));
+    notifyWithAnswer("b", 10);
+
+    assertThat(watch).isNotDone();
+    assertThat(reads(leader)).isEqualTo(3);
+  }
+
   @Test
   void noticeThatOvertakesTheReplyIsNotLost() {
     outcomes.add(client.await(GET, "a", WAIT));

@@ -132,6 +132,20 @@ class SimulatedWatchTest {
   }
 
   @Test
+  void remoteWatchSurvivesSignalsThatLeaveItWaiting() {
+    SimulatedService<String, Long> counters = cluster.serve(service(Bug.NONE));
+    var watch = counters.await(CHANGED, "a 2", WAIT);
+    for (int count = 1; count <= 3; count++) {
+      cluster.letPass(SECOND);
+      assertThat(watch).isNotDone();
+      counters.write("a");
+    }
+    cluster.letPass(Duration.ofMillis(10));
+
+    assertThat(watch.getNow(null).orElseThrow()).isEqualTo(3);
+  }
+
+  @Test
   void restartedMemberAppliesItsStoredCommitIndexWithoutALeader() {
     SimulatedService<String, Long> counters = cluster.serve(service(Bug.NONE));
     for (int i = 0; i < 5; i++) {

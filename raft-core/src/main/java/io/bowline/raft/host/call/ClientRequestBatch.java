@@ -306,7 +306,10 @@ public final class ClientRequestBatch {
     }
 
     private @Nullable Refusal register(WatchProtocol.Request watch) {
-      return runtime.watches().register(group, replies, watch.topic(), watch.waitNanos());
+      RemoteWatch waiting = new RemoteWatch(runtime, decoder, limits, replies, watch);
+      return runtime
+          .watches()
+          .register(group, replies, watch.topic(), watch.waitNanos(), waiting.recheck);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.request;
 
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.observe.NodeMetrics;
@@ -8,6 +9,7 @@ import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * watch. The apply stage adds it at the state that the query sees, so no signal can fall between
  * the two. Invariant: a registration ends with a notice, unless its subscriber is gone. Notices are
  * only hints, so an extra one costs a read and does no harm.
+ *
+ * <p>If a client's registration serves one small query, a signal starts a {@link Recheck} instead
+ * of ending it. The notice then carries the reply, which saves the client a round trip.
  *
  * <p>All registrations end when signals might be missed: after a restore, and when the node stops
  * serving. Clients cannot register until it serves again, so they move to another member.
@@ -39,6 +45,30 @@ public final class WatchRegistry {
   /** How often registrations are checked for expiry, while there are any. */
   static final long SWEEP_NANOS = 10_000_000_000L;
 
+  /** Bounds the memory of a {@link Recheck}. */
+  private static final int MAX_RECHECK_QUERY_BYTES = 256;
+
+  /** Further watches get a plain notice, so that rechecks leave capacity for other reads. */
+  private static final int MAX_QUEUED_RECHECKS = 1024;
+
+  /** Repeats a client's query on its behalf. */
+  public static final class Recheck {
+    private final Payload query;
+    private final LongConsumer start;
+
+    /** Whether a read is queued that will see every signal so far. */
+    private boolean isQueued;
+
+    /**
+     * {@code start} receives the time, and queues the read. The read calls {@link #onDequeued}, and
+     * ends the registration unless it finds that the reply is not ready.
+     */
+    public Recheck(Payload query, LongConsumer start) {
+      this.query = query;
+      this.start = start;
+    }
+  }
+
   /** Receives the notices of one subscriber. Must not block. */
   private interface Notifier {
     /** Reports that these registrations have ended. An empty list stands for all of them. */
@@ -51,6 +81,9 @@ public final class WatchRegistry {
 
     /** When the registration of each topic expires. */
     final Map<String, Long> expiries = new LinkedHashMap<>(2);
+
+    /** Has a topic only if all watches of its registration have the same query. */
+    final Map<String, Recheck> rechecks = new HashMap<>(0);
 
     Subscriber(Object key, Notifier notifier) {
       this.key = key;
@@ -76,6 +109,8 @@ public final class WatchRegistry {
   private final Map<Object, Subscriber> subscribers = new LinkedHashMap<>();
   private final Set<Runnable> localWatches = new LinkedHashSet<>();
   private Map<Subscriber, List<String>> unsent = new LinkedHashMap<>();
+  private List<Recheck> unstarted = new ArrayList<>(0);
+  private int queuedRechecks;
   private @Nullable Runnable cancelSweep;
   private boolean serving;
   private boolean ended;
@@ -96,14 +131,25 @@ public final class WatchRegistry {
 
   /** Registers a client's topic, or returns the refusal. Called by the apply stage. */
   public @Nullable Refusal register(
-      GroupId group, ReplyBuffer replies, String topic, long waitNanos) {
+      GroupId group, ReplyBuffer replies, String topic, long waitNanos, Recheck recheck) {
     Greetings connection = replies.connection();
     Refusal refusal;
     synchronized (this) {
+      boolean isNew = !isRegistered(connection, topic);
       refusal =
           serving
               ? add(connection, topics -> sendNotices(replies, topics), topic, waitNanos)
               : new Refusal.Unconfirmed("the node is not serving, so it accepts no watches");
+      if (refusal == null) {
+        Map<String, Recheck> rechecks =
+            Objects.requireNonNull(subscribers.get(connection)).rechecks;
+        if (isNew && recheck.query.length() <= MAX_RECHECK_QUERY_BYTES) {
+          rechecks.put(topic, recheck);
+        } else {
+          rechecks.computeIfPresent(
+              topic, (same, old) -> old.query.equals(recheck.query) ? old : null);
+        }
+      }
     }
     AtomicReference<@Nullable WatchRegistry> registry =
         whileOpen; // The lambda must not capture this.
@@ -203,6 +249,13 @@ public final class WatchRegistry {
     flush();
   }
 
+  /** Ends a client's registration. The caller sends the notice, with the reply that is ready. */
+  public synchronized void releaseSilently(Greetings connection, String topic) {
+    if (isRegistered(connection, topic)) {
+      unregister(Objects.requireNonNull(subscribers.get(connection)), topic);
+    }
+  }
+
   /** Forgets a closed connection or a finished local watch. */
   public void remove(Object key) {
     synchronized (this) {
@@ -223,6 +276,7 @@ public final class WatchRegistry {
       byTopic.remove(topic);
     }
     subscriber.expiries.remove(topic);
+    subscriber.rechecks.remove(topic);
     if (subscriber.expiries.isEmpty()) {
       subscribers.remove(subscriber.key);
     }
@@ -236,7 +290,10 @@ public final class WatchRegistry {
 
   // ---- notifying
 
-  /** Ends the registrations whose topic is a prefix of the key. Called by the apply stage. */
+  /**
+   * Ends or rechecks the registrations whose topic is a prefix of the key. Called by the apply
+   * stage.
+   */
   public void signal(String key) {
     if (size > 0) {
       endMatching(key);
@@ -253,8 +310,28 @@ public final class WatchRegistry {
       String topic = key.substring(0, length);
       Set<Subscriber> waiting = byTopic.get(topic);
       if (waiting != null) {
-        List.copyOf(waiting).forEach(subscriber -> end(subscriber, topic));
+        List.copyOf(waiting).forEach(subscriber -> endOrRecheck(subscriber, topic));
       }
+    }
+  }
+
+  private void endOrRecheck(Subscriber subscriber, String topic) {
+    Recheck recheck = subscriber.rechecks.get(topic);
+    if (recheck == null || (!recheck.isQueued && queuedRechecks == MAX_QUEUED_RECHECKS)) {
+      end(subscriber, topic);
+    } else if (!recheck.isQueued) {
+      recheck.isQueued = true;
+      queuedRechecks++;
+      unstarted.add(recheck);
+      changed = true;
+    }
+  }
+
+  /** Records that a recheck was refused, or starts at the present state. */
+  public synchronized void onDequeued(Recheck recheck) {
+    if (recheck.isQueued) {
+      recheck.isQueued = false;
+      queuedRechecks--;
     }
   }
 
@@ -263,17 +340,21 @@ public final class WatchRegistry {
     unsent.computeIfAbsent(subscriber, first -> new ArrayList<>()).add(topic);
   }
 
-  /** Sends the notices of ended registrations. The apply stage calls it after each iteration. */
+  /** Sends the notices and starts the rechecks. The apply stage calls it after each iteration. */
   public void flush() {
     if (!changed) {
       return;
     }
     Map<Subscriber, List<String>> notices;
+    List<Recheck> rechecks;
     synchronized (this) {
       changed = false;
       notices = unsent;
       unsent = new LinkedHashMap<>();
+      rechecks = unstarted;
+      unstarted = new ArrayList<>(0);
     }
+    rechecks.forEach(recheck -> recheck.start.accept(environment.nanoTime()));
     notices.forEach((subscriber, topics) -> subscriber.notifier.send(topics));
     // Repeat if another thread changed the size, whose value this one may have overwritten.
     int published;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -46,8 +47,22 @@ class WatchRegistryTest {
     final Greetings greetings = new Greetings();
     final List<String> notices = new ArrayList<>();
 
+    int rechecksStarted;
+
+    /** Registers a query that is too large for a recheck. */
     @Nullable Refusal register(String topic) {
-      return registry.register(GROUP, new ReplyBuffer(this), topic, WAIT_NANOS);
+      return registry.register(GROUP, new ReplyBuffer(this), topic, WAIT_NANOS, recheck(257));
+    }
+
+    WatchRegistry.Recheck registerQuery(String topic, int queryBytes) {
+      WatchRegistry.Recheck recheck = recheck(queryBytes);
+      assertThat(registry.register(GROUP, new ReplyBuffer(this), topic, WAIT_NANOS, recheck))
+          .isNull();
+      return recheck;
+    }
+
+    private WatchRegistry.Recheck recheck(int queryBytes) {
+      return new WatchRegistry.Recheck(Payload.of(new byte[queryBytes]), now -> rechecksStarted++);
     }
 
     @Override
@@ -167,5 +182,47 @@ class WatchRegistryTest {
     client.greetings.end();
 
     assertThat(fifth.register("a")).isNull();
+  }
+
+  private void signalAndFlush(String key) {
+    registry.signal(key);
+    registry.flush();
+  }
+
+  @Test
+  void signalsShareARecheckOnlyUntilItStarts() {
+    WatchRegistry.Recheck recheck = client.registerQuery("a", 1);
+
+    signalAndFlush("a");
+    signalAndFlush("a");
+    assertThat(client.rechecksStarted).isEqualTo(1);
+
+    registry.onDequeued(recheck);
+    signalAndFlush("a");
+    assertThat(client.rechecksStarted).isEqualTo(2);
+    assertThat(client.notices).isEmpty();
+  }
+
+  @Test
+  void topicWithTwoQueriesGetsAPlainNotice() {
+    client.registerQuery("a", 1);
+    client.registerQuery("a", 2);
+    client.registerQuery("a", 1);
+
+    signalAndFlush("a");
+
+    assertThat(client.rechecksStarted).isZero();
+    assertThat(client.notices).containsExactly("a");
+  }
+
+  @Test
+  void queuedRechecksAreBounded() {
+    for (int i = 0; i < 1030; i++) {
+      client.registerQuery(i + "/", 1);
+      signalAndFlush(i + "/");
+    }
+
+    assertThat(client.rechecksStarted).isEqualTo(1024);
+    assertThat(client.notices).hasSize(6);
   }
 }
