@@ -59,6 +59,17 @@ public interface ClientTransport extends AutoCloseable {
 
   /** Receives the events of one connection. */
   interface Listener {
+    /**
+     * Takes the connection's first requests, so that a transport can save a round trip by sending
+     * them with its own handshake. Calling this is optional, and allowed only before {@link
+     * #opened}. The transport then delivers the requests like a batch that {@code send} accepted.
+     *
+     * @return a few small requests, or an empty list
+     */
+    default List<ClientRequest> takeFirstRequests() {
+      return List.of();
+    }
+
     /** Called when the connection has opened. */
     void opened();
 

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -129,15 +130,15 @@ final class ConnectionRouter {
 
   /**
    * Returns the connection to send on, or null if none is writable yet. Starts connecting if
-   * necessary.
+   * necessary, after {@code beforeDial} has had the chance to send the first requests.
    */
-  @Nullable NodeConnection writable() {
+  @Nullable NodeConnection writable(Consumer<NodeConnection> beforeDial) {
     if (pauseUntilNanos - now > 0) {
       return null;
     }
     NodeConnection link = current;
     if (link == null) {
-      link = switchTo(leaders.target());
+      link = switchTo(leaders.target(), beforeDial);
     } else if (standby != null && link.servedAsLeader) {
       for (String member : standby.refreshIfDue(leaders.members(), link.address, now)) {
         NodeConnection idle = new NodeConnection(member, false, loop, now);
@@ -182,7 +183,7 @@ final class ConnectionRouter {
     }
   }
 
-  private NodeConnection switchTo(String address) {
+  private NodeConnection switchTo(String address, Consumer<NodeConnection> beforeDial) {
     NodeConnection idle = standby == null ? null : standby.take(address, now);
     if (idle == null) {
       idle = spares.takeOpen(address::equals);
@@ -193,6 +194,10 @@ final class ConnectionRouter {
 
     current = next;
     if (idle == null) {
+      // A spare will probably open first, and the requests would then be sent twice.
+      if (spares.isEmpty()) {
+        beforeDial.accept(next);
+      }
       connect(next);
     }
     return next;
@@ -233,13 +238,12 @@ final class ConnectionRouter {
   boolean opened(NodeConnection link) {
     mayDialOthers = false;
     if (!link.closed) {
-      link.open = true;
-      link.writable = true;
+      link.onOpened(now);
     }
     return link.open && standby != null && standby.holds(link);
   }
 
-  void writable(NodeConnection link) {
+  void onWritable(NodeConnection link) {
     link.writable = link.open && !link.closed;
   }
 

@@ -4,6 +4,7 @@ import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Refusal;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -110,6 +111,9 @@ final class NodeConnection implements ClientTransport.Listener {
   private final ClientLoop loop;
   private ClientTransport.@Nullable Connection connection;
 
+  /** The requests that were sent before the dial, until the transport has them. Its own lock. */
+  private final List<ClientRequest> firstRequests = new ArrayList<>(0);
+
   NodeConnection(String address, boolean isForReads, ClientLoop loop, long nowNanos) {
     this.address = address;
     this.isForReads = isForReads;
@@ -129,9 +133,41 @@ final class NodeConnection implements ClientTransport.Listener {
     connection = transport.connect(address, this);
   }
 
+  /** Sends a batch. Before {@link #connect}, it is kept for {@link #takeFirstRequests}. */
   boolean send(List<ClientRequest> batch) {
     ClientTransport.Connection current = connection;
-    return current != null && current.send(batch);
+    if (current != null) {
+      return current.send(batch);
+    }
+    synchronized (firstRequests) {
+      return firstRequests.addAll(batch);
+    }
+  }
+
+  @Override
+  public List<ClientRequest> takeFirstRequests() {
+    synchronized (firstRequests) {
+      List<ClientRequest> taken = List.copyOf(firstRequests);
+      firstRequests.clear();
+      return taken;
+    }
+  }
+
+  /** Marks the connection open, and sends the first requests if the transport did not take them. */
+  void onOpened(long nowNanos) {
+    open = true;
+    writable = true;
+    // The time that the dial took says nothing about how fast the node answers.
+    for (long id = inFlight.lowest(); id < inFlight.next(); id++) {
+      Objects.requireNonNull(inFlight.get(id)).sentNanos = nowNanos;
+    }
+    silentSinceNanos = nowNanos;
+    aliveAtNanos = nowNanos;
+    for (ClientRequest untaken : takeFirstRequests()) {
+      if (!closed && !send(List.of(untaken))) {
+        close();
+      }
+    }
   }
 
   void retire() {

@@ -142,7 +142,9 @@ final class RequestDispatcher {
           silent.open
               ? silent.address + " did not respond"
               : "the connection to " + silent.address + " did not open within attemptTimeout";
-      queue.retryWrites(silent);
+      if (silent.open) {
+        queue.retryWrites(silent);
+      }
       router.abandon(silent);
     }
     for (NodeConnection left : router.lingering()) {
@@ -165,21 +167,37 @@ final class RequestDispatcher {
     if (probe != null) {
       sendHandshake(probe);
     }
-    NodeConnection link = router.writable();
+    NodeConnection link = router.writable(this::sendFirstRequests);
     if (link != null && link.handshakeComplete && pinned.verify(link.bootstrapId()) != null) {
       // The client pinned another group after this handshake. The node will refuse a new one.
       link.handshakeComplete = false;
     }
     if (link != null && link.handshakeComplete) {
-      queue.sendOver(link, session);
-    } else if (link != null && link.handshake == null) {
-      sendHandshake(link);
-      // A new client accepts any group of this name, so it need not wait for the handshake's reply
-      // to open its session. A node that refuses the handshake refuses that request too.
-      if (opening != null && pinned.bootstrapId() == null && link.inFlight.next() == 2) {
-        queue.sendIfNext(link, opening);
+      // A slow dial keeps the request for a session until now, because each copy opens a session.
+      NodeConnection slowDial = opening == null ? null : opening.link;
+      if (slowDial != null && slowDial != link) {
+        queue.retryWrites(slowDial);
       }
+      queue.sendOver(link, session);
+    } else if (link != null && link.handshake == null && !sendFirstRequests(link)) {
+      sendHandshake(link);
     }
+  }
+
+  /**
+   * Sends the handshake and the request for a session together, and returns whether it did. Only a
+   * new client may, because it accepts any group of this name. A node that refuses the handshake
+   * refuses the other request too.
+   */
+  private boolean sendFirstRequests(NodeConnection link) {
+    if (pinned.bootstrapId() != null || link.inFlight.next() > 1) {
+      return false;
+    }
+    sendHandshake(link);
+    if (opening != null) {
+      queue.sendIfNext(link, opening);
+    }
+    return true;
   }
 
   private void probeIfDue(NodeConnection link) {
@@ -212,7 +230,7 @@ final class RequestDispatcher {
   }
 
   void onWritable(NodeConnection link) {
-    router.writable(link);
+    router.onWritable(link);
   }
 
   void onClosed(NodeConnection link, String reason) {

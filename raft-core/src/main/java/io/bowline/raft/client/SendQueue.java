@@ -122,9 +122,9 @@ final class SendQueue {
     sendBatch(link);
   }
 
-  /** Sends the call alone, if it is the next one for the leader. */
+  /** Sends the call right after the handshake, if it is the next one for the leader. */
   void sendIfNext(NodeConnection link, PendingCall call) {
-    if (link.writable && ready.peek() == call) {
+    if (link.handshake != null && ready.peek() == call) {
       sendNow(link, ready.remove());
     }
   }

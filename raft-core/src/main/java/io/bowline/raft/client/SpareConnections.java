@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds connections that the client has dialled but no longer waits for. They have carried no
- * request. Once open, they take the place of a connection that is still opening.
+ * command or query. Once open, they take the place of a connection that is still opening.
  *
  * <p>Connecting takes several round trips, which on a long link can exceed {@code attemptTimeout}.
  * If the client closed such a connection when it tried the next address, none would ever open. The
@@ -25,6 +25,10 @@ final class SpareConnections {
   void add(NodeConnection link, long nowNanos) {
     link.lingerUntilNanos = nowNanos + lifetimeNanos;
     links.add(link);
+  }
+
+  boolean isEmpty() {
+    return links.isEmpty();
   }
 
   void remove(NodeConnection link) {

@@ -36,6 +36,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
       time.settle();
 
       assertThat(group.unclosed).containsExactly(leader);
+      assertThat(group.sessions).isEqualTo(1);
     }
   }
 
@@ -58,13 +59,13 @@ class RaftClientDistanceTest extends RaftClientTestBase {
   }
 
   @Test
-  void firstWriteAtTheLeaderTakesFiveRoundTrips() {
+  void firstWriteAtTheLeaderTakesFourRoundTrips() {
     Duration roundTrip = Duration.ofMillis(200);
     DistantGroup group = new DistantGroup(roundTrip, PLAINTEXT_DIAL, "a");
 
     Duration taken = firstWrite(builder().transport(group).addresses(List.of("a")).open());
 
-    assertThat(taken).isEqualTo(roundTrip.multipliedBy(5));
+    assertThat(taken).isEqualTo(roundTrip.multipliedBy(4));
   }
 
   @Test
@@ -77,7 +78,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
           firstWrite(builder().transport(group).standby(true).open()).dividedBy(roundTrip));
     }
 
-    assertThat(roundTrips).containsOnly(5L, 6L);
+    assertThat(roundTrips).containsOnly(4L, 5L);
   }
 
   @Test
@@ -118,6 +119,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
   /** A healthy group whose members are all one round trip from the client. */
   private final class DistantGroup implements ClientTransport {
     final List<String> unclosed = new ArrayList<>();
+    int sessions;
     private final Duration roundTrip;
     private final int dialRoundTrips;
     private final String leader;
@@ -131,7 +133,13 @@ class RaftClientDistanceTest extends RaftClientTestBase {
     @Override
     public Connection connect(String address, Listener listener) {
       unclosed.add(address);
-      time.after(roundTrip.multipliedBy(dialRoundTrips), listener::opened);
+      List<ClientRequest> first = listener.takeFirstRequests();
+      time.after(
+          roundTrip.multipliedBy(dialRoundTrips),
+          () -> {
+            listener.opened();
+            first.forEach(request -> listener.replies(List.of(answer(address, request))));
+          });
       return new Connection() {
         private boolean closed;
 
@@ -156,6 +164,9 @@ class RaftClientDistanceTest extends RaftClientTestBase {
     private ClientReply answer(String address, ClientRequest request) {
       if (request instanceof ClientRequest.Greet) {
         return new ClientReply.Founded(request.id(), new FoundingId(1, 2));
+      }
+      if (address.equals(leader) && request instanceof ClientRequest.OpenSession) {
+        sessions++;
       }
       return address.equals(leader)
           ? new ClientReply.Done(request.id(), 7, Payload.EMPTY)

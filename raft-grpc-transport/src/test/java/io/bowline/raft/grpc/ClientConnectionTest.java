@@ -38,6 +38,12 @@ class ClientConnectionTest {
     volatile boolean opened;
     volatile int writable;
     volatile Runnable onReplies = () -> {};
+    List<ClientRequest> firstRequests = List.of();
+
+    @Override
+    public List<ClientRequest> takeFirstRequests() {
+      return firstRequests;
+    }
 
     @Override
     public void opened() {

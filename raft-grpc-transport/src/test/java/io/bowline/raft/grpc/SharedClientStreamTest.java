@@ -38,6 +38,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the stream that all clients of a transport share. */
 class SharedClientStreamTest {
@@ -210,6 +212,37 @@ class SharedClientStreamTest {
     connect(relay.address(), 3).forEach(Client::roundTrip);
 
     assertThat(relay.streams).hasValue(3);
+  }
+
+  private Client dialWithFirstRequest(String address, int bytes) {
+    RecordingListener events = new RecordingListener();
+    events.firstRequests = List.of(command(1, bytes));
+    return new Client(transport.connect(address, events), events);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false,2", "true,4"})
+  void firstRequestsArriveOnceAndNeedAMessageOnlyOnAnOlderNode(boolean isOlder, int messages) {
+    relay.hidesSharing = isOlder;
+
+    for (int i = 0; i < 2; i++) {
+      Client client = dialWithFirstRequest(relay.address(), 8);
+      await().until(() -> !client.events.replies.isEmpty());
+      assertThat(client.events.replies).containsExactly(echo(command(1, 8)));
+    }
+
+    assertThat(node.requests).hasValue(2);
+    assertThat(relay.requestMessages).hasValue(messages);
+  }
+
+  @Test
+  void nodeRefusesLargeFirstRequests() {
+    Client client = dialWithFirstRequest(node.transport.address(), 2 << 10);
+
+    await().until(() -> !client.events.closed.isEmpty());
+
+    assertThat(client.events.closed.peek()).contains("first_requests");
+    assertThat(node.requests).hasValue(0);
   }
 
   @Test

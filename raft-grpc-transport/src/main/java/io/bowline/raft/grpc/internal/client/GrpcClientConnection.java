@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.client;
 
+import com.google.protobuf.ByteString;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
@@ -18,6 +19,8 @@ import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Refusal;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -61,6 +64,9 @@ public final class GrpcClientConnection
   private final ClientTransport.Listener listener;
   private final ClientChannelPool.SharedChannel sharedChannel;
 
+  /** The requests that go out with the hello. */
+  private final List<ClientRequest> firstRequests;
+
   private final LaneMultiplexer.Lane lane;
   private final StreamSendBuffer<ClientRequest> sendBuffer;
   private volatile boolean closed;
@@ -86,11 +92,13 @@ public final class GrpcClientConnection
     this.address = address;
     this.listener = listener;
     this.sharedChannel = sharedChannel;
+    this.firstRequests = listener.takeFirstRequests();
     this.lane =
         sharedChannel.lanes.newLane(
             ClientHello.newBuilder()
                 .setProtocol(HelloValidator.PROTOCOL)
                 .setMaxReplyBytes(context.maxReplyBytes())
+                .setFirstRequests(encode(firstRequests))
                 .build(),
             this);
     this.sendBuffer =
@@ -101,6 +109,14 @@ public final class GrpcClientConnection
             this);
     this.drain = sendBuffer::drain;
     this.gate = sharedChannel.batcher.newGate(drain);
+  }
+
+  private static ByteString encode(List<ClientRequest> requests) {
+    try {
+      return ByteString.readFrom(ClientRequestCodec.encode(requests));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   public void dial(Metadata headers) {
@@ -169,6 +185,9 @@ public final class GrpcClientConnection
       open = true;
       context.channels().markReachable(sharedChannel);
       releaseHandshakeSlot();
+      if (!hello.getReadFirstRequests() && !firstRequests.isEmpty()) {
+        enqueue(firstRequests);
+      }
       listener.opened();
     }
     if (!received.replies().isEmpty()) {

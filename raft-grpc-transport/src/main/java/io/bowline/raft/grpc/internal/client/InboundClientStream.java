@@ -111,7 +111,8 @@ public final class InboundClientStream extends ServerCall.Listener<byte[]>
                       .setCluster(context.local.cluster().value())
                       .setNode(context.local.node().value())
                       .setMaxRequestBytes(Frame.MAX_PAYLOAD_BYTES)
-                      .setShared(hello.getShared()))
+                      .setShared(hello.getShared())
+                      .setReadFirstRequests(hello.getShared()))
               .build();
       call.sendMessage(new OutgoingProtobuf(answer));
       if (hello.getShared()) {

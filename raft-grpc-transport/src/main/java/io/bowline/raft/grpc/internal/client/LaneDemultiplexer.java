@@ -40,6 +40,9 @@ final class LaneDemultiplexer {
   /** Estimated heap size of an unsent control frame. */
   private static final int CONTROL_BYTES = 512;
 
+  /** The requests in a hello need no credit, so they must be small. */
+  private static final int MAX_FIRST_REQUEST_BYTES = 1 << 10;
+
   private final TransportContext context;
   private final ServerCall<byte[], OutgoingMessage> call;
   private final AcceptedStream stream;
@@ -67,8 +70,10 @@ final class LaneDemultiplexer {
   }
 
   /** Opens lane 0 for the client that opened the stream, and starts reading. */
-  void start(ClientHello hello) {
-    lanes.put(0L, new Lane(0, stream.openFirstLane(), hello));
+  void start(ClientHello hello) throws IOException {
+    Lane lane = new Lane(0, stream.openFirstLane(), hello);
+    lanes.put(0L, lane);
+    lane.deliverFirstRequests(hello);
     readNext();
   }
 
@@ -110,6 +115,7 @@ final class LaneDemultiplexer {
       Lane lane = new Lane(id, context.admission.admitLane(call, headers), control.getOpen());
       lanes.put(id, lane);
       lane.sendMessage(new OutgoingProtobuf(serverHello));
+      lane.deliverFirstRequests(control.getOpen());
     } catch (StatusException refused) {
       sendClose(id, refused.getStatus());
     }
@@ -177,6 +183,15 @@ final class LaneDemultiplexer {
       this.id = id;
       this.inbound = inbound;
       this.service = new ClientService(context, this, inbound, hello);
+    }
+
+    void deliverFirstRequests(ClientHello hello) throws IOException {
+      int bytes = hello.getFirstRequests().size();
+      NetworkInputChecks.atMost("bytes of first_requests", bytes, MAX_FIRST_REQUEST_BYTES);
+      if (bytes > 0) {
+        requested = false;
+        service.onBatch(EncodedBatch.of(hello.getFirstRequests().toByteArray()));
+      }
     }
 
     void onBatch(EncodedBatch batch) throws IOException {
