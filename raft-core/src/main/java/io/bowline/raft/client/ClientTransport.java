@@ -62,7 +62,8 @@ public interface ClientTransport extends AutoCloseable {
     /**
      * Takes the connection's first requests, so that a transport can save a round trip by sending
      * them with its own handshake. Calling this is optional, and allowed only before {@link
-     * #opened}. The transport then delivers the requests like a batch that {@code send} accepted.
+     * #opened}. The transport then delivers the requests like a batch that {@code send} accepted,
+     * and reports their replies after {@link #opened}.
      *
      * @return a few small requests, or an empty list
      */

@@ -194,10 +194,7 @@ final class ConnectionRouter {
 
     current = next;
     if (idle == null) {
-      // A spare will probably open first, and the requests would then be sent twice.
-      if (spares.isEmpty()) {
-        beforeDial.accept(next);
-      }
+      beforeDial.accept(next);
       connect(next);
     }
     return next;

@@ -159,14 +159,16 @@ final class NodeConnection implements ClientTransport.Listener {
     writable = true;
     // The time that the dial took says nothing about how fast the node answers.
     for (long id = inFlight.lowest(); id < inFlight.next(); id++) {
-      Objects.requireNonNull(inFlight.get(id)).sentNanos = nowNanos;
+      PendingCall call = inFlight.get(id);
+      if (call != null && call.isAwaiting(this, id)) {
+        call.sentNanos = nowNanos;
+      }
     }
     silentSinceNanos = nowNanos;
     aliveAtNanos = nowNanos;
-    for (ClientRequest untaken : takeFirstRequests()) {
-      if (!closed && !send(List.of(untaken))) {
-        close();
-      }
+    List<ClientRequest> untaken = takeFirstRequests();
+    if (!untaken.isEmpty() && !send(untaken)) {
+      close();
     }
   }
 

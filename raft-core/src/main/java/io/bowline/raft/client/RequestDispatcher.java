@@ -142,9 +142,7 @@ final class RequestDispatcher {
           silent.open
               ? silent.address + " did not respond"
               : "the connection to " + silent.address + " did not open within attemptTimeout";
-      if (silent.open) {
-        queue.retryWrites(silent);
-      }
+      queue.retryWrites(silent);
       router.abandon(silent);
     }
     for (NodeConnection left : router.lingering()) {
@@ -168,16 +166,16 @@ final class RequestDispatcher {
       sendHandshake(probe);
     }
     NodeConnection link = router.writable(this::sendFirstRequests);
+    NodeConnection overtaken = opening == null ? null : opening.link;
+    if (link != null && overtaken != null && overtaken != link) {
+      // A spare opened before that dial. All copies of the request open the same session.
+      queue.retryWrites(overtaken);
+    }
     if (link != null && link.handshakeComplete && pinned.verify(link.bootstrapId()) != null) {
       // The client pinned another group after this handshake. The node will refuse a new one.
       link.handshakeComplete = false;
     }
     if (link != null && link.handshakeComplete) {
-      // A slow dial keeps the request for a session until now, because each copy opens a session.
-      NodeConnection slowDial = opening == null ? null : opening.link;
-      if (slowDial != null && slowDial != link) {
-        queue.retryWrites(slowDial);
-      }
       queue.sendOver(link, session);
     } else if (link != null && link.handshake == null && !sendFirstRequests(link)) {
       sendHandshake(link);

@@ -27,10 +27,6 @@ final class SpareConnections {
     links.add(link);
   }
 
-  boolean isEmpty() {
-    return links.isEmpty();
-  }
-
   void remove(NodeConnection link) {
     links.remove(link);
   }

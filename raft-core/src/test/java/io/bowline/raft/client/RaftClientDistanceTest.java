@@ -36,7 +36,6 @@ class RaftClientDistanceTest extends RaftClientTestBase {
       time.settle();
 
       assertThat(group.unclosed).containsExactly(leader);
-      assertThat(group.sessions).isEqualTo(1);
     }
   }
 
@@ -119,7 +118,6 @@ class RaftClientDistanceTest extends RaftClientTestBase {
   /** A healthy group whose members are all one round trip from the client. */
   private final class DistantGroup implements ClientTransport {
     final List<String> unclosed = new ArrayList<>();
-    int sessions;
     private final Duration roundTrip;
     private final int dialRoundTrips;
     private final String leader;
@@ -164,9 +162,6 @@ class RaftClientDistanceTest extends RaftClientTestBase {
     private ClientReply answer(String address, ClientRequest request) {
       if (request instanceof ClientRequest.Greet) {
         return new ClientReply.Founded(request.id(), new FoundingId(1, 2));
-      }
-      if (address.equals(leader) && request instanceof ClientRequest.OpenSession) {
-        sessions++;
       }
       return address.equals(leader)
           ? new ClientReply.Done(request.id(), 7, Payload.EMPTY)

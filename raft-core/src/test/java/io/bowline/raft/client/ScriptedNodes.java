@@ -94,6 +94,9 @@ final class ScriptedNodes implements ClientTransport {
         if (answersProbes || !isProbe(greet)) {
           reply(new ClientReply.Founded(greet.id(), known));
         }
+        if (batch.size() > 1) {
+          batches.add(batch.subList(1, batch.size()));
+        }
       } else {
         batches.add(batch);
         batch.stream()

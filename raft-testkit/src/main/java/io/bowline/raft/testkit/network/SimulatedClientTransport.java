@@ -127,7 +127,13 @@ final class SimulatedClientTransport implements ClientTransport {
         back = new OneWayPipe(network, slot, client.slot());
         open = true;
         network.register(this);
-        listener.opened();
+        // Like gRPC, so that a node also executes the requests of a dial that the client has left.
+        List<ClientRequest> first = listener.takeFirstRequests();
+        if (first.isEmpty() || send(first)) {
+          listener.opened();
+        } else {
+          close();
+        }
       }
     }
 

@@ -111,6 +111,7 @@ final class MessageTargets {
         WatchProtocol.decode(payload);
       }
       WatchProtocol.topicOf(new ClientReply.Done(0, 0, payload));
+      WatchProtocol.answerOf(new ClientReply.Done(0, 0, payload));
       allowIoException(() -> ClientRequestCodec.decode(input));
       allowIoException(() -> ClientReplyCodec.decode(input));
       allowIoException(
