@@ -133,7 +133,9 @@ final class AutopilotPlanner {
     }
     String obstacle = null;
     if (applicant.bootstrapId() != null && !applicant.bootstrapId().equals(view.bootstrapId())) {
-      obstacle = id + " has the data of another bootstrap: stop it, and move that data aside";
+      obstacle =
+          id
+              + " has a replica from another bootstrap of this group: stop the host, and move only this group's directory aside. In a host directory, use bowline admin destroy --confirm instead";
     }
     // A replica that has joined is added even where it is not wanted, because its host destroys it
     // only after a removal.

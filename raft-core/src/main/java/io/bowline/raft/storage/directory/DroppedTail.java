@@ -63,8 +63,7 @@ final class DroppedTail {
                   ? ", not " + givenUp + ": omit --give-up"
                   : ", which may have been acknowledged: "
                       + String.join("; ", doubts)
-                      + ". Give every member's directory with --other, or accept the loss with"
-                      + " --give-up "
+                      + ". Check that --stop-before comes from the newest halt, and that every member's directory is given with --other. Otherwise accept the loss with --give-up "
                       + range()));
     }
   }

@@ -184,10 +184,14 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     if (reports.stream().anyMatch(seen -> matches(member, seen))) {
       return false;
     }
-    return survey.hosts().stream().anyMatch(host -> host.getNode().equals(member.getId()))
+    return hostAnswers(member)
         || survey.answers().stream()
             .anyMatch(
                 answer -> answer.address().equals(member.getAddress()) && !isUntrusted(answer));
+  }
+
+  private boolean hostAnswers(MemberView member) {
+    return survey.hosts().stream().anyMatch(host -> host.getNode().equals(member.getId()));
   }
 
   /** A database is synced before each snapshot, so an intact one is never older than that. */
@@ -212,15 +216,21 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     }
     String missing =
         best().getMembersList().stream()
+            .filter(member -> !member.getRole().equals(Member.Role.LEARNER.name()))
             .filter(this::isMissing)
-            .map(member -> member.getId() + " at " + member.getAddress())
+            .map(
+                member ->
+                    member.getId()
+                        + " at "
+                        + member.getAddress()
+                        + (hostAnswers(member) ? ", which runs without this replica" : ""))
             .collect(Collectors.joining(", "));
     String problem = "group " + best().getGroup() + " has no leader";
     if (hasLostMajority()) {
       return problem
           + ", because no majority of its voters responds (missing: "
           + missing
-          + "). Confirm from a member's machine that they are down, and start them with their data. If they are lost permanently, use bowline recover: "
+          + "). Check from a member's machine whether they are reachable, and start them with their data. If their data is lost for good, use bowline recover: "
           + "see docs/operations/recover.md";
     }
     List<String> withoutState =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
@@ -73,5 +74,21 @@ class GroupConditionTest {
 
     assertThat(intact.describeNoLeader()).doesNotContain("database");
     assertThat(lost.describeNoLeader()).contains("databases of n1, n2 ", "#copy-a-database");
+  }
+
+  @Test
+  void lostMajorityNamesOnlyVotersAndSaysWhichHostsRunEmpty() {
+    List<Survey.Answer> answers = new ArrayList<>();
+    answers.add(
+        answer("n1", (id, view) -> view.addMembersBuilder().setId("n4").setRole("LEARNER")));
+    for (String empty : List.of("n2", "n3", "n4")) {
+      answers.add(
+          new Survey.Answer(empty + ":1", HostView.newBuilder().setNode(empty).build(), "", 0));
+    }
+    Survey survey = new Survey(answers);
+
+    assertThat(new GroupCondition(survey, survey.groups().get("g")).describeNoLeader())
+        .contains("no majority", "n2 at", "which runs without this replica")
+        .doesNotContain("n4");
   }
 }
