@@ -49,7 +49,7 @@ final class RenewIncarnationCommand implements Callable<Integer> {
           true,
           (groups, progress) ->
               HostRecovery.renew(new FileDisk(), directory, groups, new SecureRandom(), progress),
-          "Start the host, then run bowline admin replace-host.");
+          "Start the host. Without autopilot, then run bowline admin replace-host.");
     }
     try {
       Renewal.Renewed renewed = Renewal.renew(new FileDisk(), directory, new SecureRandom());
@@ -60,7 +60,7 @@ final class RenewIncarnationCommand implements Callable<Integer> {
           .add("last", renewed.last())
           .add(
               "next",
-              "start the node, then run bowline admin add (or replace, if its ID is"
+              "start the node. Without autopilot, then run bowline admin add (or replace, if its ID is"
                   + " still a member)")
           .print(false);
       return RENEWED;
