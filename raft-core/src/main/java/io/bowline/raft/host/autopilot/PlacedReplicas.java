@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  *       lists a replica that this host has lost.
  *   <li>It destroys a replica when a leader proves that the replica was removed. It also destroys a
  *       replica that it created itself and that never joined, because that one holds no data.
+ *   <li>It repeats either action if a failure, such as a full disk, leaves the replica stored but
+ *       closed. Nothing else would notice that replica before the next restart.
  * </ul>
  *
  * <p>Owned by {@link Autopilot}.
@@ -40,12 +42,16 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
   /** A replica that this process has created, and that does not serve yet. */
   private record Incoming(Incarnation incarnation, long createdNanos) {}
 
+  /** A failed action on the replica with this incarnation. */
+  private record Retry(Incarnation incarnation, long failedNanos, Runnable action) {}
+
   private final Autopilot host;
   private final ReplacementService replacements;
   private final ReplicaStore store;
   private final Map<GroupId, Incoming> incoming = new TreeMap<>();
   private final Set<GroupId> beingCreated = new ConcurrentSkipListSet<>();
   private final Set<GroupId> rebuilt = new ConcurrentSkipListSet<>();
+  private final Map<GroupId, Retry> retries = new TreeMap<>();
   private final Map<GroupId, MembershipPoll> polls = new TreeMap<>();
 
   /** Since when each replica has known no leader, or when its last poll began. */
@@ -116,10 +122,13 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
   /** Also called by the {@link ReplicaReplacer}, on its own thread. */
   @Override
   public CompletableFuture<String> join(GroupId group) {
+    return join(group, store.incarnation(group) == null);
+  }
+
+  private CompletableFuture<String> join(GroupId group, boolean isNew) {
     if (host.isPaused() || !beingCreated.add(group)) {
       return CompletableFuture.completedFuture("autopilot is paused, or is creating the replica");
     }
-    boolean isNew = store.incarnation(group) == null;
     CompletableFuture<String> result = store.join(group);
     var unused = result.thenAccept(problem -> host.execute(() -> onCreated(group, isNew, problem)));
     return result;
@@ -132,6 +141,15 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
     if (isNew && problem.isEmpty() && created != null) {
       incoming.put(group, new Incoming(created, host.now()));
       host.sendReports();
+    } else if (isNew && created != null) {
+      retries.put(
+          group,
+          new Retry(
+              created,
+              host.now(),
+              () -> {
+                var unused = join(group, true);
+              }));
     }
   }
 
@@ -182,6 +200,18 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
     incoming.entrySet().removeIf(one -> hasArrivedOrIsAbandoned(one.getKey(), one.getValue()));
     polls.entrySet().removeIf(one -> checkPoll(one.getKey(), one.getValue()));
     startPolls();
+    retries.entrySet().removeIf(one -> retryIfDue(one.getKey(), one.getValue()));
+  }
+
+  /** Returns whether the retry is over. A replica that is open again follows the usual rules. */
+  private boolean retryIfDue(GroupId group, Retry retry) {
+    if (host.isPaused() || host.now() - retry.failedNanos() < POLL_NANOS) {
+      return false;
+    }
+    if (!host.groups.containsKey(group) && retry.incarnation().equals(store.incarnation(group))) {
+      retry.action().run();
+    }
+    return true;
   }
 
   private void searchForLostReplicas() {
@@ -277,7 +307,19 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
     var unused =
         store
             .destroy(group, bootstrapId, incarnation)
-            .thenAccept(problem -> host.execute(() -> report("destroy", group, problem)));
+            .thenAccept(
+                problem ->
+                    host.execute(() -> onDestroyed(group, bootstrapId, incarnation, problem)));
+  }
+
+  private void onDestroyed(
+      GroupId group, @Nullable FoundingId bootstrapId, Incarnation incarnation, String problem) {
+    report("destroy", group, problem);
+    if (!problem.isEmpty()) {
+      retries.put(
+          group,
+          new Retry(incarnation, host.now(), () -> destroy(group, bootstrapId, incarnation)));
+    }
   }
 
   /** Counts the action in a root group, because the replica itself may not exist. */

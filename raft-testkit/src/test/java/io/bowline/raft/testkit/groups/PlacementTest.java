@@ -95,6 +95,20 @@ class PlacementTest {
     cluster.hosts.await("n3 is empty", () -> cluster.host(3).host().groups().size() == 1);
   }
 
+  @Test
+  void replicasThatAFullDiskKeptFromBeingDestroyedAreDestroyedLater() {
+    createAll();
+    cluster.start(4);
+    cluster.host(3).disk.full(true);
+    cluster.list(1, 2, 4);
+    awaitPlacement();
+    assertThat(cluster.destroyed).isEmpty();
+
+    cluster.host(3).disk.full(false);
+
+    cluster.hosts.await("n3 has deleted its data", () -> cluster.destroyed.containsAll(placed));
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void retiredHostWithACorruptLogDestroysItsReplicas(boolean rebuildsFirst) {
