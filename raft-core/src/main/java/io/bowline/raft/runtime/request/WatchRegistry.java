@@ -9,7 +9,6 @@ import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -83,7 +82,7 @@ public final class WatchRegistry {
     final Map<String, Long> expiries = new LinkedHashMap<>(2);
 
     /** Has a topic only if all watches of its registration have the same query. */
-    final Map<String, Recheck> rechecks = new HashMap<>(0);
+    final Map<String, Recheck> rechecks = new LinkedHashMap<>(0);
 
     Subscriber(Object key, Notifier notifier) {
       this.key = key;
