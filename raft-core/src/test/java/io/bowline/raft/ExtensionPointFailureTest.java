@@ -38,6 +38,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -51,6 +52,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * halt that node with the real cause. {@code ROWS} must list the expected effect for every method.
  * {@link StateMachineFailureTest} covers state machines and codecs.
  */
+@Tag("slow")
 class ExtensionPointFailureTest {
   /** The expected effect of a failure on the node. */
   enum ExpectedEffect {

@@ -38,6 +38,7 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -247,6 +248,7 @@ class MigrationTest {
   }
 
   @Test
+  @Tag("slow")
   void migrationSurvivesAKillAndAPowerCutDuringItsRepetition() throws IOException {
     Migration migration = plan("n1 n2");
     CrashPairSweep.Step migrate =

@@ -32,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that a power cut during a restart loses nothing that a killed process left unsynced. */
+@Tag("slow")
 class CrashPairTest {
   enum Layout {
     GROUP_DIRECTORY,
@@ -122,7 +123,6 @@ class CrashPairTest {
 
   @ParameterizedTest
   @EnumSource
-  @Tag("slow")
   void snapshotInstallation(Layout layout) throws IOException {
     sweep(
         layout,

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -132,6 +133,7 @@ class LargeCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void concurrentLargeCommandsCommitWithDefaultClient() throws Exception {
     open(Set.of());
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext();

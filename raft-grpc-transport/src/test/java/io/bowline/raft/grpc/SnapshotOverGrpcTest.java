@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -130,6 +131,7 @@ class SnapshotOverGrpcTest {
 
   /** The node is also stopped during the transfer, and restarts with a partial snapshot on disk. */
   @Test
+  @Tag("slow")
   void laggingNodeInstallsSnapshotDespiteRestartDuringTransfer() throws Exception {
     start();
     write(10);

@@ -11,9 +11,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a fault-free phase undoes active faults and defers new ones. */
+@Tag("slow")
 class FaultFreePhaseRunTest {
   private static final Duration LENGTH = Duration.ofSeconds(20);
 

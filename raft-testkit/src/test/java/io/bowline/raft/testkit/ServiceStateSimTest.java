@@ -35,6 +35,7 @@ class ServiceStateSimTest {
   }
 
   @SimTest(seeds = 2)
+  @Tag("slow")
   void simulationPassesForStoreThatLosesOnlyItsOpenTransactionInACrash(SimCluster cluster) {
     assertRoundTrips(
         cluster.run(

@@ -140,6 +140,7 @@ class TimersSimTest {
   }
 
   @Test
+  @Tag("slow")
   void findsTimersThatNeverFire() {
     assertThat(failureOf(NeverExpires::new).check()).isEqualTo("TIMERS_FIRE");
   }

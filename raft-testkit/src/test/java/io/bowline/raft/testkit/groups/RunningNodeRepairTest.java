@@ -60,6 +60,7 @@ class RunningNodeRepairTest {
 
   @ParameterizedTest
   @MethodSource("everyKindOfByte")
+  @Tag("slow")
   void followerAndLeaderRepairEveryKindOfByte(Layout layout, ByteKind kind) {
     DamageCluster cluster = new DamageCluster(1, layout).startAndFill();
     List<Machine> victims = List.of(follower(cluster), cluster.leader(GROUP));

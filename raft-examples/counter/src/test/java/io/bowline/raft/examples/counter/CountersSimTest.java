@@ -6,8 +6,10 @@ import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /** Runs the counter state machine under simulated crashes, network faults and disk faults. */
+@Tag("slow")
 class CountersSimTest {
   @SimTest(seeds = 10)
   void everyReplyEqualsTheRunningTotal(SimCluster cluster) {

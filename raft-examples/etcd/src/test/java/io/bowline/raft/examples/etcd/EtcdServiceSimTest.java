@@ -47,6 +47,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EtcdServiceSimTest {
@@ -59,6 +60,7 @@ class EtcdServiceSimTest {
   }
 
   @SimTest(seeds = 1, seconds = 2, operations = 100)
+  @Tag("slow")
   void historyExplainsTheKeysUnderFaults(SimCluster simulation) {
     simulation.run(
         service()

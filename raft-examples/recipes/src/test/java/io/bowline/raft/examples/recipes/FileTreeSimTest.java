@@ -14,9 +14,11 @@ import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates clients that create, move and remove a few nested paths. */
+@Tag("slow")
 class FileTreeSimTest {
   private static String path(RandomGenerator random) {
     return RecipeSimulations.any(random, "/a", "/a", "/b", "/a/a", "/a/b", "/b/a", "/a/a/b");

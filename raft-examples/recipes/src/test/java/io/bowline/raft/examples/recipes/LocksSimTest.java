@@ -17,12 +17,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates three owners that compete for an expiring lock and release it with current and stale
  * tokens.
  */
+@Tag("slow")
 class LocksSimTest {
   private static String owner(RandomGenerator random) {
     return RecipeSimulations.any(random, "ann", "bob", "eve");

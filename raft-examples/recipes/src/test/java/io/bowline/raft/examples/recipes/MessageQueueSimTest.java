@@ -12,12 +12,14 @@ import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates two consumer groups whose members join, leave and commit offsets, even for partitions
  * they do not own.
  */
+@Tag("slow")
 class MessageQueueSimTest {
   private static final Member ANN = new Member("billing", "ann");
   private static final Member BOB = new Member("billing", "bob");

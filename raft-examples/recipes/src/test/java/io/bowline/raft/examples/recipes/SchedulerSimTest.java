@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates workers that take jobs, miss deadlines and report stale attempts. */
+@Tag("slow")
 class SchedulerSimTest {
   private static String worker(RandomGenerator random) {
     return "w" + random.nextInt(12);
@@ -64,7 +65,6 @@ class SchedulerSimTest {
   }
 
   @Test
-  @Tag("slow")
   void jobCostsThreeEntriesAndWakesOnlyTheFirstOfOneHundredIdleWorkers() {
     SimulatedCluster cluster = SimulatedCluster.of(3);
     var jobs = cluster.serve(ServiceUnderTest.of(new Scheduler().service()::inMemory));

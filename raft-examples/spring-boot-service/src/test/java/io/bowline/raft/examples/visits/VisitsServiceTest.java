@@ -21,12 +21,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Tests a group of two Spring Boot members and one plain Java member over HTTP. */
+@Tag("slow")
 class VisitsServiceTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 

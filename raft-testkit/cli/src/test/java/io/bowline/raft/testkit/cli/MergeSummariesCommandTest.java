@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,6 +50,7 @@ class MergeSummariesCommandTest {
   }
 
   @Test
+  @Tag("slow")
   void mergeNeedsEveryPartsSummaryAndGivesSameResultAsAnUnsplitRun() {
     run(0, 1, 3);
     CommandOutput early = merge();
