@@ -242,6 +242,24 @@ class FloodTest {
     awaitWarning("frames without payload");
   }
 
+  @Test
+  void dataForAClosedStreamIsReadSlowlyAndKeepsTheConnectionOpen() throws IOException {
+    RawHttp2Connection flood = floodConnection();
+    int closed = flood.openClientStream();
+    await().until(() -> node.transport.admission().clients.streams() == 1);
+    flood.sendFrame(3, 0, closed, new byte[] {0, 0, 0, 8});
+    await().until(() -> node.transport.admission().clients.streams() == 0);
+
+    long began = System.nanoTime();
+    for (int i = 0; i < 3_200; i++) {
+      flood.sendFrame(FrameRateLimiter.DATA, 0, closed, new byte[8]);
+    }
+    flood.openClientStream();
+
+    await().until(() -> node.transport.admission().clients.streams() == 1);
+    assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(2));
+  }
+
   /** Sends the first {@code frames} frames of a 60 MiB message. */
   private static void sendPartialMessage(RawHttp2Connection on, int stream, int frames) {
     on.sendFrame(

@@ -156,6 +156,10 @@ public final class AcceptedConnection {
 
   // ---- Streams
 
+  boolean hasStream(int id) {
+    return streams.containsKey(id);
+  }
+
   /**
    * Registers the stream whose headers are being read. Returns null if a stream limit is reached.
    */

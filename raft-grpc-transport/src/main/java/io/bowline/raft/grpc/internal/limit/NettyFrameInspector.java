@@ -35,7 +35,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Opening a stream is expensive for the few bytes that request it. After a connection has spent
  * a millisecond of its event loop on that, it is paused for twice as long so that other connections
- * are served.
+ * are served. So is data for a closed stream, because Netty answers each such frame with an
+ * exception and a reset. Some of it is always in flight when a stream ends, so it only slows the
+ * connection down.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
 public final class NettyFrameInspector extends ChannelDuplexHandler
@@ -44,6 +46,7 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   private static final int HEADER_BYTES = 9;
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final int LATE_FRAMES_PER_PAUSE = 32;
 
   /**
    * Passes the inspector of a new connection to gRPC's {@code transportReady} callback, which runs
@@ -64,10 +67,10 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   private boolean paused;
   private boolean throttled;
 
-  /**
-   * Buffers that arrived while the connection was paused for opening too many streams. They are
-   * inspected when it resumes.
-   */
+  /** The DATA frames for closed streams since they last caused a pause. */
+  private int lateFrames;
+
+  /** Buffers that arrived while the connection was throttled. They are inspected when it resumes. */
   private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(0);
 
   /**
@@ -153,7 +156,11 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
       } else if (header.position() == 0
           && openingSince != null
           && System.nanoTime() - openingSince > SLICE_NANOS) {
-        throttle(context, in, at, System.nanoTime() - openingSince);
+        throttle(context, in, at, 2 * (System.nanoTime() - openingSince));
+        return;
+      } else if (lateFrames == LATE_FRAMES_PER_PAUSE) {
+        lateFrames = 0;
+        throttle(context, in, at, MAX_PAUSE_NANOS);
         return;
       } else if (!header.put(in.getByte(at++)).hasRemaining()) {
         onFrameHeader(context, in, at - 1);
@@ -168,15 +175,15 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   }
 
   /**
-   * Pauses a connection that has spent too long opening streams. The bytes before offset {@code
-   * at}, a frame boundary, go to gRPC now, and the rest after the pause.
+   * Pauses the connection. The bytes before offset {@code at}, a frame boundary, go to gRPC now, and
+   * the rest after the pause.
    */
-  private void throttle(ChannelHandlerContext context, ByteBuf in, int at, long tookNanos) {
+  private void throttle(ChannelHandlerContext context, ByteBuf in, int at, long nanos) {
     ByteBuf before = in.readRetainedSlice(at - in.readerIndex());
     held.addFirst(in);
     throttled = true;
     setReading(!paused);
-    schedule(Math.min(2 * tookNanos, MAX_PAUSE_NANOS), () -> resume(context));
+    schedule(Math.min(nanos, MAX_PAUSE_NANOS), () -> resume(context));
     forward(context, before);
   }
 
@@ -218,7 +225,11 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
       openingSince = System.nanoTime();
     }
     bytesToSkip = header.getInt(0) >>> 8;
-    connection.onFrame(type, header.getInt(5) & Integer.MAX_VALUE, bytesToSkip);
+    int stream = header.getInt(5) & Integer.MAX_VALUE;
+    if (type == FrameRateLimiter.DATA && !connection.hasStream(stream)) {
+      lateFrames++;
+    }
+    connection.onFrame(type, stream, bytesToSkip);
     header.clear();
   }
 

@@ -19,6 +19,7 @@
  * A malformed or over 64 MiB message   Costs 8 permits, 16 frames    Stream ended; then banned
  * A non-member's unknown groups        1,024 handshakes              Stream ended
  * Opening one connection's streams     1 ms at a time                Paused for twice as long
+ * Data for closed streams              32 frames at a time           Paused for 20 ms
  * Time without a stream                1 min                         Closed
  * Compressed messages                  Not accepted                  Stream ended
  * </pre>
