@@ -296,7 +296,7 @@ class FloodTest {
         .atMost(Duration.ofSeconds(30))
         .failFast(() -> pool.receivedBytes() > 67 << 20)
         .until(() -> pool.receivedBytes() == 0);
-    awaitWarning("neither completing messages nor reading replies (from=");
+    awaitWarning("stopped completing messages or reading replies (from=");
     sent.get(20, TimeUnit.SECONDS);
   }
 

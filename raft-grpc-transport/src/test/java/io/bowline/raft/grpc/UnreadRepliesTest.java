@@ -88,16 +88,7 @@ class UnreadRepliesTest {
   void queriesAreRefusedWhenClientDoesNotReadReplies() throws IOException {
     try (RawHttp2Connection nonReader = new RawHttp2Connection("127.0.0.66", host.address())) {
       for (int streams = 0; streams < 20; streams++) {
-        ClientBatch.Builder batch = ClientBatch.newBuilder();
-        batch.addRequestsBuilder().setId(1).setGroup(GROUP.value()).getGreetBuilder();
-        for (int id = 2; id < 102; id++) {
-          batch
-              .addRequestsBuilder()
-              .setId(id)
-              .setTimeoutNanos(10_000_000_000L)
-              .setQuery(ByteString.EMPTY);
-        }
-        nonReader.send(nonReader.openClientStream(), batch.build());
+        nonReader.send(nonReader.openClientStream(), hundredQueries());
       }
 
       await().until(() -> executedQueries.get() + refused() == 2_000);
@@ -106,6 +97,32 @@ class UnreadRepliesTest {
           .isBetween(16, 52);
     }
     await().until(() -> transport.admission().clients.unsentBytes() == 0);
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: binds to 127.0.0.66")
+  void furtherRequestsDoNotKeepAConnectionOpenThatReadsNoReplies() throws IOException {
+    try (CapturedWarnings warnings = new CapturedWarnings();
+        RawHttp2Connection nonReader = new RawHttp2Connection("127.0.0.66", host.address())) {
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .pollInterval(Duration.ofMillis(200))
+          .until(
+              () -> {
+                nonReader.send(nonReader.openClientStream(), hundredQueries());
+                return !warnings.containing("reading replies").isEmpty();
+              });
+      await().until(() -> transport.admission().clients.unsentBytes() == 0);
+    }
+  }
+
+  private static ClientBatch hundredQueries() {
+    ClientBatch.Builder batch = ClientBatch.newBuilder();
+    batch.addRequestsBuilder().setId(1).setGroup(GROUP.value()).getGreetBuilder();
+    for (int id = 2; id < 102; id++) {
+      batch.addRequestsBuilder().setId(id).setTimeoutNanos(10_000_000_000L).setQuery(ByteString.EMPTY);
+    }
+    return batch.build();
   }
 
   private long refused() {

@@ -41,6 +41,9 @@ public final class AcceptedConnection {
   private static final int MAX_RESERVED_POOL_STREAMS = 16;
   private static final long THROTTLE_THRESHOLD_BYTES = 8 << 20;
 
+  /** A write of this size is payload, which Netty writes only as fast as the caller reads. */
+  private static final int MIN_PAYLOAD_WRITE_BYTES = 1 << 10;
+
   /** Controls the underlying socket and its event loop. */
   public interface SocketControl {
     /** Queues a task on the connection's event loop. Thread-safe. */
@@ -130,6 +133,13 @@ public final class AcceptedConnection {
       }
     }
     bytesBeforeHello += helloReceived || type == FrameRateLimiter.HEADERS ? 0 : length;
+  }
+
+  void onWrite(int bytes) {
+    frames.recordTraffic();
+    if (bytes >= MIN_PAYLOAD_WRITE_BYTES && helloReceived) {
+      account().recordSendProgress();
+    }
   }
 
   /**
@@ -322,8 +332,8 @@ public final class AcceptedConnection {
     socket.execute(
         () ->
             close(
-                "the connection exceeds its share of the byte budget and is neither "
-                    + "completing messages nor reading replies"));
+                "the connection exceeds its share of the byte budget, and has stopped "
+                    + "completing messages or reading replies"));
   }
 
   /**

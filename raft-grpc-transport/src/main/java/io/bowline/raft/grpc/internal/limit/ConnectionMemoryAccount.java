@@ -24,6 +24,7 @@ public final class ConnectionMemoryAccount {
   private final AtomicLong received = new AtomicLong();
   private final AtomicLong unsent = new AtomicLong();
   private final AtomicLong progress = new AtomicLong();
+  private final AtomicLong sendProgress = new AtomicLong();
   private volatile boolean paused;
 
   /**
@@ -106,6 +107,14 @@ public final class ConnectionMemoryAccount {
     progress.lazySet(progress.get() + 1);
   }
 
+  /**
+   * Records that the caller has taken reply bytes. Only this counts for a connection with too many
+   * unsent bytes, because each further request adds a refusal to them.
+   */
+  void recordSendProgress() {
+    sendProgress.lazySet(sendProgress.get() + 1);
+  }
+
   ConnectionResourcePool.Sample sample() {
     ConnectionResourcePool.State state;
     if (pool.exceedsReceivedShare(received.get())) {
@@ -116,7 +125,8 @@ public final class ConnectionMemoryAccount {
               ? ConnectionResourcePool.State.NOT_READING
               : ConnectionResourcePool.State.WITHIN_SHARE;
     }
-    return new ConnectionResourcePool.Sample(state, progress.get());
+    AtomicLong counter = state == ConnectionResourcePool.State.NOT_READING ? sendProgress : progress;
+    return new ConnectionResourcePool.Sample(state, counter.get());
   }
 
   /** Closes the connection because it has stalled. */
@@ -149,6 +159,7 @@ public final class ConnectionMemoryAccount {
     public synchronized void onFlushed(long queuedBytes) {
       if (chargedBytes != 0) {
         recordProgress();
+        recordSendProgress();
       }
       onTransmitted(0, queuedBytes);
     }

@@ -276,8 +276,8 @@ public final class ConnectionResourcePool {
   }
 
   /**
-   * A connection's state at one periodic stall check. {@code progress} changes whenever it delivers
-   * or flushes data.
+   * A connection's state at one periodic stall check. {@code progress} changes whenever it does
+   * something that can end that state.
    */
   record Sample(State state, long progress) {}
 

@@ -259,7 +259,7 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    connection.frames.recordTraffic();
+    connection.onWrite(message instanceof ByteBuf bytes ? bytes.readableBytes() : 0);
     context.write(message, promise);
   }
 
