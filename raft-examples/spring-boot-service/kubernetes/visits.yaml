@@ -62,7 +62,9 @@ spec:
           image: bowline-visits:local
           imagePullPolicy: IfNotPresent
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ ALL ] } }
-          command: [ java, -XX:MaxRAMPercentage=60, -Djava.security.properties=/mnt/config/dns.properties, -jar, /srv/visits.jar ]
+          # The first four options shorten the warm-up. The Dockerfile builds the cache.
+          command: [ java, -XX:AOTCache=/srv/visits.aot, -XX:MaxInlineLevel=6, -XX:FreqInlineSize=100, -XX:InlineSmallCode=1000,
+                     -XX:MaxRAMPercentage=60, -Djava.security.properties=/mnt/config/dns.properties, -jar, /srv/visits.jar ]
           env:
             - name: ORDINAL
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
