@@ -20,6 +20,7 @@ import io.bowline.raft.grpc.proto.ClientHello;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.transport.LocalNode;
 import io.grpc.CallOptions;
@@ -28,6 +29,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -184,6 +186,24 @@ class SharedClientStreamTest {
                   .allMatch(client -> client.events.replies.size() == REQUEST_SHARE + 1);
             });
     assertThat(clients).allMatch(client -> client.events.closed.isEmpty());
+  }
+
+  @Test
+  void stalledClientThatHasAStreamToItselfWaitsAndIsNotRefused() {
+    Client alone = connect(node.transport.address(), 1).get(0);
+    node.holdAnswers = true;
+    node.answer = request -> new ClientReply.Done(request.id(), 1, Payload.EMPTY);
+    alone.connection.send(
+        LongStream.rangeClosed(1, REQUEST_SHARE).mapToObj(id -> command(id, 8)).toList());
+    await().until(() -> node.requests.get() == REQUEST_SHARE);
+
+    assertThat(alone.send(REQUEST_SHARE + 1, 50 << 20)).isTrue();
+
+    // The stream pauses once the whole command has arrived.
+    await().during(Duration.ofMillis(300)).until(() -> pool.receivedBytes() > 50 << 20);
+    node.answerHeld();
+    await().until(() -> alone.events.replies.size() == REQUEST_SHARE + 1);
+    assertThat(alone.events.replies).allMatch(ClientReply.Done.class::isInstance);
   }
 
   @Test

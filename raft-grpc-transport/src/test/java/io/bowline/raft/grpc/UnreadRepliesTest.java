@@ -120,7 +120,11 @@ class UnreadRepliesTest {
     ClientBatch.Builder batch = ClientBatch.newBuilder();
     batch.addRequestsBuilder().setId(1).setGroup(GROUP.value()).getGreetBuilder();
     for (int id = 2; id < 102; id++) {
-      batch.addRequestsBuilder().setId(id).setTimeoutNanos(10_000_000_000L).setQuery(ByteString.EMPTY);
+      batch
+          .addRequestsBuilder()
+          .setId(id)
+          .setTimeoutNanos(10_000_000_000L)
+          .setQuery(ByteString.EMPTY);
     }
     return batch.build();
   }

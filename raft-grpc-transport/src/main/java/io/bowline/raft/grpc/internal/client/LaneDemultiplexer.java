@@ -202,7 +202,11 @@ final class LaneDemultiplexer {
         waiting.add(batch);
         inbound.addReceived(LaneWindow.cost(batch.length()));
         deliverWaiting();
-        service.shedWaitingRequests();
+        // A refusal costs as much as a reply. With no other lane to protect, reading pauses
+        // instead.
+        if (lanes.size() > 1) {
+          service.shedWaitingRequests();
+        }
       }
     }
 

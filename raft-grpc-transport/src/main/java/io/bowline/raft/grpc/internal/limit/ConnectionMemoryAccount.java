@@ -125,7 +125,8 @@ public final class ConnectionMemoryAccount {
               ? ConnectionResourcePool.State.NOT_READING
               : ConnectionResourcePool.State.WITHIN_SHARE;
     }
-    AtomicLong counter = state == ConnectionResourcePool.State.NOT_READING ? sendProgress : progress;
+    AtomicLong counter =
+        state == ConnectionResourcePool.State.NOT_READING ? sendProgress : progress;
     return new ConnectionResourcePool.Sample(state, counter.get());
   }
 

@@ -70,7 +70,9 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   /** The DATA frames for closed streams since they last caused a pause. */
   private int lateFrames;
 
-  /** Buffers that arrived while the connection was throttled. They are inspected when it resumes. */
+  /**
+   * Buffers that arrived while the connection was throttled. They are inspected when it resumes.
+   */
   private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(0);
 
   /**
@@ -175,8 +177,8 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   }
 
   /**
-   * Pauses the connection. The bytes before offset {@code at}, a frame boundary, go to gRPC now, and
-   * the rest after the pause.
+   * Pauses the connection. The bytes before offset {@code at}, a frame boundary, go to gRPC now,
+   * and the rest after the pause.
    */
   private void throttle(ChannelHandlerContext context, ByteBuf in, int at, long nanos) {
     ByteBuf before = in.readRetainedSlice(at - in.readerIndex());

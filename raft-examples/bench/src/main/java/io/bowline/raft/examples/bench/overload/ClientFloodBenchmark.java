@@ -64,10 +64,10 @@ public final class ClientFloodBenchmark extends Benchmark {
       double overloaded = measure(cluster, "ten times the rate", 10 * peak);
       bounds.atLeast("goodput at tenfold load / peak goodput", overloaded / peak, 0.8);
       bounds.atMost("term changes", (double) (cluster.term() - term), 0);
-      bounds.atMost(
-          "connections that were closed",
-          (double) floodClients.stream().filter(client -> client.wasClosed).count(),
-          0);
+      List<String> closeReasons =
+          floodClients.stream().flatMap(client -> Stream.ofNullable(client.closeReason)).toList();
+      closeReasons.stream().distinct().forEach(reason -> System.out.println("closed: " + reason));
+      bounds.atMost("connections that were closed", closeReasons.size(), 0);
     } finally {
       floodClients.forEach(FloodClient::close);
     }

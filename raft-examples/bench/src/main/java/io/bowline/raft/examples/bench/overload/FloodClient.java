@@ -15,6 +15,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client with its own connection that keeps sending commands even when the server refuses them.
@@ -37,7 +38,7 @@ final class FloodClient implements ClientTransport.Listener, AutoCloseable {
   /** Whether each reply triggers another command. */
   volatile boolean closedLoop;
 
-  volatile boolean wasClosed;
+  volatile @Nullable String closeReason;
 
   /** Connects to the leader and blocks until a session is open. */
   FloodClient(String address) {
@@ -102,7 +103,7 @@ final class FloodClient implements ClientTransport.Listener, AutoCloseable {
 
   @Override
   public void closed(String reason) {
-    wasClosed = true;
+    closeReason = reason;
   }
 
   @Override
