@@ -202,8 +202,8 @@ final class LaneDemultiplexer {
         waiting.add(batch);
         inbound.addReceived(LaneWindow.cost(batch.length()));
         deliverWaiting();
-        // A refusal costs as much as a reply. With no other lane to protect, reading pauses
-        // instead.
+        // A refusal costs as much as a reply. A lone lane waits instead: if memory runs out, the
+        // pool can pause its connection without stopping another lane.
         if (lanes.size() > 1) {
           service.shedWaitingRequests();
         }

@@ -125,8 +125,7 @@ public final class ConnectionMemoryAccount {
               ? ConnectionResourcePool.State.NOT_READING
               : ConnectionResourcePool.State.WITHIN_SHARE;
     }
-    AtomicLong counter =
-        state == ConnectionResourcePool.State.NOT_READING ? sendProgress : progress;
+    AtomicLong counter = exceedsUnsentShare() ? sendProgress : progress;
     return new ConnectionResourcePool.Sample(state, counter.get());
   }
 

@@ -35,9 +35,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Opening a stream is expensive for the few bytes that request it. After a connection has spent
  * a millisecond of its event loop on that, it is paused for twice as long so that other connections
- * are served. So is data for a closed stream, because Netty answers each such frame with an
- * exception and a reset. Some of it is always in flight when a stream ends, so it only slows the
- * connection down.
+ * are served.
+ *
+ * <p>Data for a closed stream is expensive too, because Netty answers each frame with an exception
+ * and a reset. A correct caller has some in flight when a stream ends, so such frames only cause
+ * short pauses, and do not close the connection.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
 public final class NettyFrameInspector extends ChannelDuplexHandler
