@@ -146,6 +146,7 @@ class AdminTourTest {
         "replace n5 n6 " + tour.startJoiningHost("n6", "orders").host.address(), "n6 VOTER");
     tour.assertSucceeds("remove n6");
     tour.assertSucceeds("replace-host n3", "n3 is a member of");
+    tour.run("admin destroy n3 --group orders --confirm " + "f".repeat(32), 1, "MAY_BE_NEEDED");
     tour.assertSucceeds("drain n3", "n3 has drained");
     tour.assertSucceeds("undrain n3", "n3 accepts leadership");
     tour.assertSucceeds("set --sessions 20000 --lease-millis 500");
