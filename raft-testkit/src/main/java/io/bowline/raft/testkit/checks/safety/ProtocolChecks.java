@@ -283,6 +283,8 @@ public final class ProtocolChecks implements SimulatedNetwork.Observer {
       onLeaderCommit(from, beat.term(), beat.commit());
     } else if (message instanceof Message.Heartbeat beat) {
       elected(from, beat.term());
+    } else if (message instanceof Message.ReadIndexReply reply) {
+      onLeaderCommit(from, reply.term(), reply.index()); // the follower commits up to it
     } else if (message instanceof Message.RequestVote ask) {
       elections.onVoteRequested(from, ask);
     } else if (message instanceof Message.VoteReply reply && reply.granted()) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.process.CheckingMetricsSink;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.service.ForeignCode;
@@ -162,6 +163,21 @@ class ProtocolChecksTest {
 
     group.protocol.committed(1, 3);
     group.protocol.committed(2, 3);
+  }
+
+  @Test
+  void readIndexReplyCountsAsACommitOfALeaderThatHaltsBeforeReportingIt() {
+    Message reply = new Message.ReadIndexReply(NodeId.of("n1"), 1, 7, 3);
+    group.makeLeader(0, 1);
+    group.on(0).append(1, 1, 3);
+    assertViolation("COMMITTED_ON_QUORUM", () -> group.send(0, reply));
+    group.on(1).vote(1, 0);
+    group.on(1).append(1, 1, 3);
+
+    group.send(0, reply);
+
+    group.protocol.committed(1, 3);
+    assertThat(group.protocol.commitIndex()).isEqualTo(3);
   }
 
   @Test
