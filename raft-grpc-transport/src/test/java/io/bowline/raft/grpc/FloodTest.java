@@ -4,8 +4,10 @@ import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import com.google.protobuf.ByteString;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
+import io.bowline.raft.grpc.internal.limit.AcceptedConnection;
 import io.bowline.raft.grpc.internal.limit.ConnectionResourcePool;
 import io.bowline.raft.grpc.internal.limit.FrameRateLimiter;
 import io.bowline.raft.grpc.internal.limit.HealthCheckLimiter;
@@ -15,6 +17,7 @@ import io.bowline.raft.grpc.internal.wire.PeerBatchCodec;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.grpc.proto.ClientBatch;
 import io.bowline.raft.grpc.proto.PeerBatch;
+import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -258,6 +261,27 @@ class FloodTest {
 
     await().until(() -> node.transport.admission().clients.streams() == 1);
     assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(2));
+  }
+
+  @Test
+  void connectionWithManyUnreadStreamsMayOpenNoFurtherOne() throws IOException {
+    Payload reply = Payload.of(new byte[70_000]); // more than the caller's HTTP/2 window
+    node.answer = request -> new ClientReply.Done(request.id(), 1, reply);
+    RawHttp2Connection flood = floodConnection();
+    ClientBatch.Builder batch = ClientBatch.newBuilder();
+    batch
+        .addRequestsBuilder()
+        .setId(1)
+        .setGroup(TestHost.GROUP.value())
+        .setTimeoutNanos(1_000_000)
+        .setQuery(ByteString.EMPTY);
+    for (int i = 0; i < 150; i++) {
+      flood.send(flood.openClientStream(), batch.build());
+    }
+
+    awaitWarning("with unread replies");
+    assertThat(node.transport.admission().clients.streams())
+        .isEqualTo(AcceptedConnection.MAX_BACKLOGGED_STREAMS);
   }
 
   /** Sends the first {@code frames} frames of a 60 MiB message. */

@@ -36,6 +36,12 @@ public final class AcceptedConnection {
    */
   public static final int MAX_STREAMS_WITHOUT_HELLO = 1_024;
 
+  /**
+   * With this many streams whose replies are piling up, a connection may open no further one. Small
+   * replies burden the garbage collector long before they fill the byte budget.
+   */
+  public static final int MAX_BACKLOGGED_STREAMS = 128;
+
   private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(HELLO_TIMEOUT_SECONDS);
   private static final int MAX_BYTES_BEFORE_HELLO = 64 << 10;
   private static final int MAX_RESERVED_POOL_STREAMS = 16;
@@ -184,7 +190,10 @@ public final class AcceptedConnection {
           "clients cannot share a connection with peers or operators");
     }
     frames.refund();
-    if (closed || awaitingHello.size() >= MAX_STREAMS_WITHOUT_HELLO || !tryAddStream(target)) {
+    if (closed
+        || awaitingHello.size() >= MAX_STREAMS_WITHOUT_HELLO
+        || account().backloggedStreams() >= MAX_BACKLOGGED_STREAMS
+        || !tryAddStream(target)) {
       return null;
     }
     AcceptedStream stream = new AcceptedStream(this, openingStreamId, caller);

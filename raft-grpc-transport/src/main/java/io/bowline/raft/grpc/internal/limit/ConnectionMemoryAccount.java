@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc.internal.limit;
 
 import io.bowline.raft.model.Refusal;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ public final class ConnectionMemoryAccount {
   private final Runnable onEviction;
   private final AtomicLong received = new AtomicLong();
   private final AtomicLong unsent = new AtomicLong();
+  private final AtomicInteger backloggedStreams = new AtomicInteger();
   private final AtomicLong progress = new AtomicLong();
   private final AtomicLong sendProgress = new AtomicLong();
   private volatile boolean paused;
@@ -93,6 +95,11 @@ public final class ConnectionMemoryAccount {
   /** Returns a refusal if this connection must keep no further requests waiting, or else null. */
   public @Nullable Refusal checkWaitingShare() {
     return pool.checkWaitingShare(received.get());
+  }
+
+  /** Returns the number of streams and lanes whose unsent replies count against the budget. */
+  int backloggedStreams() {
+    return backloggedStreams.get();
   }
 
   public boolean exceedsUnsentShare() {
@@ -171,6 +178,7 @@ public final class ConnectionMemoryAccount {
       if (charge != chargedBytes) {
         pool.addUnsent(charge - chargedBytes);
         unsent.addAndGet(charge - chargedBytes);
+        backloggedStreams.addAndGet(Long.signum(charge) - Long.signum(chargedBytes));
         chargedBytes = charge;
       }
     }

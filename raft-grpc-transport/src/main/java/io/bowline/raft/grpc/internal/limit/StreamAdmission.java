@@ -133,7 +133,9 @@ public final class StreamAdmission {
         + budget.streams()
         + " in total, three quarters of that per address, "
         + AcceptedConnection.MAX_STREAMS_WITHOUT_HELLO
-        + " per connection before their first message)";
+        + " per connection before their first message, and "
+        + AcceptedConnection.MAX_BACKLOGGED_STREAMS
+        + " with unread replies)";
   }
 
   /** Ends a call before anything is read from it. */

@@ -15,6 +15,7 @@
  * Time for a handshake                 5 s                           Closed
  * Bytes before the first handshake     64 KiB                        Closed
  * Streams without a handshake          1,024 per connection          Stream refused
+ * Streams with unread replies          128 per connection            Further streams refused
  * Settings, reset and empty frames     256; refill 100/s             Closed; costs 8 permits
  * A malformed or over 64 MiB message   Costs 8 permits, 16 frames    Stream ended; then banned
  * A non-member's unknown groups        1,024 handshakes              Stream ended
