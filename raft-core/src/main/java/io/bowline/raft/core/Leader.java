@@ -341,8 +341,11 @@ final class Leader implements Role {
             : roundHistory.lastTimeAtMost(reply.round());
     if (reply.round() <= round && sentAt != CounterHistory.UNKNOWN) {
       peer.onHeartbeatReply(reply.round(), reply.replication(), sentAt, state.now());
-      peer.updateCondition(reply.applied(), reply.full());
-      peer.setDeclinesLeadership(reply.declinesLeadership());
+      // Once heartbeats stop, no later reply would correct the report of an overtaken one.
+      if (reply.round() >= peer.round() || !quiescence.isOffered()) {
+        peer.updateCondition(reply.applied(), reply.full());
+        peer.setDeclinesLeadership(reply.declinesLeadership());
+      }
       if (isRecent || roundHistory.hasSample(reply.round())) {
         peer.window().onRoundTrip(sentAt, state.now(), peer.isIdleSince(sentAt), state.config);
       }
