@@ -75,6 +75,10 @@ final class RocksEngine implements Engine {
 
   private static final long RETRY_NANOS = 100_000_000L;
   private static final long CLOSE_PATIENCE_NANOS = 5_000_000_000L;
+
+  /** After it has run out of space, RocksDB looks for room every five seconds. */
+  private static final long RESUME_PATIENCE_NANOS = 15_000_000_000L;
+
   private static final int MAX_READ_ATTEMPTS = 600;
   private static final String PENDING_MERGE_BYTES = "rocksdb.estimate-pending-compaction-bytes";
   private static final long RESTORED_FILE_BYTES = 64L << 20;
@@ -295,10 +299,10 @@ final class RocksEngine implements Engine {
   /** Returns whether space is still short. */
   private boolean seekSpace() throws RocksDBException, StorageException {
     Space space = measureSpace();
-    if (space == Space.LOW) {
+    if (space == Space.LOW && hasActiveWrites()) {
       // Flush while it may still fit. After compression, there may even be room for more.
-      try (FlushOptions options = new FlushOptions()) {
-        database.flush(options.setWaitForFlush(false).setAllowWriteStall(true), families());
+      try {
+        requestFlush(/* waits= */ false);
       } catch (RocksDBException e) {
         // RocksDB is stalled or has failed, which the next write will find.
       }
@@ -342,24 +346,47 @@ final class RocksEngine implements Engine {
       return;
     }
     requireSpace();
-    try (FlushOptions options = new FlushOptions()) {
-      // By default, a flush first waits for merges to end a stall, and they may have no space.
-      database.flush(options.setWaitForFlush(true).setAllowWriteStall(true), families());
+    try {
+      requestFlush(/* waits= */ true);
     } catch (RocksDBException e) {
       requireTemporary(e);
       throw StorageException.full(describe(e));
     }
   }
 
+  private void requestFlush(boolean waits) throws RocksDBException {
+    requireRunning();
+    try (FlushOptions options = new FlushOptions()) {
+      // By default, a flush first waits for merges to end a stall, and they may have no space.
+      database.flush(
+          options.setWaitForFlush(waits).setAllowWriteStall(true), List.of(records, tables));
+    }
+  }
+
+  /**
+   * Throws the error that has stopped RocksDB, if any. A stopped database still queues each flush
+   * request, drops one a second, and resumes only when none is left (RocksDB pull request 15132).
+   */
+  private void requireRunning() throws RocksDBException {
+    try (WriteOptions options = new WriteOptions();
+        WriteBatch empty = new WriteBatch()) {
+      database.write(options.setDisableWAL(true).setNoSlowdown(true), empty);
+    } catch (RocksDBException e) {
+      if (!RocksErrors.isStall(e)) {
+        throw e;
+      }
+    }
+  }
+
   /** Looks at each place in the order in which writes pass through, so that it misses none. */
   private boolean isFlushed() throws RocksDBException {
     return deferred.isEmpty()
-        && database.getAggregatedLongProperty("rocksdb.num-entries-active-mem-table") == 0
+        && !hasActiveWrites()
         && database.getAggregatedLongProperty("rocksdb.num-entries-imm-mem-tables") == 0;
   }
 
-  private List<ColumnFamilyHandle> families() {
-    return List.of(records, tables);
+  private boolean hasActiveWrites() throws RocksDBException {
+    return database.getAggregatedLongProperty("rocksdb.num-entries-active-mem-table") > 0;
   }
 
   private void requireSpace() throws RocksDBException, StorageException {
@@ -531,10 +558,28 @@ final class RocksEngine implements Engine {
   private void flushAndFree() throws RocksDBException, StorageException {
     views.forEach(SnapshotView::release);
     try {
-      flush();
+      flushOnceResumed();
     } finally {
       database.close(); // also frees the column family handles
       free();
+    }
+  }
+
+  /** A flush repeats an earlier lack of space until RocksDB has noticed that there is room. */
+  private void flushOnceResumed() throws RocksDBException, StorageException {
+    long start = System.nanoTime();
+    while (true) {
+      try {
+        flush();
+        return;
+      } catch (StorageException e) {
+        if (!e.retryable()
+            || volume.space() != Space.AMPLE
+            || System.nanoTime() - start > RESUME_PATIENCE_NANOS) {
+          throw e;
+        }
+        LockSupport.parkNanos(RETRY_NANOS);
+      }
     }
   }
 

@@ -26,9 +26,13 @@ final class RocksErrors {
   /** Returns whether a write or a flush can succeed later, without reopening the database. */
   static boolean isTemporary(RocksDBException error) {
     Status status = error.getStatus();
-    return status != null
-        && (status.getSubCode() == Status.SubCode.NoSpace
-            || status.getCode() == Status.Code.Incomplete); // a stall
+    return isStall(error) || (status != null && status.getSubCode() == Status.SubCode.NoSpace);
+  }
+
+  /** Returns whether a write was refused only because it would have had to wait. */
+  static boolean isStall(RocksDBException error) {
+    Status status = error.getStatus();
+    return status != null && status.getCode() == Status.Code.Incomplete;
   }
 
   /** Like {@link #translate}, but never retryable, as for a write that exceeded a quota. */

@@ -2,6 +2,7 @@ package io.bowline.raft.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.FileDisk;
@@ -13,13 +14,18 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -95,6 +101,40 @@ class FullDiskTest {
       state.restore(new ByteArrayInputStream(snapshot));
       assertThat(keys(state)).containsExactly(2L, 3L);
     }
+  }
+
+  /** The measurement reports room, as it does when another writer takes the space just after it. */
+  @Test
+  @Tag("long")
+  void closeSucceedsSoonAfterSpaceReturnsHoweverManySyncsHaveFailed() throws Exception {
+    assumeTrue(OS.LINUX.isCurrentOs() && mount("-t", "tmpfs", "-o", "size=2m"), "needs root");
+    try {
+      try (var state = open()) {
+        byte[] noise = new byte[4 << 20];
+        new Random(1).nextBytes(noise);
+        Scripts.apply(state, tx -> tx.put(NAMES, 1L, Base64.getEncoder().encodeToString(noise)));
+        for (int attempt = 0; attempt < 40; attempt++) {
+          assertThatThrownBy(() -> state.beginSync().call()).hasMessageContaining("No space");
+        }
+
+        assertThat(mount("-o", "remount,size=1g")).isTrue();
+      }
+      try (var state = open()) {
+        assertThat(keys(state)).containsExactly(1L);
+      }
+    } finally {
+      run(List.of("umount", "--lazy", directory.toString()));
+    }
+  }
+
+  private boolean mount(String... options) throws Exception {
+    List<String> command = new ArrayList<>(List.of("mount", "none", directory.toString()));
+    command.addAll(List.of(options));
+    return run(command);
+  }
+
+  private static boolean run(List<String> command) throws Exception {
+    return new ProcessBuilder(command).inheritIO().start().waitFor() == 0;
   }
 
   @Test
