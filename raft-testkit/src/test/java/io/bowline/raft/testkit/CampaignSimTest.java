@@ -7,6 +7,7 @@ import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.StorageLayout;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -64,6 +65,18 @@ class CampaignSimTest {
             .withClients(1)
             .withMaxOperations(0)
             .withSchedule(faults);
+
+    assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
+  }
+
+  @Test
+  void leaderMayGiveWayToASlowedReplicaThatAppliesPromptly() {
+    RunPlan plan =
+        RunPlan.of(0xC1A200007EAL)
+            .withNodes(3)
+            .withClients(2)
+            .withLength(Duration.ofSeconds(29))
+            .withSchedule(FaultSchedule.parse("3s for 25s EquallySlowReplicas millis=3145"));
 
     assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
   }

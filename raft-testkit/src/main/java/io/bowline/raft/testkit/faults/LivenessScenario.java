@@ -40,6 +40,7 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
   /** The check that a change of leader violates, or null if the leadership may move. */
   private @Nullable String leaderCheck;
 
+  private @Nullable ApplyDelays applyDelays;
   private boolean transferred;
 
   private LivenessScenario(Cluster cluster) {
@@ -87,6 +88,12 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
   public void sent(int from, int to, Message message) {
     boolean isTransfer = message instanceof Message.TimeoutNow;
     transferred |= isTransfer;
+    if (applyDelays != null) {
+      applyDelays.sample();
+      if (isTransfer && applyDelays.isPrompt(to)) {
+        leaderCheck = null; // the replicas have not been equally slow
+      }
+    }
     if (cluster.isHealed()) {
       return;
     } else if (leaderCheck != null && (isTransfer || marks.newestTerm > term)) {
@@ -205,6 +212,7 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
         .nodes()
         .forEach(node -> inject(new ForeignFault.SlowApply(cluster.id(node.slot()), nanos)));
     leaderCheck = "NO_FUTILE_TRANSFER";
+    applyDelays = new ApplyDelays(cluster, nanos);
     // A call can wait for up to three batches, and the client awaits a reply for ten timeouts.
     if (nanos <= 3 * SECOND) {
       requireClientsSucceed("MAJORITY_SERVES");
