@@ -95,6 +95,7 @@ class DeterminismTest {
   }
 
   @Test
+  @Tag("long")
   void constantIdentityHashesDoNotChangeTrace() throws Exception {
     assertThat(
             hashesInChildJvm(thisJava(), 2, "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2"))

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
  * Cross-checks the two linearizability checkers: the one based on log indexes and the black-box
  * search. Both must accept histories from correct runs and reject mutated ones.
  */
-@Tag("slow")
+@Tag("long")
 class MutatedHistoriesSimTest {
   /** A completed client call and its log index. */
   private record ObservedCall(

@@ -97,7 +97,7 @@ class RunCatalogTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void recordedPlanRepeatsTheRunEventForEvent() {
     LongStream.concat(seedsOf(RunCatalog.MAIN).limit(8), seedsOf("joint_changes").limit(1))
         .forEach(

@@ -68,6 +68,7 @@ class MixedClusterTest {
   }
 
   @Test
+  @Tag("long")
   void upgradeOverTlsAndRollbackKeepReplicasEqual() throws Exception {
     assumeTrue(OpenSslCa.isAvailable(), "needs OpenSSL 3 or newer");
     OpenSslCa ca = new OpenSslCa(directory, CounterProcess.CLUSTER);

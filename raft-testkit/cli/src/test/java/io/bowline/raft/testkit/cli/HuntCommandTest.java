@@ -47,6 +47,7 @@ class HuntCommandTest {
    * it needs a JVM of its own.
    */
   @Test
+  @Tag("long")
   void detectsEachBugOnItsOwnAndContinuesAMissWithAHigherLimit() throws IOException {
     Path results = temp.resolve("r.tsv");
     writeCatalogue(

@@ -50,7 +50,7 @@ class MergeSummariesCommandTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void mergeNeedsEveryPartsSummaryAndGivesSameResultAsAnUnsplitRun() {
     run(0, 1, 3);
     CommandOutput early = merge();
