@@ -574,7 +574,7 @@ final class RocksEngine implements Engine {
         return;
       } catch (StorageException e) {
         if (!e.retryable()
-            || volume.space() != Space.AMPLE
+            || volume.space().compareTo(Space.LOW) >= 0
             || System.nanoTime() - start > RESUME_PATIENCE_NANOS) {
           throw e;
         }
