@@ -28,8 +28,9 @@ final class LeadershipTransferDriver {
 
   /**
    * The election timeouts for which a voter must be able to serve before it relieves a slow leader.
+   * A shorter time than the leader has lagged would prove nothing.
    */
-  private static final int MIN_RELIEF_TIMEOUTS = 2;
+  private static final int MIN_RELIEF_TIMEOUTS = ServingMonitor.GIVE_WAY_TIMEOUTS;
 
   private static final int MAX_RELIEF_TIMEOUTS = 30;
 

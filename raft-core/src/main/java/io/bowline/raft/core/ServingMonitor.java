@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServingMonitor {
   /** A leader gives way after its pending work has waited for this many election timeouts. */
-  private static final int GIVE_WAY_TIMEOUTS = 5;
+  static final int GIVE_WAY_TIMEOUTS = 5;
 
   /** A leader reports that it cannot commit after this many election timeouts. */
   private static final int REPORT_STALL_TIMEOUTS = 3;

@@ -205,8 +205,18 @@ class AbilityToServeTest {
     runHeartbeats(80, "applied=1", "applied=1");
     runHeartbeats(80, "applied=2", "applied=2");
     assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
-    runHeartbeats(80, "applied=2", "applied=2");
+    runHeartbeats(110, "applied=2", "applied=2");
     assertThat(successors()).as("the leader has proved to be slower").isNotEmpty();
+  }
+
+  @Test
+  void voterMustKeepUpForAsLongAsTheLeaderHasLagged() {
+    writeTo("n2", "n3");
+    runHeartbeats(15, "applied=1", "applied=1");
+    runHeartbeats(45, "applied=2", "applied=2");
+    assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
+    runHeartbeats(15, "applied=2", "applied=2");
+    assertThat(successors()).isNotEmpty();
   }
 
   @Test
