@@ -9,8 +9,11 @@ import java.util.TreeMap;
  * all the entries that have arrived, so a replica with lucky timing applies them promptly.
  */
 final class ApplyDelays {
+  /** An entry may wait 1.2 election timeouts, and the leader samples only at heartbeats. */
+  private static final long TOLERATED_NANOS = 1_600_000_000L;
+
   private final Cluster cluster;
-  private final long batchNanos;
+  private final long overdueNanos;
 
   /** When the commit index was first seen to have each value. */
   private final TreeMap<Long, Long> committedAt = new TreeMap<>();
@@ -20,7 +23,7 @@ final class ApplyDelays {
 
   ApplyDelays(Cluster cluster, long batchNanos) {
     this.cluster = cluster;
-    this.batchNanos = batchNanos;
+    this.overdueNanos = Math.max(TOLERATED_NANOS, batchNanos / 2);
     this.applied = new long[cluster.size()];
     this.wasLastBatchPrompt = new boolean[cluster.size()];
     for (int slot = 0; slot < applied.length; slot++) {
@@ -29,7 +32,7 @@ final class ApplyDelays {
   }
 
   void sample() {
-    committedAt.putIfAbsent(cluster.referenceLog().lastIndex(), cluster.simulation().now());
+    committedAt.putIfAbsent(cluster.protocol().commitIndex(), cluster.simulation().now());
     for (int slot = 0; slot < applied.length; slot++) {
       long index = cluster.node(slot).lastApplied();
       if (index > applied[slot]) {
@@ -39,13 +42,13 @@ final class ApplyDelays {
     }
   }
 
-  /** Returns whether no entry since a replica's latest batch began has waited half a batch. */
+  /** Returns whether a replica's latest batch came in time, and no later entry is overdue. */
   boolean isPrompt(int slot) {
     return wasLastBatchPrompt[slot] && !hasOverdueEntry(slot);
   }
 
   private boolean hasOverdueEntry(int slot) {
     Map.Entry<Long, Long> oldest = committedAt.higherEntry(applied[slot]);
-    return oldest != null && cluster.simulation().now() - oldest.getValue() >= batchNanos / 2;
+    return oldest != null && cluster.simulation().now() - oldest.getValue() >= overdueNanos;
   }
 }
