@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * every class that a JVM loads, and because that process can have a small heap.
  */
 @Tag("long")
+@Order(1) // It takes as long as the other concurrent tests together.
 class ParserFuzzTest {
   private static final long SECONDS = Long.getLong("fuzz.seconds", 30);
 

@@ -27,6 +27,9 @@ class SlowApplyTest {
    */
   private static final long MAX_HEAP_VARIATION = 12 * MIB;
 
+  /** In commands of 1 KiB. */
+  private static final long MIN_BACKLOG = 32_000;
+
   @Test
   void blockedFollowerDoesNotReduceThroughputAndCatchesUp() throws Exception {
     try (ChaosCluster cluster = ChaosCluster.throttled("stuck-follower", "-Xmx128m")) {
@@ -41,11 +44,13 @@ class SlowApplyTest {
         double before = measureCommitRate(cluster, leader, Duration.ofSeconds(3));
         cluster.send(stuck, "apply=block");
         double during = measureCommitRate(cluster, leader, Duration.ofSeconds(6));
+        // Until the backlog has outgrown the log cache, the cache still grows.
+        await().atMost(ChaosCluster.TIMEOUT).until(() -> backlog(cluster, stuck) > MIN_BACKLOG);
         heapSamples.add(cluster.liveHeapBytes(stuck));
         during = (during + measureCommitRate(cluster, leader, Duration.ofSeconds(3))) / 2;
         heapSamples.add(cluster.liveHeapBytes(stuck));
-        Report report = cluster.send(stuck, "apply=go");
-        behind = Math.max(behind, report.number("commit") - report.number("applied"));
+        behind = Math.max(behind, backlog(cluster, stuck));
+        cluster.send(stuck, "apply=go");
         cluster.awaitCommands(stuck, cluster.report(leader).number("commands"));
         double after = measureCommitRate(cluster, leader, Duration.ofSeconds(3));
         ratios.add(2 * during / (before + after));
@@ -57,7 +62,6 @@ class SlowApplyTest {
               + " live heap %s MiB%n",
           100 * ratio, ratios, behind, mib(heapSamples));
 
-      assertThat(behind).as("apply backlog in commands of 1 KiB").isGreaterThan(32_000);
       assertThat(ratio).isGreaterThanOrEqualTo(0.95);
       assertHeapStable(heapSamples);
       awaitConverged(cluster);
@@ -144,6 +148,11 @@ class SlowApplyTest {
       assertThat(stuck.number("late")).isZero();
       awaitConverged(cluster);
     }
+  }
+
+  private static long backlog(ChaosCluster cluster, int node) {
+    Report report = cluster.report(node);
+    return report.number("commit") - report.number("applied");
   }
 
   /** Measures the commits per second of the node's load generator over the given time. */
