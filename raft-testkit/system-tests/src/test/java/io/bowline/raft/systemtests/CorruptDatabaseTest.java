@@ -154,8 +154,12 @@ class CorruptDatabaseTest {
     return seen.get();
   }
 
+  private List<File> coldFiles(int node) {
+    return settledTableFiles(node, 12 * DOCUMENT_BYTES);
+  }
+
   private File coldFile(int node) {
-    return settledTableFiles(node, 12 * DOCUMENT_BYTES).get(0);
+    return coldFiles(node).get(0);
   }
 
   private static void flipBit(File file, long offset) throws IOException {
@@ -169,8 +173,11 @@ class CorruptDatabaseTest {
 
   private void corruptAndAwaitHealed(int node) throws IOException {
     long before = restores(node);
-    File file = coldFile(node);
-    flipBit(file, file.length() / 2);
+    // A cached copy hides a bad block. A leader caches some of the blocks that it reads, and a
+    // follower exactly those that the leader could not read. So flip several, and others per node.
+    for (File file : coldFiles(node)) {
+      flipBit(file, file.length() * (node + 1) / 4);
+    }
     awaitHealed(node, before);
   }
 
