@@ -195,11 +195,15 @@ final class Quiescence {
   /**
    * Records that a follower answered the heartbeat that its host exchanges with this one on behalf
    * of all idle groups. This keeps the leader from stepping down for lack of a quorum, but does not
-   * confirm reads or extend a lease.
+   * confirm reads or extend a lease. The host counts from the time of the offer, which is a contact
+   * only if the follower has accepted it.
    */
   void onCoalescedHeartbeat(Input.CoalescedHeartbeat heard) {
     for (FollowerProgress peer : replicator.bySlot()) {
-      if (round != 0 && peer != null && peer.peer().id().equals(heard.member())) {
+      if (round != 0
+          && peer != null
+          && peer.peer().id().equals(heard.member())
+          && !awaitingReply.contains(peer.peer())) {
         peer.onHeartbeatReply(0, peer.streamId(), heard.atNanos(), heard.atNanos());
       }
     }

@@ -55,7 +55,9 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
 
   @Override
   public void received(int from, int to, boolean fromTheDead, Message message) {
-    if (message instanceof Message.HeartbeatReply || message instanceof Message.AppendReply) {
+    if (message instanceof Message.HeartbeatReply
+        || message instanceof Message.AppendReply
+        || message instanceof Message.RestReply) {
       lastReplyAt[to][from] = simulation.now();
     }
     if (message instanceof Message.HeartbeatReply) {
