@@ -56,7 +56,11 @@ final class SuccessorQuorumTracker {
     Predicate<Member> canServe =
         member -> {
           int slot = Names.slot(member.id());
-          return slot != leader && unableInTerm[slot] < term && caughtUpAt[leader][slot] > since;
+          // The replies of a lost voter's replacement come from the same node, but from a learner.
+          return slot != leader
+              && protocol.bootstrap().replicaExists(member)
+              && unableInTerm[slot] < term
+              && caughtUpAt[leader][slot] > since;
         };
     Membership members = protocol.node(leader).effectiveMembership();
     return members != null
