@@ -285,6 +285,11 @@ public final class CheckerFixture {
       open();
     }
 
+    /** Reports to the checkers that the storage has found its disk full. */
+    void reportFullDisk() {
+      checks.writes().observeFreeSpace(lack -> {}).room(new IOException("no space left"));
+    }
+
     /** Blocks all further fsyncs. */
     void blockFsyncs() {
       fsyncsBlocked = true;

@@ -159,6 +159,32 @@ class PersistBeforeSendChecksTest {
   }
 
   @Test
+  void detectsFullLeaderThatOtherVotersCouldReplace() {
+    assertViolation("STALLED_LEADER", this::leadWithFullDisk);
+  }
+
+  @Test
+  void fullLeaderMayStayWhileOnlyTheReplacementOfALostVoterReplies() {
+    group.on(2).replaceByAnEmptyDisk();
+
+    assertThatCode(this::leadWithFullDisk).doesNotThrowAnyException();
+  }
+
+  /** Makes n1 lead with a full disk for five timeouts, while both other nodes answer it. */
+  private void leadWithFullDisk() {
+    group.makeLeader(0, 1);
+    group.on(0).reportFullDisk();
+    for (int round = 2; round < 52; round++) {
+      group.send(0, new Message.Heartbeat(N1, 1, 1, round, 0, 0));
+      for (int slot = 1; slot < 3; slot++) {
+        Message reply = new Message.HeartbeatReply(Names.id(slot), 1, 1, round);
+        group.protocol.persistence().received(slot, 0, reply);
+      }
+      group.simulation.run(Duration.ofMillis(100));
+    }
+  }
+
+  @Test
   void pauseDoesNotCountAsDiskStall() {
     group.makeLeader(0, 1);
     group.on(0).blockFsyncs();
