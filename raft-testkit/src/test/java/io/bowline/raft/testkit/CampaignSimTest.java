@@ -81,6 +81,28 @@ class CampaignSimTest {
     assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
   }
 
+  /** The leader has applied nothing when n3 first asks, so the snapshot comes ten seconds later. */
+  @Test
+  void replicaMayRefuseReadsUntilASnapshotReplacesItsCorruptDatabase() {
+    FaultSchedule faults =
+        FaultSchedule.parse(
+            """
+            0s for 2.14987457s StartsLate node=n3 nanos=2149874570
+            0.675353886s for 1.224725168s ClientPause client=0 nanos=113157259
+            1.115363119s for 6.962654533s DiskFull node=n3
+            8.484948412s for 0.652076109s CorruptDatabase node=n3 part=TABLE
+            10.1785219s for 4.363870918s Calm
+            """);
+    RunPlan plan =
+        RunPlan.of(0xF4D5000000FBL)
+            .withNodes(3)
+            .withClients(2)
+            .withLength(Duration.ofSeconds(15))
+            .withSchedule(faults);
+
+    assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
+  }
+
   @Test
   @Tag("slow")
   void threeNodeClusterViolatesNoInvariant() {

@@ -4,6 +4,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
 import io.bowline.raft.testkit.checks.coverage.LeadershipTransferCoverage;
 import io.bowline.raft.testkit.checks.coverage.NodeCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
@@ -239,11 +240,18 @@ public final class FaultFreePhases {
       boolean paused = node.isUp() && node.pauses().isActive();
       if (paused
           || !node.corruption().isHealthy()
+          || hasUnreadableDatabase(node)
           || (counts && !hasSettled(node, cluster.id(leader)))) {
         return false;
       }
     }
     return true;
+  }
+
+  /** Such a replica keeps up with the log, but its fault lasts until a snapshot has reached it. */
+  private boolean hasUnreadableDatabase(SimulatedNode node) {
+    SimulatedDatabase<?, ?> database = cluster.service().database(node.slot());
+    return database != null && database.failsQueries();
   }
 
   /**

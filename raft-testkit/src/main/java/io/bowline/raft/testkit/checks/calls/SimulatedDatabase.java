@@ -89,6 +89,10 @@ public final class SimulatedDatabase<C, R>
     return corruption != null;
   }
 
+  public boolean failsQueries() {
+    return corruption == Corruption.TABLE || corruption == Corruption.MERGE;
+  }
+
   /** Fills or frees the database's disk. Batches still fit, but syncs fail. */
   public void setFull(boolean full) {
     isFull = full;
