@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 
 /** Runs the counter state machine under simulated crashes, network faults and disk faults. */
-@Tag("slow")
+@Tag("long")
 class CountersSimTest {
   @SimTest(seeds = 10)
   void everyReplyEqualsTheRunningTotal(SimCluster cluster) {

@@ -22,6 +22,7 @@ class HuntCommandTest {
    * the saved result.
    */
   @Test
+  @Tag("long")
   void detectsBugAndReusesSavedResult() throws IOException {
     Path results = temp.resolve("hunt.tsv");
 
