@@ -64,7 +64,8 @@ public sealed interface Refusal {
 
   /**
    * This member could not serve the read, because for an election timeout no leader told it the
-   * current commit index, or its state machine was busy. Try another member.
+   * current commit index, or its state machine was busy, or reads have piled up while it is not
+   * serving. Try another member.
    */
   record Unconfirmed(String detail) implements Refusal {
     @Override

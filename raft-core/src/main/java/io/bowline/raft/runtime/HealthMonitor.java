@@ -35,7 +35,7 @@ final class HealthMonitor {
   private final PeerAddresses peers;
   private final NodeSetup setup;
   private final NoLeaderWarningTimer leaderless;
-  private HealthState.@Nullable Problem reportedProblem = HealthState.Problem.NO_LEADER;
+  private volatile HealthState.@Nullable Problem reportedProblem = HealthState.Problem.NO_LEADER;
   private volatile boolean awaitsApply;
 
   /** What the core was last told about the state machine. */
@@ -165,6 +165,11 @@ final class HealthMonitor {
       }
       observer.onHealthChanged(problem);
     }
+  }
+
+  /** Whether the last check found no problem. Thread-safe. */
+  boolean isServing() {
+    return reportedProblem == null;
   }
 
   /**

@@ -592,12 +592,17 @@ public final class NodeRuntime {
       }
       return null;
     }
-    // If the request needs the leader, an overloaded follower reports NotLeader instead of
-    // overload, because retrying on this node could never succeed.
-    boolean wouldServe =
-        observer.view().role() == NodeRole.LEADER
-            || queries.stream().anyMatch(query -> !query.mode.needsLeader());
-    return wouldServe ? overload : new Refusal.NotLeader();
+    if (observer.view().role() == NodeRole.LEADER) {
+      return overload;
+    }
+    // Clients retry an overloaded node, so a follower reports overload only if that can succeed.
+    if (queries.stream().allMatch(query -> query.mode.needsLeader())) {
+      return new Refusal.NotLeader();
+    }
+    return health.isServing()
+        ? overload
+        : new Refusal.Unconfirmed(
+            "the node is not serving, and cannot queue more reads: try another member");
   }
 
   /** Queues a peer's message, or drops it if the core is not running or the mailbox is full. */

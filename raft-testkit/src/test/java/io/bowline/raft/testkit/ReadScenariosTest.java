@@ -122,19 +122,36 @@ class ReadScenariosTest {
   }
 
   @Test
-  @SuppressWarnings("unchecked") // The cast is safe: commands and replies are strings.
   void followerAtCapacityRejectsFollowerReadAsOverloaded() {
     write("rain");
-    RaftNode<String, String> node =
-        (RaftNode<String, String>)
-            Objects.requireNonNull(cluster.cluster().node(slot(follower)).node());
-    CompletableFuture<Outcome<String>> last = node.read("", ReadMode.anyMember());
-    while (!last.isDone()) {
-      last = node.read("", ReadMode.anyMember());
-    }
 
-    assertRefused(last.join(), Refusal.Overloaded.class);
-    assertRefused(node.read("").join(), Refusal.NotLeader.class);
+    assertRefused(readAtFollowerUntilRefused(), Refusal.Overloaded.class);
+    assertRefused(followerNode().read("").join(), Refusal.NotLeader.class);
+  }
+
+  /** A client would retry here for as long as the node reports overload. */
+  @Test
+  void followerAtCapacitySendsReadsElsewhereWhileItIsNotServing() {
+    write("rain");
+    cluster.isolate(follower);
+    cluster.letPass(ELECTION_TIMEOUT.multipliedBy(3));
+
+    assertRefused(readAtFollowerUntilRefused(), Refusal.Unconfirmed.class);
+    assertRefused(followerNode().read("").join(), Refusal.NotLeader.class);
+  }
+
+  private Outcome<String> readAtFollowerUntilRefused() {
+    CompletableFuture<Outcome<String>> last;
+    do {
+      last = followerNode().read("", ReadMode.anyMember());
+    } while (!last.isDone());
+    return last.join();
+  }
+
+  @SuppressWarnings("unchecked") // The cast is safe: commands and replies are strings.
+  private RaftNode<String, String> followerNode() {
+    return (RaftNode<String, String>)
+        Objects.requireNonNull(cluster.cluster().node(slot(follower)).node());
   }
 
   @Test
