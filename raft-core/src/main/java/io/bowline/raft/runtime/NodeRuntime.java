@@ -595,7 +595,7 @@ public final class NodeRuntime {
     if (observer.view().role() == NodeRole.LEADER) {
       return overload;
     }
-    // Clients retry an overloaded node, so a follower reports overload only if that can succeed.
+    // A client retries at the same node after Overloaded, so send it away if no retry can succeed.
     if (queries.stream().allMatch(query -> query.mode.needsLeader())) {
       return new Refusal.NotLeader();
     }

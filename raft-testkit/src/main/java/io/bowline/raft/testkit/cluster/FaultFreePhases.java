@@ -248,7 +248,7 @@ public final class FaultFreePhases {
     return true;
   }
 
-  /** Such a replica keeps up with the log, but its fault lasts until a snapshot has reached it. */
+  /** A replica with a corrupt database may keep up with the log, yet refuse all reads. */
   private boolean hasUnreadableDatabase(SimulatedNode node) {
     SimulatedDatabase<?, ?> database = cluster.service().database(node.slot());
     return database != null && database.failsQueries();
