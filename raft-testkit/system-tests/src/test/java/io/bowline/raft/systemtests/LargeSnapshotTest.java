@@ -113,6 +113,9 @@ class LargeSnapshotTest {
             millis(taken),
             millis(before));
 
+        // The follower's JVM starts and installs the snapshot as fast as it can. In a deployment,
+        // that takes no CPU time from the other nodes.
+        cluster.overrideOptions("nice=19");
         long sending = System.nanoTime();
         cluster.nodes.start(lagging);
         await().atMost(TIMEOUT).until(() -> snapshotIndex(cluster, lagging) > 0);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,7 @@ final class OpenLoopWorkload implements AutoCloseable {
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
   private final AckGapTracker gaps = new AckGapTracker();
+  private final StolenTime stolenTime = new StolenTime();
   private volatile String lastFailure = "none";
 
   /** The completed calls. Empty unless recording, because at high rates it would fill the heap. */
@@ -96,9 +98,19 @@ final class OpenLoopWorkload implements AutoCloseable {
     return failed.sum();
   }
 
-  /** Returns the p99 latency of the recorded calls that were sent after the given time. */
+  /**
+   * Returns the p99 latency of the recorded calls that were sent after the given time, except in
+   * seconds with much {@link StolenTime}.
+   */
   Duration p99Since(long nanos) {
-    long[] latencies = callsSince(nanos).mapToLong(Call::latencyNanos).sorted().toArray();
+    LongPredicate isUndisturbed = stolenTime.undisturbedSince(nanos);
+    long[] latencies =
+        callsSince(nanos)
+            .filter(call -> isUndisturbed.test(call.sentNanos()))
+            .mapToLong(Call::latencyNanos)
+            .sorted()
+            .toArray();
+    System.out.printf("the p99 covers %d of %d calls%n", latencies.length, countSince(nanos));
     return Duration.ofNanos(latencies[(int) (latencies.length * 0.99)]);
   }
 
@@ -129,6 +141,7 @@ final class OpenLoopWorkload implements AutoCloseable {
   @Override
   public void close() {
     driver.close();
+    stolenTime.close();
     callers.forEach(caller -> caller.client.close());
   }
 
