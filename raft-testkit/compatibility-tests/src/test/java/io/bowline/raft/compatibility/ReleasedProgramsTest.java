@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compiles a whole program against a release, runs it there, and then runs the same class files on
@@ -28,13 +28,19 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @CsvSource({
-    "459a0d35, Glossary",
-    "459a0d35, StartupJob",
-    "33adec5a, Reminders",
-    "33adec5a, ElectionLog"
-  })
-  void programKeepsWorkingWithoutRecompilation(String commit, String program) throws Exception {
+  @ValueSource(strings = {"Reminders", "ElectionLog"})
+  void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
+    assertWorksWithoutRecompilation("33adec5a", program);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Glossary", "StartupJob"})
+  @Tag("long")
+  void programOfAnOlderReleaseKeepsWorking(String program) throws Exception {
+    assertWorksWithoutRecompilation("459a0d35", program);
+  }
+
+  private void assertWorksWithoutRecompilation(String commit, String program) throws Exception {
     String released = new ReleasedBuild(commit).classPath();
     Path source = directory.resolve(program + ".java");
     Files.copy(Path.of("src/test/resources", commit, program + ".java.txt"), source);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * and despite connection resets and crashes.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("long")
 @Isolated
 class SnapshotCatchUpTest {
   private static final SessionKey KEY = new SessionKey(1, 2);

@@ -47,6 +47,7 @@ class FileTreeSimTest {
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  @Tag("long")
   void everyPathHasParentDirectory(SimCluster cluster) {
     cluster.run(service(new FileTree()));
   }

@@ -56,6 +56,7 @@ class LocksSimTest {
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  @Tag("long")
   void fencingTokensNeverDecreaseAndEachIsGivenToOneOwner(SimCluster cluster) {
     cluster.run(service(new Locks()));
   }

@@ -74,6 +74,7 @@ class MessageQueueSimTest {
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  @Tag("long")
   void retainsMessageUntilEveryConsumerGroupHasCommittedItsOffset(SimCluster cluster) {
     cluster.run(service(new MessageQueue()));
   }

@@ -126,6 +126,7 @@ class ScaleOutTest {
   }
 
   @Test
+  @Tag("long")
   void hostsCanBeAddedAndHashSlotsMovedWhileClientsWrite() throws Exception {
     Shards shards = bootstrap();
     for (String shard : List.of("a", "b", "c")) {

@@ -112,6 +112,7 @@ class VisitsServiceTest {
   }
 
   @Test
+  @Tag("long")
   void everyMemberServesRequestsAndStoppedMemberResumes() throws Exception {
     ConfigurableApplicationContext first = boot(1, "bootstrap");
     assertThat(sendHttp(1, "GET", "/actuator/health/readiness"))
