@@ -337,7 +337,6 @@ class ExtensionPointFailureTest {
   @Execution(ExecutionMode.CONCURRENT)
   @ParameterizedTest(name = "{0} {1}")
   @MethodSource("methodsAndFaults")
-  @Tag("long")
   void failureAffectsOnlyThatCallOrHaltsOnlyThatNode(String row, Fault injected) throws Exception {
     NodeEnvironment real = NodeEnvironment.real("n1", null, faulty(Disk.class, new FileDisk()));
     RaftHost faultyHost =
