@@ -71,8 +71,7 @@ final class ChaosCluster implements AutoCloseable {
 
   /**
    * Creates a cluster without starting it. Each option is a JVM flag or a {@code name=value} node
-   * argument. The argument maxOpenFiles limits the process's file descriptors, and nice lowers its
-   * CPU priority.
+   * argument. The argument maxOpenFiles limits the process's file descriptors.
    */
   ChaosCluster(String name, String disk, Network network, IntFunction<List<String>> options)
       throws IOException {
@@ -138,10 +137,6 @@ final class ChaosCluster implements AutoCloseable {
     if (maxOpenFiles > 0) {
       command.addAll(
           0, List.of("bash", "-c", "ulimit -n " + maxOpenFiles + "; exec \"$@\"", "node"));
-    }
-    long nice = Report.of(arguments).number("nice");
-    if (nice > 0) {
-      command.addAll(0, List.of("nice", "-n", Long.toString(nice)));
     }
     return command;
   }

@@ -113,11 +113,11 @@ class LargeSnapshotTest {
             millis(taken),
             millis(before));
 
-        // The follower's JVM starts and installs the snapshot as fast as it can. In a deployment,
-        // that takes no CPU time from the other nodes.
-        cluster.overrideOptions("nice=19");
         long sending = System.nanoTime();
         cluster.nodes.start(lagging);
+        // The follower's JVM starts and installs the snapshot as fast as it can. In a deployment,
+        // that takes no CPU time from the other nodes.
+        cluster.nodes.process(lagging).nice(19);
         await().atMost(TIMEOUT).until(() -> snapshotIndex(cluster, lagging) > 0);
         Duration sent = writes.p99Since(sending);
         long gap = cluster.send(other, "status").number("gap");
