@@ -92,13 +92,14 @@ final class SendWindow {
 
   /**
    * Grows the window by the acknowledged bytes, which doubles it per round trip, as long as it is
-   * at least half used and the link is not congested.
+   * at least half used and the link is not congested. It does not grow while a heartbeat is
+   * overdue, not even the first: entries may flow before the connection for heartbeats is open.
    *
    * @param silentFor nanoseconds since the latest acknowledged heartbeat was sent
    */
   void onAcknowledged(long inflight, long ackedBytes, long silentFor, CoreConfig config) {
     boolean isOverdue =
-        silentFor - config.heartbeatNanos() - maxQueueDelay(config) > minRoundTripNanos;
+        silentFor - config.heartbeatNanos() - maxQueueDelay(config) > roundTripNanos();
     if (2 * inflight >= bytes && isUncongested(config) && !isOverdue) {
       bytes += Math.min(ackedBytes, bytes);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import java.util.ArrayDeque;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -45,6 +46,19 @@ class SendWindowTest {
     window.onRoundTrip(-beforeMillis * MILLI, 0, true, CONFIG);
 
     assertSaturates(window, 12_500, afterMillis, 60_000);
+  }
+
+  @Test
+  void windowWaitsForAnOverdueFirstHeartbeat() {
+    SendWindow window = new SendWindow();
+    long full = window.bytes();
+
+    window.onAcknowledged(full, full, CONFIG.electionTimeoutNanos(), CONFIG);
+    assertThat(window.bytes()).isEqualTo(full);
+
+    window.onRoundTrip(0, MILLI, false, CONFIG);
+    window.onAcknowledged(full, full, MILLI, CONFIG);
+    assertThat(window.bytes()).isEqualTo(2 * full);
   }
 
   private static void assertSaturates(
