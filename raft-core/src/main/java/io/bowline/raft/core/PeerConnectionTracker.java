@@ -15,19 +15,23 @@ import org.jspecify.annotations.Nullable;
  * remembers the last time that the core closed a peer's streams, to avoid doing so repeatedly.
  */
 final class PeerConnectionTracker {
-  private final Set<Peer> connected = new LinkedHashSet<>();
+  /** When each peer connected, or was last identified again after a loss. */
+  private final Map<Peer, Long> connectedAt = new LinkedHashMap<>();
+
   private final Map<NodeId, ReplicaInfo> replicas = new LinkedHashMap<>();
   private final Set<NodeId> lost = new LinkedHashSet<>();
   private @Nullable Peer lastResetPeer;
   private long resetAt;
 
-  void setConnectedReplica(NodeId id, @Nullable ReplicaInfo replica) {
+  void setConnectedReplica(NodeId id, @Nullable ReplicaInfo replica, long now) {
     if (replica == null) {
       replicas.remove(id);
       lost.add(id);
     } else {
       replicas.put(id, replica);
-      lost.remove(id);
+      if (lost.remove(id)) {
+        connectedAt.replaceAll((peer, time) -> peer.id().equals(id) ? now : time);
+      }
     }
   }
 
@@ -46,15 +50,21 @@ final class PeerConnectionTracker {
   /** Discards the connection state of former members. */
   void keepOnly(Predicate<Peer> members, Membership effective) {
     lost.removeIf(id -> effective.members().stream().noneMatch(member -> member.id().equals(id)));
-    connected.removeIf(members.negate());
+    connectedAt.keySet().removeIf(members.negate());
   }
 
-  void connected(Peer peer) {
-    connected.add(peer);
+  void connected(Peer peer, long now) {
+    connectedAt.put(peer, now);
   }
 
   boolean isConnected(Peer peer) {
-    return connected.contains(peer) && !isLost(peer);
+    return isConnectedSince(peer, Long.MAX_VALUE);
+  }
+
+  /** Returns whether the peer has been connected, without a loss, since the given time. */
+  boolean isConnectedSince(Peer peer, long time) {
+    Long since = connectedAt.get(peer);
+    return since != null && since <= time && !isLost(peer);
   }
 
   /**
@@ -63,7 +73,7 @@ final class PeerConnectionTracker {
    * messages from the peer are queued.
    */
   boolean reset(Peer peer, long now, long pause) {
-    connected.remove(peer);
+    connectedAt.remove(peer);
     boolean again = peer.equals(lastResetPeer) && now - resetAt < pause;
     if (!again) {
       lastResetPeer = peer;

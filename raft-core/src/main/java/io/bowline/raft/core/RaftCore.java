@@ -148,7 +148,7 @@ public final class RaftCore {
         leader.transfers.onPeerSnapshotFailed();
       }
     } else if (input instanceof Input.Connected in) {
-      state.connections.connected(in.peer());
+      state.connections.connected(in.peer(), state.now());
       role.onConnected(in.peer());
     } else if (input instanceof Input.SendFailed in) {
       role.onSendFailed(in);
@@ -190,7 +190,7 @@ public final class RaftCore {
     } else if (input instanceof Input.CancelChange) {
       role.cancelChange();
     } else if (input instanceof Input.ReplicaIdentified in) {
-      state.connections.setConnectedReplica(in.id(), in.directory());
+      state.connections.setConnectedReplica(in.id(), in.directory(), state.now());
       role.onReplicaChanged();
     } else if (input instanceof Input.Removed) {
       state.members.markSelfRemoved();

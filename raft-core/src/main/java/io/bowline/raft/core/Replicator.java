@@ -96,8 +96,8 @@ final class Replicator {
     long timeout = SILENCE_IN_ELECTION_TIMEOUTS * state.config.electionTimeoutNanos();
     for (FollowerProgress peer : slots) {
       if (peer != null
-          && state.connections.isConnected(peer.peer())
-          && state.now() - peer.silentSince() >= timeout) {
+          && state.now() - peer.silentSince() >= timeout
+          && state.connections.isConnectedSince(peer.peer(), state.now() - timeout)) {
         state.resetStreams(
             peer.peer(),
             "the peer is connected but has answered no heartbeat for "

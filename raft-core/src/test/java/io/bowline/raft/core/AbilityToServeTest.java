@@ -457,6 +457,22 @@ class AbilityToServeTest {
   }
 
   @Test
+  void silenceOfAReturningPeerCountsFromItsHandshake() {
+    step("Connected peer=n3");
+    step("ReplicaIdentified id=n3");
+    runHeartbeats(40, "applied=1", SILENT);
+
+    step(
+        "ReplicaIdentified id=n3 "
+            + "directory=ReplicaInfo{incarnation=3 featureLevel=1 applicationLevel=1}");
+    runHeartbeats(29, "applied=1", SILENT);
+    assertThat(effects(Effect.Reset.class)).isEmpty();
+
+    runHeartbeats(2, "applied=1", SILENT);
+    assertThat(effects(Effect.Reset.class)).hasSize(1);
+  }
+
+  @Test
   void soleVoterWaitsForItsDepartingLeader() {
     world = ScenarioSetup.world("n1 follower of n1 n2:learner, term 2");
     step("Heartbeat from=n2 term=9 replication=1 round=1");

@@ -18,8 +18,8 @@ class PeerConnectionTrackerTest {
 
   @Test
   void forgetsOnlyTheConnectionsOfFormerMembers() {
-    tracker.connected(MEMBER);
-    tracker.connected(REMOVED);
+    tracker.connected(MEMBER, 0);
+    tracker.connected(REMOVED, 0);
 
     tracker.keepOnly(MEMBER::equals, EFFECTIVE);
 
@@ -29,8 +29,8 @@ class PeerConnectionTrackerTest {
 
   @Test
   void forgetsOnlyTheLostConnectionsOfFormerMembers() {
-    tracker.setConnectedReplica(MEMBER.id(), null);
-    tracker.setConnectedReplica(REMOVED.id(), null);
+    tracker.setConnectedReplica(MEMBER.id(), null, 0);
+    tracker.setConnectedReplica(REMOVED.id(), null, 0);
 
     tracker.keepOnly(MEMBER::equals, EFFECTIVE);
 
