@@ -7,6 +7,7 @@ import io.bowline.raft.examples.lab.NodeProcess;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -41,6 +42,12 @@ class ChangesUnderLoadTest {
 
   /** How long measurement continues after an operation, to include its delayed effects. */
   private static final Duration SETTLE_TIME = Duration.ofSeconds(3);
+
+  /**
+   * How long a virtual machine may take to return a killed node's memory to its host. Linux starts
+   * after two seconds, and each pass can stall every fsync on the machine for 200 ms.
+   */
+  private static final Duration MEMORY_RETURN_TIME = Duration.ofSeconds(9);
 
   /**
    * JVM flags that keep pauses out of the measurement. C2 is disabled because it would occupy two
@@ -140,13 +147,13 @@ class ChangesUnderLoadTest {
 
   private void replaceDeadVoter() throws IOException {
     int dead = follower();
-    cluster.nodes.process(dead).kill();
+    kill(dead);
     replace("replace a dead voter with a new node", dead);
   }
 
   private void replaceWipedVoter() throws IOException {
     int lost = follower();
-    cluster.nodes.process(lost).kill();
+    kill(lost);
     LocalCluster.wipe(cluster.nodes.data(lost));
     start(lost);
     measure(
@@ -157,7 +164,7 @@ class ChangesUnderLoadTest {
 
   private void changeVoterAddress() throws IOException {
     int moved = follower();
-    cluster.nodes.process(moved).kill();
+    kill(moved);
     cluster.assignNewAddress(moved);
     start(moved);
     measure(
@@ -221,7 +228,25 @@ class ChangesUnderLoadTest {
 
   private void retire(int node) {
     voters.remove(Integer.valueOf(node));
+    if (cluster.nodes.process(node).isAlive()) {
+      kill(node);
+    }
+  }
+
+  /**
+   * Kills a node. The first second counts towards the next step. The {@link #MEMORY_RETURN_TIME}
+   * after it has the higher limit.
+   */
+  private void kill(int node) {
     cluster.nodes.process(node).kill();
+    FaultDuration.elapse(Duration.ofSeconds(1));
+    carryGapToNextStep();
+    FaultDuration.elapse(MEMORY_RETURN_TIME);
+    checkGap("after killing " + name(node), load.takeGap().toMillis(), MAX_GAP_LEADER_CHANGE);
+  }
+
+  private void carryGapToNextStep() {
+    gapBeforeStart = Collections.max(List.of(gapBeforeStart, load.takeGap()));
   }
 
   private int follower() {
@@ -251,7 +276,7 @@ class ChangesUnderLoadTest {
     for (int voter : voters) {
       cluster.nodes.process(voter).ask("snapshot", ReconfigurableCluster.TIMEOUT);
     }
-    gapBeforeStart = load.takeGap();
+    carryGapToNextStep();
     cluster.start(node);
     if (System.getProperty("user.name").equals("root")) {
       catchingUp.add(cluster.nodes.process(node));
@@ -284,10 +309,14 @@ class ChangesUnderLoadTest {
         bound.toMillis(),
         startGap,
         load.failed());
-    if (gap > bound.toMillis()) {
-      exceededLimits.add(description + ": " + gap + " ms");
-    }
+    checkGap(description, gap, bound);
     startGap = "";
     gapBeforeStart = Duration.ZERO;
+  }
+
+  private void checkGap(String description, long millis, Duration bound) {
+    if (millis > bound.toMillis()) {
+      exceededLimits.add(description + ": " + millis + " ms");
+    }
   }
 }
