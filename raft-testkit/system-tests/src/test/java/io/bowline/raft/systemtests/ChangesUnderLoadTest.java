@@ -235,7 +235,7 @@ class ChangesUnderLoadTest {
 
   /**
    * Kills a node. The first second counts towards the next step. The {@link #MEMORY_RETURN_TIME}
-   * after it has the higher limit.
+   * after it may have gaps up to {@link #MAX_GAP_LEADER_CHANGE}.
    */
   private void kill(int node) {
     cluster.nodes.process(node).kill();
