@@ -71,7 +71,8 @@ final class ChaosCluster implements AutoCloseable {
 
   /**
    * Creates a cluster without starting it. Each option is a JVM flag or a {@code name=value} node
-   * argument. The argument maxOpenFiles limits the process's file descriptors.
+   * argument. The argument maxOpenFiles limits the process's file descriptors, and priority=idle
+   * lets it run only on a CPU that no other process wants.
    */
   ChaosCluster(String name, String disk, Network network, IntFunction<List<String>> options)
       throws IOException {
@@ -137,6 +138,9 @@ final class ChaosCluster implements AutoCloseable {
     if (maxOpenFiles > 0) {
       command.addAll(
           0, List.of("bash", "-c", "ulimit -n " + maxOpenFiles + "; exec \"$@\"", "node"));
+    }
+    if (arguments.contains("priority=idle")) {
+      command.addAll(0, List.of("chrt", "--idle", "0"));
     }
     return command;
   }

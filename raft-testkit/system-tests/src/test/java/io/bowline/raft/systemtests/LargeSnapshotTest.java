@@ -38,6 +38,8 @@ class LargeSnapshotTest {
       List.of(
           "-Xmx256m",
           "-XX:MaxDirectMemorySize=128m",
+          // Connect directly, because a proxy would copy the snapshot in the client's JVM.
+          "routes=",
           "padding=" + STATE_BYTES,
           // Set the snapshot threshold so high that no snapshot is taken automatically.
           "snapshots=" + (1L << 30));
@@ -113,11 +115,11 @@ class LargeSnapshotTest {
             millis(taken),
             millis(before));
 
+        // In a deployment, the follower takes no CPU time from the other nodes. A nice value is not
+        // enough, because a thread with the lowest priority may still finish its time slice.
+        cluster.overrideOptions("priority=idle");
         long sending = System.nanoTime();
         cluster.nodes.start(lagging);
-        // The follower's JVM starts and installs the snapshot as fast as it can. In a deployment,
-        // that takes no CPU time from the other nodes.
-        cluster.nodes.process(lagging).nice(19);
         await().atMost(TIMEOUT).until(() -> snapshotIndex(cluster, lagging) > 0);
         Duration sent = writes.p99Since(sending);
         long gap = cluster.send(other, "status").number("gap");
