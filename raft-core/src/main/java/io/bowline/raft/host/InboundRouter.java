@@ -1,5 +1,6 @@
 package io.bowline.raft.host;
 
+import io.bowline.raft.host.autopilot.Autopilot;
 import io.bowline.raft.host.common.HostMessageCodec;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
@@ -121,7 +122,7 @@ public final class InboundRouter implements TransportHandler {
       }
       Replica node = groups.replica(group);
       if (node == null) {
-        refuse(batch.subList(from, to), group, buffer);
+        redirect(batch.subList(from, to), group, buffer);
       } else {
         dispatch(node, batch.subList(from, to), replies, buffer);
       }
@@ -144,10 +145,32 @@ public final class InboundRouter implements TransportHandler {
     }
   }
 
-  private void refuse(List<ClientRequest> batch, GroupId group, ReplyBuffer buffer) {
-    Refusal none = new Refusal.NotServed("node " + self + " serves no group '" + group + "'");
-    for (ClientRequest request : batch) {
-      buffer.add(new ClientReply.Refused(request.id(), none, null, null));
+  /** Answers requests for a group that is not open here. Autopilot knows whom to ask about it. */
+  private void redirect(List<ClientRequest> batch, GroupId group, ReplyBuffer buffer) {
+    // Keep only the IDs, so that a waiting request holds no payload.
+    List<Long> ids = batch.stream().map(ClientRequest::id).toList();
+    Autopilot autopilot = services.autopilot();
+    if (autopilot == null) {
+      refuse(ids, group, null, buffer);
+      return;
     }
+    var unused =
+        services
+            .locator
+            .locate(group, ids.size(), autopilot)
+            .thenAccept(
+                address -> {
+                  refuse(ids, group, address.orElse(null), buffer);
+                  buffer.flush();
+                });
+  }
+
+  private void refuse(List<Long> ids, GroupId group, @Nullable String address, ReplyBuffer buffer) {
+    // Clients of all releases follow an address in NotLeader, but ignore one in NotServed.
+    Refusal refusal =
+        address != null
+            ? new Refusal.NotLeader()
+            : new Refusal.NotServed("node " + self + " serves no group '" + group + "'");
+    ids.forEach(id -> buffer.add(new ClientReply.Refused(id, refusal, null, address)));
   }
 }

@@ -59,6 +59,7 @@ public final class MultiGroupServices implements HostMessageSender {
   public final ReplicaRequestSender groupRequests;
   public final ReplicaRequestGuard requestGuard;
   public final ReplacementService replacements;
+  final GroupLocator locator;
 
   private final NodeId self;
   private final NodeEnvironment environment;
@@ -93,6 +94,7 @@ public final class MultiGroupServices implements HostMessageSender {
     this.receiveBudget = new ReceiveBudget(Math.max(cacheBytes, MIN_RECEIVE_BYTES));
     this.requestBudget = new PendingRequestBudget(Math.max(cacheBytes, MIN_REQUEST_BYTES));
     this.groupRequests = new ReplicaRequestSender(environment, this::sendRequest, openGroups);
+    this.locator = new GroupLocator(environment, groupRequests);
     this.requestGuard =
         new ReplicaRequestGuard(
             environment::nanoTime, environment.random("request nonces").nextLong());

@@ -74,6 +74,7 @@ public final class Autopilot extends Actor {
   private final AtomicLong pauseCount = new AtomicLong();
 
   private volatile HostList list;
+  private volatile Map<NodeId, String> reportingHosts = Map.of();
   private volatile Runnable cancelTick = () -> {};
   private volatile boolean stopped;
   private @Nullable String listError;
@@ -122,6 +123,11 @@ public final class Autopilot extends Actor {
   /** Returns the latest valid list of hosts. */
   public HostList list() {
     return list;
+  }
+
+  /** Returns the addresses of the other hosts that have reported lately, sorted by ID. */
+  public Map<NodeId, String> reportingHosts() {
+    return reportingHosts;
   }
 
   /** Puts a replica that has just started under autopilot, until it stops. */
@@ -278,6 +284,11 @@ public final class Autopilot extends Actor {
     adoptPauseCount(report.pauseCount());
     HostReport last = hosts.reports().get(from);
     hosts.onReport(from, report);
+    if (last == null || from.equals(self)) {
+      Map<NodeId, String> reporting = addresses();
+      reporting.keySet().retainAll(hosts.reports().keySet());
+      reportingHosts = reporting;
+    }
     if (last == null
         || !last.address().equals(report.address())
         || !last.applicants().equals(report.applicants())) {

@@ -149,14 +149,18 @@ final class DamageCluster {
 
   /** Opens a client of {@link #GROUP} with default settings, in the slot after the hosts. */
   RaftClient<String, Long> openClient() {
+    return openClient(GROUP, machines.stream().map(one -> Names.address(one.slot)).toList());
+  }
+
+  RaftClient<String, Long> openClient(GroupId group, List<String> addresses) {
     Life life = new Life(machines.size(), 1);
     Prng random = simulation.random("client");
     Disk disk = SimulatedDisk.standalone(random).mount();
     return RaftClient.builder()
-        .group(GROUP)
+        .group(group)
         .commands(Codec.utf8())
         .replies(Codec.int64())
-        .addresses(machines.stream().map(machine -> Names.address(machine.slot)).toList())
+        .addresses(addresses)
         .transport(network.clientTransport(life))
         .environment(
             new SimulatedEnvironment(simulation, life, new SimulatedClock(0, 0), disk, random, 0, 0)
