@@ -218,7 +218,8 @@ public final class GroupBuilder<C, R> {
    * Supplies the command codec of an older application level. While the group is at that level,
    * this node refuses each command that the codec cannot decode as {@link
    * io.bowline.raft.model.Refusal.Invalid}, because the command would halt the members that are not
-   * upgraded yet. Call it once for each level that the group may still be at.
+   * upgraded yet. Call it once for each level that the group may still be at. With typed commands,
+   * pass {@code Command.codec} of the older types, so that a changed request is refused too.
    *
    * @param level from 1 to one below {@link #applicationLevel}
    * @param codec must throw on every command that the older version could not apply. Only {@code

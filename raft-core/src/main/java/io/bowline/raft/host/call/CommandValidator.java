@@ -105,14 +105,18 @@ public final class CommandValidator<C> {
     if (level >= rules.supportedLevel()) {
       return null;
     }
+    Refusal tooNew = null;
     try {
       if (rules.commands().decode(command.view()) instanceof Command typed) {
-        return checkTypeLevel(typed.type(), level);
+        tooNew = checkTypeLevel(typed.type(), level);
+      } else {
+        warnIfUnprotected();
       }
     } catch (Throwable e) {
       return UserCodeRefusals.decodeFailure(e);
     }
-    return checkLegacyCodec(command, level);
+    // An old type can have a changed request, which only the older codec recognizes.
+    return tooNew != null ? tooNew : checkLegacyCodec(command, level);
   }
 
   private static @Nullable Refusal checkTypeLevel(CommandType<?, ?> type, int level) {
@@ -128,7 +132,6 @@ public final class CommandValidator<C> {
   }
 
   private @Nullable Refusal checkLegacyCodec(Payload command, int level) {
-    warnIfUnprotected();
     Map.Entry<Integer, Codec<?>> legacy = rules.legacyCodecs().ceilingEntry(level);
     if (legacy == null) {
       return null;
