@@ -72,7 +72,8 @@ record NodeStatusAssembler(
         config,
         runtime.comparator().differences(),
         runtime.guard().failures().current().stream().map(this::failure).toList(),
-        Optional.ofNullable(autopilot));
+        Optional.ofNullable(autopilot),
+        runtime.comparator().versionDifferences());
   }
 
   private ServiceStatus.Failure failure(FailureTracker.Failure failure) {

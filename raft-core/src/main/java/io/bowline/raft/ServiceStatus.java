@@ -25,6 +25,8 @@ import java.util.Optional;
  * @param failures the background work whose latest attempt failed, oldest first; the node may serve
  *     nevertheless (docs/operations/health.md)
  * @param autopilot what autopilot will do next; empty if it does not manage this replica
+ * @param versionDifferences the members that support another application level and whose replies
+ *     differed from this replica's, each with a description (docs/operations/diverged.md)
  */
 public record ServiceStatus(
     Optional<String> trouble,
@@ -36,7 +38,47 @@ public record ServiceStatus(
     RaftConfig config,
     Map<NodeId, String> divergedFrom,
     List<Failure> failures,
-    Optional<AutopilotStatus> autopilot) {
+    Optional<AutopilotStatus> autopilot,
+    Map<NodeId, String> versionDifferences) {
+  /**
+   * Creates the status of a replica whose replies equal those of other versions.
+   *
+   * @param trouble why the node is not serving; empty while it is healthy
+   * @param sessions the number of open sessions
+   * @param refused the requests refused since the node started, by reason
+   * @param timedCommits the number of append-to-commit latency samples
+   * @param commitTime the sum of those samples
+   * @param applicationLevel the highest application level that this process supports
+   * @param config this node's configuration
+   * @param divergedFrom the members that are known to differ from this replica
+   * @param failures the background work whose latest attempt failed
+   * @param autopilot what autopilot will do next
+   */
+  public ServiceStatus(
+      Optional<String> trouble,
+      int sessions,
+      List<Refused> refused,
+      long timedCommits,
+      Duration commitTime,
+      int applicationLevel,
+      RaftConfig config,
+      Map<NodeId, String> divergedFrom,
+      List<Failure> failures,
+      Optional<AutopilotStatus> autopilot) {
+    this(
+        trouble,
+        sessions,
+        refused,
+        timedCommits,
+        commitTime,
+        applicationLevel,
+        config,
+        divergedFrom,
+        failures,
+        autopilot,
+        Map.of());
+  }
+
   /**
    * Creates the status of a replica without failing work or autopilot.
    *

@@ -37,14 +37,22 @@ import org.jspecify.annotations.Nullable;
  * <p>A difference is remembered until either replica restarts, restores a snapshot or leaves the
  * group. Later equal replies prove nothing about the part of the state that differed.
  *
+ * <p>Members that support different application levels may encode equal replies differently. Their
+ * different replies are therefore reported separately, without the gauge and the event of a
+ * divergence, whose runbook removes replicas. Different states are always a divergence.
+ *
  * <p>Thread-safe. No lock that a transport thread takes is held while user code runs.
  */
 public final class ReplicaComparator implements ReplyHashes.Listener {
   /** The delay starts here and doubles, because most divergence starts with a deployment. */
   private static final long FIRST_DELAY_NANOS = 1_000_000_000L;
 
-  /** A difference from the state that a peer's report identified by {@code stateId}. */
-  private record Difference(Peer peer, long stateId, String evidence) {}
+  /**
+   * A difference from the state that a peer's report identified by {@code stateId}.
+   *
+   * @param isDivergence false if only the replies of two application levels differ
+   */
+  private record Difference(Peer peer, long stateId, String evidence, boolean isDivergence) {}
 
   private final Peer self;
   private final int applicationLevel;
@@ -108,8 +116,21 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
 
   /** Describes, for each member that is known to differ from this replica, what differed. */
   public Map<NodeId, String> differences() {
+    return describe(true);
+  }
+
+  /** Describes the replies that differed from those of members with another application level. */
+  public Map<NodeId, String> versionDifferences() {
+    return describe(false);
+  }
+
+  private Map<NodeId, String> describe(boolean isDivergence) {
     Map<NodeId, String> described = new TreeMap<>();
-    differences.forEach((id, difference) -> described.put(id, difference.evidence()));
+    for (Difference difference : differences.values()) {
+      if (difference.isDivergence() == isDivergence) {
+        described.put(difference.peer().id(), difference.evidence());
+      }
+    }
     return described;
   }
 
@@ -194,22 +215,24 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
       return;
     }
     Difference known = differences.get(from);
-    if (known != null && known.stateId() == report.stateId()) {
+    Difference found = findDifference(peer, report);
+    if (known != null
+        && known.stateId() == report.stateId()
+        && (known.isDivergence() || found == null || !found.isDivergence())) {
       return;
     }
-    String evidence = findDifference(report);
     Map<NodeId, Difference> next = new TreeMap<>(differences);
-    if (evidence == null) {
+    if (found == null) {
       next.remove(from);
     } else {
-      next.put(from, new Difference(peer, report.stateId(), evidence));
+      next.put(from, found);
       unsentIndex = 0;
-      inBackground(() -> announce(from, evidence));
+      inBackground(() -> announce(found));
     }
     setDifferences(next);
   }
 
-  private @Nullable String findDifference(HashReport report) {
+  private @Nullable Difference findDifference(Peer peer, HashReport report) {
     HashReport.State own = state;
     HashReport.State other = report.state();
     if (own != null
@@ -217,39 +240,42 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
         && own.index() == other.index()
         && own.version() == other.version()
         && own.hash() != other.hash()) {
-      return "the state at index " + own.index();
-    }
-    if (report.applicationLevel() != applicationLevel) {
-      return null; // another version of the application may encode equal replies differently
+      return new Difference(peer, report.stateId(), "the state at index " + own.index(), true);
     }
     for (Window window : hashes.windows()) {
       for (Window theirs : report.windows()) {
         if (window.firstIndex() == theirs.firstIndex()
             && window.lastIndex() == theirs.lastIndex()
             && window.hash() != theirs.hash()) {
-          return "the replies at indexes " + window.firstIndex() + " to " + window.lastIndex();
+          return new Difference(
+              peer,
+              report.stateId(),
+              "the replies at indexes " + window.firstIndex() + " to " + window.lastIndex(),
+              report.applicationLevel() == applicationLevel);
         }
       }
     }
     return null;
   }
 
-  private void announce(NodeId peer, String evidence) {
-    String text =
-        "this replica and "
-            + peer
-            + " have diverged: they differ in "
-            + evidence
-            + "; see docs/operations/diverged.md";
-    environment.log(ReplicaComparator.class).error(null, text);
-    events.publish(RaftEvent.Kind.DIVERGENCE, text);
+  private void announce(Difference difference) {
+    String replicas = "this replica and " + difference.peer().id();
+    String details = difference.evidence() + "; see docs/operations/diverged.md";
+    if (difference.isDivergence()) {
+      String text = replicas + " have diverged: they differ in " + details;
+      environment.log(ReplicaComparator.class).error(null, text);
+      events.publish(RaftEvent.Kind.DIVERGENCE, text);
+    } else {
+      String text = replicas + " support different application levels and differ in " + details;
+      environment.log(ReplicaComparator.class).warn(null, text + "#during-an-upgrade");
+    }
     sendReport();
   }
 
   private void setDifferences(Map<NodeId, Difference> next) {
-    boolean countChanged = next.size() != differences.size();
+    int diverged = differences().size();
     differences = next;
-    if (countChanged) {
+    if (differences().size() != diverged) {
       inBackground(this::publishGauge);
     }
   }
@@ -257,7 +283,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   private void publishGauge() {
     synchronized (gaugeLock) {
       if (sender != null) { // a stopped node may have closed its metrics sink
-        metrics.setDivergedPeers(differences.size());
+        metrics.setDivergedPeers(differences().size());
       }
     }
   }

@@ -140,9 +140,8 @@ class ReplicaComparatorTest {
   }
 
   @Test
-  void comparesOnlyWindowsWithTheSameRangeAndApplicationLevel() {
+  void comparesOnlyWindowsWithTheSameRange() {
     apply(2);
-    List<HashReport.Window> wrong = List.of(new HashReport.Window(2, 2, 0));
 
     assertThat(
             receive(
@@ -153,9 +152,29 @@ class ReplicaComparatorTest {
                     new HashReport.Window(1, 2, 0),
                     new HashReport.Window(2, 3, 0))))
         .isEmpty();
-    assertThat(receive(new HashReport(BOOTSTRAP, OTHER.incarnation(), 7, 2, null, wrong)))
-        .isEmpty();
     assertThat(metrics.values).isEmpty();
+  }
+
+  @Test
+  void repliesOfAnotherApplicationLevelAreNoDivergenceUntilTheStatesDiffer() {
+    apply(2);
+    List<HashReport.Window> wrong = List.of(new HashReport.Window(2, 2, 0));
+
+    receive(new HashReport(BOOTSTRAP, OTHER.incarnation(), 7, 2, null, wrong));
+    receive(new HashReport(BOOTSTRAP, OTHER.incarnation(), 7, 2, null, List.of()));
+
+    assertThat(comparator.versionDifferences())
+        .containsEntry(OTHER.id(), "the replies at indexes 2 to 2");
+    assertThat(comparator.differences()).isEmpty();
+    assertThat(events).isEmpty();
+    assertThat(metrics.values).isEmpty();
+
+    comparator.onStateHashed(new HashReport.State(5, 1, 100));
+    HashReport.State other = new HashReport.State(5, 1, 101);
+    assertThat(receive(new HashReport(BOOTSTRAP, OTHER.incarnation(), 7, 2, other, wrong)))
+        .containsEntry(OTHER.id(), "the state at index 5");
+    assertThat(comparator.versionDifferences()).isEmpty();
+    assertThat(metrics.values).containsEntry(GAUGE, 1L);
   }
 
   @Test

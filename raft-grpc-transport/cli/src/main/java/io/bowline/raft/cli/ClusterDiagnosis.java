@@ -42,7 +42,9 @@ final class ClusterDiagnosis {
     UNREACHABLE,
     SYMPTOM,
     AVAILABILITY,
-    ADVICE
+    ADVICE,
+    /** Normal during a rolling upgrade, which must be able to wait until there is no finding. */
+    NOTE
   }
 
   private final Map<Rank, List<String>> findings = new EnumMap<>(Rank.class);
@@ -50,7 +52,7 @@ final class ClusterDiagnosis {
 
   private ClusterDiagnosis() {}
 
-  static List<String> of(Survey survey) {
+  static ClusterDiagnosis of(Survey survey) {
     ClusterDiagnosis diagnosis = new ClusterDiagnosis();
     List<GroupCondition> groups =
         survey.groups().values().stream()
@@ -64,7 +66,21 @@ final class ClusterDiagnosis {
     if (StatusTables.isPaused(survey)) {
       diagnosis.report(Rank.ADVICE, "autopilot is paused and repairs nothing: run admin resume");
     }
-    return diagnosis.findings.values().stream().flatMap(List::stream).distinct().toList();
+    return diagnosis;
+  }
+
+  /** Returns the problems, causes first. */
+  List<String> findings() {
+    return findings.entrySet().stream()
+        .filter(ranked -> ranked.getKey() != Rank.NOTE)
+        .flatMap(ranked -> ranked.getValue().stream())
+        .distinct()
+        .toList();
+  }
+
+  /** Returns the remarks that are no problem. */
+  List<String> notes() {
+    return findings.getOrDefault(Rank.NOTE, List.of());
   }
 
   private void report(Rank rank, String finding) {
@@ -192,7 +208,7 @@ final class ClusterDiagnosis {
         HostView::getCluster,
         "correct --nodes, or the address of a member");
     reportIfDifferent(
-        Rank.ADVICE,
+        Rank.NOTE,
         "the versions",
         hosts,
         HostView::getNode,
@@ -257,7 +273,7 @@ final class ClusterDiagnosis {
     long voters =
         best.getMembersList().stream().filter(member -> member.getRole().equals("VOTER")).count();
     reportIf(
-        Rank.ADVICE,
+        Rank.NOTE,
         best.hasDatabaseBytes()
             && voters >= METADATA_SNAPSHOT_VOTERS
             && best.getSettings().getFeatureLevel() < METADATA_SNAPSHOT_LEVEL,
@@ -296,6 +312,7 @@ final class ClusterDiagnosis {
     Function<Survey.Seen, String> node = seen -> seen.host().getNode();
     checkAvailability(id, group);
     Divergence.reportedIn(group).finding().ifPresent(finding -> report(Rank.CAUSE, finding));
+    checkVersionDifferences(id, all);
     all.forEach(seen -> checkReplica(group, seen));
     // A halt already explains why a node has no leader.
     if (group.haltedNodes().isEmpty()) {
@@ -310,7 +327,7 @@ final class ClusterDiagnosis {
         "the nodes were bootstrapped separately, and these are two groups that can "
             + "never merge, so stop one of them, or destroy the leftovers of a destroyed group");
     reportIfDifferent(
-        Rank.ADVICE,
+        Rank.NOTE,
         "the application levels of group " + id,
         all,
         node,
@@ -318,12 +335,28 @@ final class ClusterDiagnosis {
         "finish the upgrade");
     for (String setting : new TreeSet<>(best.getConfigMap().keySet())) {
       reportIfDifferent(
-          Rank.ADVICE,
+          Rank.NOTE,
           "the values of " + setting + " in group " + id,
           all,
           node,
           seen -> seen.group().getConfigOrDefault(setting, "none"),
           "use one value on all nodes unless the difference is intended");
+    }
+  }
+
+  /** Reports one pair of members, because all pairs of the two versions have the same cause. */
+  private void checkVersionDifferences(String group, List<Survey.Seen> all) {
+    for (Survey.Seen seen : all) {
+      var first = new TreeMap<>(seen.group().getVersionDifferencesMap()).firstEntry();
+      if (first != null) {
+        report(
+            Rank.CAUSE,
+            String.format(
+                "%s and %s of group %s run different versions of the service and differ in %s: stop"
+                    + " the upgrade, and read docs/operations/diverged.md#during-an-upgrade",
+                seen.host().getNode(), first.getKey(), group, first.getValue()));
+        return;
+      }
     }
   }
 

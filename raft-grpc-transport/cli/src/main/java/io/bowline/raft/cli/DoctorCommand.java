@@ -36,7 +36,7 @@ final class DoctorCommand implements Callable<Integer> {
   boolean comparesState;
 
   private final List<String> stateFindings = new ArrayList<>();
-  private final List<String> notes = new ArrayList<>();
+  private final List<String> stateNotes = new ArrayList<>();
 
   /** The nodes that each group's comparison covered, with a result or with a finding. */
   private final Map<String, List<String>> coveredNodes = new HashMap<>();
@@ -63,7 +63,7 @@ final class DoctorCommand implements Callable<Integer> {
               new StateComparison(admin, group, remote::printProgress).run();
           coveredNodes.put(id, answeringMembers(group));
           stateFindings.addAll(result.findings());
-          notes.addAll(result.notes());
+          stateNotes.addAll(result.notes());
         }
       }
     }
@@ -130,14 +130,16 @@ final class DoctorCommand implements Callable<Integer> {
     if (survey.hosts().isEmpty()) {
       return remote.printOutcome(AdminRequestRunner.noResponse(survey));
     }
+    ClusterDiagnosis diagnosis = ClusterDiagnosis.of(survey);
+    List<String> notes = Stream.concat(stateNotes.stream(), diagnosis.notes().stream()).toList();
     List<String> findings =
-        Stream.of(stateFindings, ClusterDiagnosis.of(survey), missedChecks(survey))
+        Stream.of(stateFindings, diagnosis.findings(), missedChecks(survey))
             .flatMap(List::stream)
             .distinct()
             .toList();
     if (remote.isJson()) {
       Map<String, List<String>> json = new TreeMap<>(Map.of("findings", findings));
-      if (comparesState) {
+      if (comparesState || !notes.isEmpty()) {
         json.put("notes", notes);
       }
       EscapingPrinter.println(new GsonBuilder().disableHtmlEscaping().create().toJson(json));

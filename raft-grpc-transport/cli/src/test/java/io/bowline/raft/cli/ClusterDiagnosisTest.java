@@ -39,6 +39,11 @@ class ClusterDiagnosisTest {
 
   /** Returns the findings after applying {@code change} to the leader's status. */
   private static List<String> findings(long clockAheadMillis, Consumer<HostView.Builder> change) {
+    return diagnose(clockAheadMillis, change).findings();
+  }
+
+  private static ClusterDiagnosis diagnose(
+      long clockAheadMillis, Consumer<HostView.Builder> change) {
     HostView.Builder leader = host("n1");
     change.accept(leader);
     return ClusterDiagnosis.of(
@@ -57,11 +62,38 @@ class ClusterDiagnosisTest {
     assertHostFinding(expected, host -> change.accept(host.getGroupsBuilder(0)));
   }
 
+  private static void assertOnlyNote(String expected, Consumer<HostView.Builder> change) {
+    ClusterDiagnosis diagnosis = diagnose(0, change);
+    assertThat(diagnosis.findings()).isEmpty();
+    assertThat(diagnosis.notes()).singleElement().asString().contains(expected);
+  }
+
   @Test
-  void advisesLevelThreeAndFreeSpaceForADatabase() {
-    assertGroupFinding(
+  void normalStatesOfARollingUpgradeAreOnlyNotes() {
+    assertOnlyNote("1.1 at feature level 0 on n1", host -> host.setVersion("1.1"));
+    assertOnlyNote("application levels", host -> host.getGroupsBuilder(0).setApplicationLevel(2));
+    assertOnlyNote(
+        "PT1S on n2 and n3, PT5S on n1",
+        host -> host.getGroupsBuilder(0).putConfig("electionTimeout", "PT5S"));
+    assertOnlyNote(
         "raise-feature-level 3",
-        group -> group.setDatabaseBytes(0).getSettingsBuilder().setFeatureLevel(2));
+        host ->
+            host.getGroupsBuilder(0).setDatabaseBytes(0).getSettingsBuilder().setFeatureLevel(2));
+  }
+
+  @Test
+  void differentRepliesOfTwoVersionsAreOneFindingButNoDivergence() {
+    assertGroupFinding(
+        "n1 and n2 of group g run different versions of the service and differ in the replies",
+        group ->
+            group
+                .setApplicationLevel(2)
+                .putVersionDifferences("n2", "the replies")
+                .putVersionDifferences("n3", "the replies"));
+  }
+
+  @Test
+  void advisesFreeSpaceForADatabase() {
     assertGroupFinding(
         "provide at least 20",
         group -> group.setDatabaseBytes(20L << 30).getSettingsBuilder().setFeatureLevel(3));
@@ -150,7 +182,7 @@ class ClusterDiagnosisTest {
       answers.add(new Survey.Answer(id + ":1", host.build(), "", 0));
     }
 
-    assertThat(ClusterDiagnosis.of(new Survey(answers)))
+    assertThat(ClusterDiagnosis.of(new Survey(answers)).findings())
         .singleElement()
         .asString()
         .startsWith("group g has halted on n1, n2, n3: apply failed");
@@ -188,7 +220,7 @@ class ClusterDiagnosisTest {
                 new Survey.Answer("b:1", host("n2").build(), "", 0),
                 new Survey.Answer("c:1", leftover.build(), "", 0)));
 
-    assertThat(ClusterDiagnosis.of(survey))
+    assertThat(ClusterDiagnosis.of(survey).findings())
         .noneMatch(finding -> finding.contains("recover") || finding.contains("admin replace"))
         .anyMatch(finding -> finding.startsWith("n3") && finding.contains("bootstrap ID old"));
   }
@@ -200,7 +232,6 @@ class ClusterDiagnosisTest {
         .asString()
         .contains("clock of n1 is 2.5 s behind");
     assertHostFinding("expires in 3.0 days", host -> host.setCertificateDays(3));
-    assertHostFinding("1.1 at feature level 0 on n1", host -> host.setVersion("1.1"));
     assertHostFinding("staging on n1", host -> host.setCluster("staging"));
   }
 
@@ -220,9 +251,6 @@ class ClusterDiagnosisTest {
     assertGroupFinding("no leader", GroupView.Builder::clearMayFail);
     assertGroupFinding("one more of its 3 voters", group -> group.setMayFail(0));
     assertGroupFinding("two groups", group -> group.setFounding("another"));
-    assertGroupFinding("application levels", group -> group.setApplicationLevel(2));
-    assertGroupFinding(
-        "PT1S on n2 and n3, PT5S on n1", group -> group.putConfig("electionTimeout", "PT5S"));
     assertGroupFinding("100.0 MiB free", group -> group.setUsableBytes(100 << 20));
     assertGroupFinding("has not applied 200000", group -> group.setCommitIndex(200_000));
     assertGroupFinding("is not serving (it is stuck)", group -> group.setTrouble("it is stuck"));
@@ -267,7 +295,7 @@ class ClusterDiagnosisTest {
       }
     }
     answers.add(new Survey.Answer("gateway:1", reached.build(), "", 0));
-    return ClusterDiagnosis.of(new Survey(answers));
+    return ClusterDiagnosis.of(new Survey(answers)).findings();
   }
 
   @Test

@@ -52,7 +52,7 @@ class DoctorTlsTest {
         GrpcAdmin admin = GrpcAdmin.of(OpenSslCa.tls(adminFiles))) {
       Survey survey = Survey.only(admin, List.of(node.host.address()), "", Duration.ofSeconds(30));
 
-      assertThat(ClusterDiagnosis.of(survey))
+      assertThat(ClusterDiagnosis.of(survey).findings())
           .singleElement()
           .asString()
           .contains("check its certificate chain");

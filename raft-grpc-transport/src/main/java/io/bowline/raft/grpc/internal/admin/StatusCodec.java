@@ -90,6 +90,9 @@ final class StatusCodec {
         .setCommitNanos(service.commitTime().toNanos())
         .setApplicationLevel(service.applicationLevel());
     service.divergedFrom().forEach((peer, what) -> view.putDivergedFrom(peer.value(), what));
+    service
+        .versionDifferences()
+        .forEach((peer, what) -> view.putVersionDifferences(peer.value(), what));
     service.autopilot().map(StatusCodec::toProto).ifPresent(view::setAutopilot);
     for (ServiceStatus.Failure failure : service.failures()) {
       view.addFailuresBuilder()
