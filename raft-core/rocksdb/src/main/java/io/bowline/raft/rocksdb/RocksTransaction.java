@@ -1,14 +1,15 @@
 package io.bowline.raft.rocksdb;
 
 import io.bowline.raft.CommittedBatch;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BinaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the tables for a command. Reads see the writes of this and all earlier commands.
@@ -16,12 +17,22 @@ import java.util.function.BinaryOperator;
  * together. If a command throws, none of them is.
  */
 public final class RocksTransaction extends RocksView {
+  /** Further signals are sent at once, because a needless signal only wakes a watch in vain. */
+  private static final int MAX_HELD_SIGNALS = 1_000;
+
   private final CommittedBatch<?, ?> batch;
   private final Map<String, TimerGaps> timerGaps;
 
-  // What the current command has done, which rollback() can still undo.
-  final Deque<Runnable> undoLog = new ArrayDeque<>();
-  private final List<String> signals = new ArrayList<>();
+  // What the current command has done, which rollback() can still undo. Every command pays for
+  // these, so they must grow only with the distinct keys that it writes.
+
+  /** Each key's entry in {@link #changes} before the command first wrote it, or null if none. */
+  private final Map<byte[], @Nullable Optional<byte[]>> overwritten = KeySpan.newMap();
+
+  /** Takes each removed timer out of the gap that it left. */
+  final List<Runnable> timerGapRepairs = new ArrayList<>();
+
+  private final Set<String> signals = new LinkedHashSet<>();
 
   RocksTransaction(
       Engine.Reader reader, CommittedBatch<?, ?> batch, Map<String, TimerGaps> timerGaps) {
@@ -67,27 +78,31 @@ public final class RocksTransaction extends RocksView {
   }
 
   private void write(byte[] key, Optional<byte[]> value) {
-    Optional<byte[]> previous = changes.put(key, value); // Null if the batch had not written it.
-    undoLog.push(() -> changes.compute(key, (same, written) -> previous));
+    Optional<byte[]> previous = changes.put(key, value);
+    if (previous == null || !overwritten.containsKey(key)) {
+      overwritten.put(key, previous);
+    }
   }
 
   /**
    * Undoes the writes, timer changes and signals of the current command so far, for example before
    * it replies with an error. In a {@link RocksService}, the timers that fired before the command
    * stay fired, and a timer's handler undoes only its own changes. Later writes are kept. Do not
-   * continue a scan that began before this call.
+   * continue a scan that began before this call. Only the first 1,000 distinct signals are undone.
    */
   public void rollback() {
     requireUsable();
     signals.clear();
-    while (!undoLog.isEmpty()) {
-      undoLog.pop().run();
-    }
+    overwritten.forEach((key, previous) -> changes.compute(key, (same, written) -> previous));
+    overwritten.clear();
+    timerGapRepairs.forEach(Runnable::run);
+    timerGapRepairs.clear();
   }
 
   /** Ends a command or a timer: sends its signals, and puts its writes beyond a rollback. */
   void keepChanges() {
-    undoLog.clear();
+    overwritten.clear();
+    timerGapRepairs.clear();
     signals.forEach(batch::signal);
     signals.clear();
   }
@@ -95,7 +110,12 @@ public final class RocksTransaction extends RocksView {
   /** Wakes the watches whose topic is a prefix of the key; see {@link CommittedBatch#signal}. */
   public void signal(String key) {
     requireUsable();
-    signals.add(Objects.requireNonNull(key, "the key of a signal is null"));
+    Objects.requireNonNull(key, "the key of a signal is null");
+    if (signals.size() < MAX_HELD_SIGNALS) {
+      signals.add(key);
+    } else {
+      batch.signal(key);
+    }
   }
 
   /** Returns the command's {@linkplain CommittedBatch#index log index}. */

@@ -163,7 +163,7 @@ public final class TimerTable<K> {
     TimerGaps gaps = tx.timerGaps(name);
     tx.delete(queue, slot);
     gaps.add(slot, slot.next());
-    tx.undoLog.push(() -> gaps.onTimerAdded(slot));
+    tx.timerGapRepairs.add(() -> gaps.onTimerAdded(slot));
   }
 
   /** Marks the first timer, which is not before {@code start}. Scans only between the gaps. */
