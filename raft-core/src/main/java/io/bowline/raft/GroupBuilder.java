@@ -682,7 +682,7 @@ public final class GroupBuilder<C, R> {
         new StateMachineAdapter<>(
             Objects.requireNonNull(stateMachine),
             Objects.requireNonNull(commands),
-            Objects.requireNonNull(replies),
+            Objects.requireNonNull(replies).forStorage(),
             Objects.requireNonNull(typedQueries));
     ListenerAdapter events = new ListenerAdapter(listener, environment);
     boolean usesSharedLog = SharedLog.isShared(storage);

@@ -311,7 +311,7 @@ public final class RaftClientBuilder<C, R> {
     ClientEnvironment effective = given == null ? SharedClientThreads.acquire() : given;
     return new RaftClient<>(
         (Codec<C>) (commands == null ? Command.codec(List.of()) : commands),
-        (Codec<R>) (replies == null ? Reply.codec(List.of()) : replies),
+        (Codec<R>) (replies == null ? Reply.codec(List.of()) : replies.forStorage()),
         limits(),
         requireNonNull(transport),
         effective,

@@ -20,6 +20,18 @@ public interface Codec<T> {
    */
   T decode(ByteBuffer bytes);
 
+  /**
+   * Returns the codec for bytes that the service itself encoded: table values and replies. A limit
+   * that protects the group from a bad request would make such a value unreadable after it was
+   * committed, so the result should lift those limits. It must encode like this codec, and decode
+   * alike whatever this codec can decode. A codec that wraps another should forward this call.
+   *
+   * @return this codec, by default
+   */
+  default Codec<T> forStorage() {
+    return this;
+  }
+
   /** Creates a codec from two deterministic, thread-safe functions. */
   static <T> Codec<T> of(
       Function<? super T, byte[]> encoder, Function<ByteBuffer, ? extends T> decoder) {

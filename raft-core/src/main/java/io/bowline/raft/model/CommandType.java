@@ -14,7 +14,7 @@ import java.util.function.Function;
  *
  * <pre>{@code
  * static final CommandType<Deposit, Long> DEPOSIT =
- *     CommandType.of("deposit", JacksonCodec.of(Deposit.class), Codec.int64());
+ *     CommandType.of("deposit", JacksonCodec.stable(Deposit.class), Codec.int64());
  *
  * long balance = client.submitAndWait(DEPOSIT, new Deposit("ada", 5)).orElseThrow();
  * }</pre>
@@ -64,7 +64,7 @@ public final class CommandType<Q, A> {
     return new CommandType<>(
         name,
         NameHeader.COMMAND.prefix(name, requests, problem),
-        NameHeader.COMMAND_REPLY.prefix(name, replies, problem),
+        NameHeader.COMMAND_REPLY.prefix(name, replies.forStorage(), problem),
         1);
   }
 

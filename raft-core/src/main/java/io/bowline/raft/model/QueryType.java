@@ -146,7 +146,8 @@ public final class QueryType<Q, A> {
     return new QueryType<>(
         name,
         NameHeader.QUERY.prefix(name, requireNonNull(requests, "requests"), problem),
-        NameHeader.QUERY_REPLY.prefix(name, requireNonNull(replies, "replies"), problem),
+        NameHeader.QUERY_REPLY.prefix(
+            name, requireNonNull(replies, "replies").forStorage(), problem),
         null);
   }
 

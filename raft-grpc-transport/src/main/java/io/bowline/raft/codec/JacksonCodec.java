@@ -23,11 +23,11 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes commands, replies and snapshots as JSON. Requires {@code
+ * Encodes commands, replies, table values and snapshots as JSON. Requires {@code
  * com.fasterxml.jackson.core:jackson-databind} 2.16 or a later 2.x. Thread-safe.
  *
  * <pre>{@code
- * Codec<Deposit> commands = JacksonCodec.of(Deposit.class).withStableDecoding();
+ * Codec<Deposit> commands = JacksonCodec.stable(Deposit.class);
  * }</pre>
  *
  * <p>Every replica must encode a reply to the same bytes. In commands and replies, the default
@@ -59,7 +59,17 @@ public final class JacksonCodec<T> implements Codec<T> {
                 .build());
   }
 
+  /** Holds the mapper of {@link #stable(Class)}, whose output must never change either. */
+  private static final class Stable {
+    static final ObjectMapper MAPPER =
+        JsonMappers.forStableEncoding(JsonMappers.forStableDecoding(DEFAULT_MAPPER));
+  }
+
   private final ObjectMapper mapper;
+
+  /** The mapper of {@link #reader}, which an option may have derived from {@link #mapper}. */
+  private final ObjectMapper readingMapper;
+
   private final ObjectReader reader;
   private final ObjectWriter writer;
   private final SnapshotChecker checker;
@@ -73,21 +83,49 @@ public final class JacksonCodec<T> implements Codec<T> {
   /** Created on first use, because most codecs never see a snapshot. A race only repeats work. */
   private volatile @Nullable ObjectMapper snapshotMapper;
 
+  /** Created when {@link #reader} first refuses a stored value. A race only repeats work. */
+  private volatile @Nullable ObjectReader lenientReader;
+
   private JacksonCodec(ObjectMapper mapper, JavaType type) {
-    this(mapper, readerFor(mapper, type), writerFor(mapper, type), new SnapshotChecker(false));
+    this(mapper, mapper, type, writerFor(mapper, type), new SnapshotChecker(false));
   }
 
   private JacksonCodec(
-      ObjectMapper mapper, ObjectReader reader, ObjectWriter writer, SnapshotChecker checker) {
+      ObjectMapper mapper,
+      ObjectMapper readingMapper,
+      JavaType type,
+      ObjectWriter writer,
+      SnapshotChecker checker) {
     this.mapper = mapper;
-    this.reader = reader;
+    this.readingMapper = readingMapper;
+    this.reader = readerFor(readingMapper, type);
     this.writer = writer;
     this.checker = checker;
     this.decodesCharacters =
         !reader.getFactory().isEnabled(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
   }
 
-  /** Returns a codec for a class or record. */
+  /**
+   * Returns the codec to use for a new command, reply or table. It {@linkplain #withStableDecoding
+   * decodes alike} in every JVM, and writes floating-point numbers alike on every JDK. It omits
+   * properties that are null, and those that Jackson derives from a record's methods, such as
+   * {@code isEmpty()}. A later version can therefore add a field of a boxed or other reference
+   * type, and earlier versions can read the value until that field is set.
+   *
+   * <p>An existing table or reply must keep its codec, because this one may write other bytes, and
+   * the replicas would differ during the upgrade. Annotate its new fields with
+   * {@code @JsonInclude(NON_NULL)} instead.
+   */
+  public static <T> JacksonCodec<T> stable(Class<T> type) {
+    return of(type, Stable.MAPPER);
+  }
+
+  /** Like {@link #stable(Class)}, for a generic type. */
+  public static <T> JacksonCodec<T> stable(TypeReference<T> type) {
+    return of(type, Stable.MAPPER);
+  }
+
+  /** Returns a codec for a class or record. For a new type, prefer {@link #stable(Class)}. */
   public static <T> JacksonCodec<T> of(Class<T> type) {
     return of(type, DEFAULT_MAPPER);
   }
@@ -108,7 +146,7 @@ public final class JacksonCodec<T> implements Codec<T> {
   }
 
   /**
-   * Returns a codec that decodes a command alike in every JVM. Use it for all new services.
+   * Returns a codec that decodes a command alike in every JVM, as {@link #stable(Class)} does.
    *
    * <p>Without this option, a {@code Set} is decoded as a {@code HashSet}, whose order can differ
    * between replicas, and a map with thousands of similar keys can be refused by only some of them.
@@ -122,7 +160,7 @@ public final class JacksonCodec<T> implements Codec<T> {
    */
   public JacksonCodec<T> withStableDecoding() {
     ObjectMapper stable = JsonMappers.forStableDecoding(mapper);
-    return new JacksonCodec<>(mapper, readerFor(stable, reader.getValueType()), writer, checker);
+    return new JacksonCodec<>(mapper, stable, reader.getValueType(), writer, checker);
   }
 
   /**
@@ -139,7 +177,8 @@ public final class JacksonCodec<T> implements Codec<T> {
   public JacksonCodec<T> omittingNulls() {
     return new JacksonCodec<>(
         mapper,
-        reader,
+        readingMapper,
+        reader.getValueType(),
         writerFor(JsonMappers.omittingNulls(mapper), reader.getValueType()),
         checker);
   }
@@ -152,7 +191,8 @@ public final class JacksonCodec<T> implements Codec<T> {
    * @return a new codec
    */
   public JacksonCodec<T> withStrictSnapshots() {
-    return new JacksonCodec<>(mapper, reader, writer, new SnapshotChecker(true));
+    return new JacksonCodec<>(
+        mapper, readingMapper, reader.getValueType(), writer, new SnapshotChecker(true));
   }
 
   @Override
@@ -176,6 +216,42 @@ public final class JacksonCodec<T> implements Codec<T> {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /**
+   * Returns a codec with the same encoding that also reads numbers, strings and map keys of any
+   * length and content, and skips a record's computed properties. Unknown properties still fail,
+   * because an old version would otherwise erase a new field when it rewrites the value.
+   */
+  @Override
+  public Codec<T> forStorage() {
+    return Codec.of(this::encode, this::decodeStored);
+  }
+
+  private T decodeStored(ByteBuffer bytes) {
+    try {
+      // Earlier releases use only this reader, and replicas must agree on all that it accepts.
+      return decode(bytes.duplicate());
+    } catch (UncheckedIOException refused) {
+      try {
+        return requireValue(lenientReader().readValue(new ByteBufferBackedInputStream(bytes)));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private ObjectReader lenientReader() {
+    ObjectReader result = lenientReader;
+    if (result == null) {
+      try {
+        result = readerFor(JsonMappers.forOwnOutput(readingMapper), reader.getValueType());
+      } catch (IllegalStateException factoryCannotBeCopied) {
+        result = reader;
+      }
+      lenientReader = result;
+    }
+    return result;
   }
 
   /**

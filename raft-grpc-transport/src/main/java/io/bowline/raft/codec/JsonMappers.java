@@ -3,18 +3,26 @@ package io.bowline.raft.codec;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamWriteFeature;
+import com.fasterxml.jackson.core.io.NumberOutput;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationConfig;
+import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -24,7 +32,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Derives the mappers for snapshots and for a codec's options from a codec's mapper.
+ * Derives the mappers for stored data and for a codec's options from a codec's mapper.
  *
  * <p>The codec's own mapper is never changed, because replicas of all releases must encode and
  * decode commands alike. The derived mappers add nothing to the JSON, so that an older release can
@@ -34,13 +42,8 @@ final class JsonMappers {
   private JsonMappers() {}
 
   /** Returns a copy whose results depend only on the JSON, and not on the JVM that reads it. */
-  @SuppressWarnings("deprecation") // A factory of another format than JSON may have no builder.
   static ObjectMapper forStableDecoding(ObjectMapper mapper) {
-    // Unlike copy(), the copy constructor accepts every subclass of ObjectMapper.
-    ObjectMapper copy = new ObjectMapper(mapper) {};
-    // Jackson's table of field names refuses ordinary map keys if their hashes collide. Whether
-    // they do depends on a random seed and on the documents that were read before.
-    copy.getFactory().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
+    ObjectMapper copy = withoutNameTable(mapper);
     if (!choosesSetImplementation(mapper)) {
       copy.registerModule(
           new SimpleModule("bowline-ordered-sets")
@@ -58,27 +61,66 @@ final class JsonMappers {
 
   /** Returns a copy for stable decoding that also reads as much of its own output as possible. */
   static ObjectMapper forSnapshots(ObjectMapper mapper) {
-    ObjectMapper copy;
     try {
-      copy = forStableDecoding(mapper);
+      return forOwnOutput(forStableDecoding(mapper)).registerModule(computedPropertyOmitter());
     } catch (IllegalStateException factoryCannotBeCopied) {
       // Existing snapshots must still restore, and new ones are verified with any mapper.
       return mapper;
     }
-    // Jackson applies these limits only when it reads.
+  }
+
+  /**
+   * Returns a copy that reads as much of the mapper's output as possible, into the same classes.
+   *
+   * @throws IllegalStateException if the mapper's factory cannot be copied
+   */
+  static ObjectMapper forOwnOutput(ObjectMapper mapper) {
+    ObjectMapper copy = withoutNameTable(mapper);
+    // Jackson applies these limits only when it reads. A new builder has none on the document.
     JsonFactory factory = copy.getFactory();
     factory.setStreamReadConstraints(
-        factory
-            .streamReadConstraints()
-            .rebuild()
+        StreamReadConstraints.builder()
             .maxNameLength(Integer.MAX_VALUE)
             .maxStringLength(Integer.MAX_VALUE)
             .maxNumberLength(Integer.MAX_VALUE)
+            .maxNestingDepth(
+                Math.max(
+                    factory.streamReadConstraints().getMaxNestingDepth(),
+                    factory.streamWriteConstraints().getMaxNestingDepth()))
             .build());
     return copy.registerModule(
-        new SimpleModule("bowline-record-components")
-            .setSerializerModifier(new ComputedPropertyOmitter())
+        new SimpleModule("bowline-skip-computed-properties")
             .setDeserializerModifier(new ComputedPropertySkipper(copy.getSerializationConfig())));
+  }
+
+  /** Returns a copy that writes only a value's own data, and writes it alike on every JDK. */
+  static ObjectMapper forStableEncoding(ObjectMapper mapper) {
+    ObjectMapper copy = omittingNulls(mapper);
+    // The digits of Double.toString and Float.toString changed in JDK 19.
+    copy.enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER.mappedFeature());
+    // Sort by name alone. The order of a constructor's properties depends on Jackson's version.
+    copy.setConfig(
+        copy.getSerializationConfig().without(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST));
+    return copy.registerModule(computedPropertyOmitter())
+        .registerModule(
+            new SimpleModule("bowline-floating-point-keys")
+                .addKeySerializer(Double.class, new FloatingPointKeyWriter())
+                .addKeySerializer(Float.class, new FloatingPointKeyWriter()));
+  }
+
+  @SuppressWarnings("deprecation") // A factory of another format than JSON may have no builder.
+  private static ObjectMapper withoutNameTable(ObjectMapper mapper) {
+    // Unlike copy(), the copy constructor accepts every subclass of ObjectMapper.
+    ObjectMapper copy = new ObjectMapper(mapper) {};
+    // Jackson's table of field names refuses ordinary map keys if their hashes collide. Whether
+    // they do depends on a random seed and on the documents that were read before.
+    copy.getFactory().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
+    return copy;
+  }
+
+  private static SimpleModule computedPropertyOmitter() {
+    return new SimpleModule("bowline-omit-computed-properties")
+        .setSerializerModifier(new ComputedPropertyOmitter());
   }
 
   private static boolean choosesSetImplementation(ObjectMapper mapper) {
@@ -108,6 +150,18 @@ final class JsonMappers {
         .toList();
   }
 
+  /** Writes a map's key with the digits that Jackson's own algorithm gives a value. */
+  private static final class FloatingPointKeyWriter extends JsonSerializer<Number> {
+    @Override
+    public void serialize(Number key, JsonGenerator out, SerializerProvider unused)
+        throws IOException {
+      out.writeFieldName(
+          key instanceof Float
+              ? NumberOutput.toString(key.floatValue(), true)
+              : NumberOutput.toString(key.doubleValue(), true));
+    }
+  }
+
   /** Omits computed properties, unless an annotation asks for them. */
   private static final class ComputedPropertyOmitter extends BeanSerializerModifier {
     private static final long serialVersionUID = 1;
@@ -127,7 +181,7 @@ final class JsonMappers {
     }
   }
 
-  /** Skips computed properties, which the snapshots of older releases contain. */
+  /** Skips computed properties, which tables and the snapshots of older releases contain. */
   private static final class ComputedPropertySkipper extends BeanDeserializerModifier {
     private static final long serialVersionUID = 1;
 

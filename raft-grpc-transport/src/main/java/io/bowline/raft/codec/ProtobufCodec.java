@@ -17,14 +17,14 @@ import java.util.Objects;
  * Encodes protobuf messages. Thread-safe.
  *
  * <p>{@link #encode} writes map fields in key order, because every replica must encode a reply to
- * the same bytes, and {@link #decode} accepts 100 levels of nesting. For snapshots, use {@link
- * #snapshotOf} and {@link #read} instead.
+ * the same bytes. {@link #decode} accepts 100 levels of nesting, and tables and replies may have
+ * 1,000. For snapshots, use {@link #snapshotOf} and {@link #read} instead.
  *
  * @param <T> the generated message class
  */
 public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
   /** Bounds the stack that the recursive parser needs. */
-  private static final int MAX_SNAPSHOT_DEPTH = 1000;
+  private static final int MAX_STORED_DEPTH = 1000;
 
   private final Parser<T> parser;
   private final SnapshotChecker checker;
@@ -72,6 +72,19 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
     }
   }
 
+  @Override
+  public Codec<T> forStorage() {
+    return Codec.of(
+        this::encode,
+        bytes -> {
+          try {
+            return readStored(CodedInputStream.newInstance(bytes));
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+  }
+
   /**
    * Returns a snapshot of a message, for {@code Snapshottable.snapshot}. Map fields keep their
    * iteration order.
@@ -101,8 +114,11 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
    * @throws IOException if the stream fails, or does not hold a valid message
    */
   public T read(InputStream in) throws IOException {
-    CodedInputStream coded = CodedInputStream.newInstance(in);
-    coded.setRecursionLimit(MAX_SNAPSHOT_DEPTH);
+    return readStored(CodedInputStream.newInstance(in));
+  }
+
+  private T readStored(CodedInputStream coded) throws IOException {
+    coded.setRecursionLimit(MAX_STORED_DEPTH);
     try {
       T state = parser.parseFrom(coded);
       coded.checkLastTagWas(0);

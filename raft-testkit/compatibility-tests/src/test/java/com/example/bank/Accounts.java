@@ -18,7 +18,7 @@ class Accounts {
   }
 
   static final CommandType<Deposit, Long> DEPOSIT =
-      CommandType.of("deposit", JacksonCodec.of(Deposit.class).withStableDecoding(), Codec.int64());
+      CommandType.of("deposit", JacksonCodec.stable(Deposit.class), Codec.int64());
   static final QueryType<String, Long> GET = QueryType.of("get", Codec.utf8(), Codec.int64());
   static final QueryType<String, Long> SUM = QueryType.of("sum", Codec.utf8(), Codec.int64());
   static final Table<String, Long> CENTS = Table.of("cents", KeyCodec.utf8(), Codec.int64());

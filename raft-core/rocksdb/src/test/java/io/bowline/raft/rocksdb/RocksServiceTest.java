@@ -16,11 +16,14 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import io.bowline.raft.testkit.SimulatedService;
+import java.lang.ref.WeakReference;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class RocksServiceTest {
@@ -145,6 +148,72 @@ class RocksServiceTest {
             Map.entry("same batch", "old"),
             Map.entry("stored", "old"));
     assertThat(signals).containsExactly("a1", "after", "a3");
+  }
+
+  @Test
+  void commandThatRewritesAKeyDoesNotRetainItsEarlierValues() throws Exception {
+    List<WeakReference<byte[]>> written = new ArrayList<>();
+    Codec<Long> tracked =
+        Codec.of(
+            number -> {
+              byte[] value = Codec.int64().encode(number);
+              written.add(new WeakReference<>(value));
+              return value;
+            },
+            ByteBuffer::getLong);
+    Table<String, Long> counts = Table.of("counts", KeyCodec.utf8(), tracked);
+
+    run(
+        service.inMemory(),
+        0,
+        tx -> {
+          LongStream.range(0, 100).forEach(count -> tx.put(counts, "key", count));
+          System.gc();
+          assertThat(written.stream().filter(value -> !value.refersTo(null)).count()).isOne();
+        });
+  }
+
+  @Test
+  void commandHoldsBackABoundedNumberOfDistinctSignals() throws Exception {
+    run(
+        service.inMemory(),
+        0,
+        tx -> {
+          LongStream.range(0, 10_000).forEach(any -> tx.signal("same"));
+          assertThat(signals).isEmpty();
+          LongStream.range(0, 10_000).forEach(key -> tx.signal("key" + key));
+          assertThat(signals.size()).isGreaterThan(5_000);
+        });
+
+    assertThat(signals.size()).isEqualTo(10_001);
+  }
+
+  @Test
+  void tableUsesTheCodecsVariantForStorage() throws Exception {
+    Codec<String> strict =
+        new Codec<>() {
+          @Override
+          public byte[] encode(String value) {
+            return Codec.utf8().encode(value);
+          }
+
+          @Override
+          public String decode(ByteBuffer bytes) {
+            throw new IllegalArgumentException("over the limit for requests");
+          }
+
+          @Override
+          public Codec<String> forStorage() {
+            return Codec.utf8();
+          }
+        };
+    Table<Long, String> texts = Table.of("texts", KeyCodec.int64(), strict);
+
+    run(
+        service.inMemory(),
+        0,
+        tx -> tx.put(texts, 1L, "long"),
+        tx -> assertThat(tx.get(texts, 1L)).hasValue("long"));
   }
 
   @Test

@@ -27,11 +27,11 @@ final class Bookings {
   record Feed(long revision, List<String> events) {}
 
   static final CommandType<Claim, Boolean> HOLD =
-      CommandType.of("hold", JacksonCodec.of(Claim.class), JacksonCodec.of(Boolean.class));
+      CommandType.of("hold", JacksonCodec.stable(Claim.class), JacksonCodec.stable(Boolean.class));
   static final CommandType<Claim, Boolean> BOOK =
-      CommandType.of("book", JacksonCodec.of(Claim.class), JacksonCodec.of(Boolean.class));
+      CommandType.of("book", JacksonCodec.stable(Claim.class), JacksonCodec.stable(Boolean.class));
   static final QueryType<Long, Feed> FEED =
-      QueryType.of("feed", Codec.int64(), JacksonCodec.of(Feed.class))
+      QueryType.of("feed", Codec.int64(), JacksonCodec.stable(Feed.class))
           .waitingOn(seen -> "feed", (seen, feed) -> feed.revision() > seen);
 
   static final Table<String, String> GUESTS = Table.of("guests", KeyCodec.utf8(), Codec.utf8());
