@@ -6,6 +6,7 @@ import io.bowline.raft.host.autopilot.Autopilot;
 import io.bowline.raft.host.autopilot.HostList;
 import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessage.Reply;
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.FoundingStatus;
 import io.bowline.raft.model.GroupId;
@@ -142,7 +143,7 @@ public final class GroupAdmin {
   }
 
   private static boolean allSucceeded(Map<NodeId, CompletableFuture<Reply>> completed) {
-    return completed.values().stream().allMatch(reply -> reply.join().problem().isEmpty());
+    return completed.values().stream().allMatch(reply -> reply.join().result().isDone());
   }
 
   /**
@@ -156,9 +157,9 @@ public final class GroupAdmin {
     for (CompletableFuture<Reply> check : checks.values()) {
       var unused =
           check.thenAccept(
-              result -> {
-                if (!result.problem().isEmpty() && environment.nanoTime() - deadline < 0) {
-                  checks.values().forEach(other -> other.complete(new Reply(0, "")));
+              reply -> {
+                if (!reply.result().isDone() && environment.nanoTime() - deadline < 0) {
+                  checks.values().forEach(other -> other.complete(new Reply(0, HostResult.DONE)));
                 }
               });
     }
@@ -215,14 +216,15 @@ public final class GroupAdmin {
     return CompletableFuture.completedFuture(
         new Reply(
             reply.requestId(),
-            "the host's replica of group '"
-                + group
-                + "' has bootstrap ID "
-                + theirs
-                + ", but the caller's has "
-                + ours
-                + ". Destroy the replica that is left over from a destroyed group, and repeat the"
-                + " request"));
+            HostResult.failed(
+                "the host's replica of group '"
+                    + group
+                    + "' has bootstrap ID "
+                    + theirs
+                    + ", but the caller's has "
+                    + ours
+                    + ". Destroy the replica that is left over from a destroyed group, and repeat the"
+                    + " request")));
   }
 
   /**
@@ -256,8 +258,8 @@ public final class GroupAdmin {
 
   private CompletableFuture<GroupsOutcome<NodeId>> outcome(
       Map<NodeId, CompletableFuture<Reply>> replies) {
-    Map<NodeId, CompletableFuture<String>> problems = new TreeMap<>();
-    replies.forEach((host, reply) -> problems.put(host, reply.thenApply(Reply::problem)));
-    return GroupsOutcome.of(problems, HostCallbacks.executor(environment));
+    Map<NodeId, CompletableFuture<HostResult>> results = new TreeMap<>();
+    replies.forEach((host, reply) -> results.put(host, reply.thenApply(Reply::result)));
+    return GroupsOutcome.of(results, HostCallbacks.executor(environment));
   }
 }

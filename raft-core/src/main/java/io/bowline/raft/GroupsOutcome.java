@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.host.common.HostResult;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,15 +24,32 @@ public record GroupsOutcome<K>(Map<K, String> problems) {
     return problems.isEmpty();
   }
 
-  /** Combines the individual results. Each is an error message, or an empty string for success. */
+  /**
+   * Returns whether a host is known to have changed nothing, because it refused to destroy its
+   * replica or found the request stale. After any other problem, the operation may have taken
+   * effect.
+   *
+   * @param key the host ID
+   * @return false if the operation succeeded there, or may have
+   */
+  public boolean isRefused(K key) {
+    HostResult.Status status = HostResult.parse(problems.getOrDefault(key, "")).status();
+    return status == HostResult.Status.REFUSED || status == HostResult.Status.STALE;
+  }
+
+  /** Combines the individual results. */
   static <K extends Comparable<K>> CompletableFuture<GroupsOutcome<K>> of(
-      Map<K, CompletableFuture<String>> all, Executor callbacks) {
+      Map<K, CompletableFuture<HostResult>> all, Executor callbacks) {
     return CompletableFuture.allOf(all.values().toArray(new CompletableFuture<?>[0]))
         .thenApplyAsync(
             ended -> {
               Map<K, String> problems = new TreeMap<>();
-              all.forEach((key, problem) -> problems.put(key, problem.join()));
-              problems.values().removeIf(String::isEmpty);
+              all.forEach(
+                  (key, result) -> {
+                    if (!result.join().isDone()) {
+                      problems.put(key, result.join().text());
+                    }
+                  });
               return new GroupsOutcome<>(Collections.unmodifiableMap(problems));
             },
             callbacks);

@@ -109,7 +109,11 @@ final class GoldenDataWriter {
       GoldenDataHost.read(node);
       FoundingId id = requireNonNull(node.status().join().founding().founding());
       assertThat(
-              directory.replicas.destroy(destroyed, id, node.status().join().incarnation()).join())
+              directory
+                  .replicas
+                  .destroy(destroyed, id, node.status().join().incarnation())
+                  .join()
+                  .text())
           .isEmpty();
     }
     try (GoldenDataHost n1 = new GoldenDataHost(network, "n1")) {
@@ -166,7 +170,7 @@ final class GoldenDataWriter {
               .resume();
       NodeStatus status = node.status().join();
       FoundingId id = requireNonNull(status.founding().founding());
-      assertThat(directory.replicas.destroy(JOINED_GROUP, id, status.incarnation()).join())
+      assertThat(directory.replicas.destroy(JOINED_GROUP, id, status.incarnation()).join().text())
           .contains("the cleanup is interrupted");
     }
   }

@@ -2,6 +2,7 @@ package io.bowline.raft.host;
 
 import io.bowline.raft.host.autopilot.Autopilot;
 import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -37,7 +38,7 @@ final class GroupLocator {
 
   /** Ends the retries of a question. */
   private static final HostMessage.Reply NO_LONGER_NEEDED =
-      new HostMessage.Reply(0, "the lookup has ended");
+      new HostMessage.Reply(0, HostResult.failed("the lookup has ended"));
 
   private final NodeEnvironment environment;
   private final ReplicaRequestSender requests;
@@ -119,7 +120,7 @@ final class GroupLocator {
     }
 
     private void onAnswer(NodeId host, HostMessage.Reply answer) {
-      if (answer.problem().isEmpty()) {
+      if (answer.result().isDone()) {
         finish(Optional.ofNullable(hosts.get(host)));
       }
     }

@@ -1,5 +1,6 @@
 package io.bowline.raft.host;
 
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.GroupId;
@@ -41,9 +42,9 @@ public final class PacedGroupOpener {
   private final NodeEnvironment environment;
   private final Transport transport;
   private final OpenGroups openGroups;
-  private final Function<GroupId, CompletableFuture<String>> opening;
+  private final Function<GroupId, CompletableFuture<HostResult>> opening;
   private final IntConsumer progress;
-  private final Map<GroupId, CompletableFuture<String>> problems = new TreeMap<>();
+  private final Map<GroupId, CompletableFuture<HostResult>> results = new TreeMap<>();
   private final AtomicInteger finished = new AtomicInteger();
 
   // Guarded by this.
@@ -53,17 +54,14 @@ public final class PacedGroupOpener {
   /** The start times of the opens that count towards the concurrency limit. */
   private final Map<GroupId, Long> startedAt = new TreeMap<>();
 
-  /**
-   * Creates an opener. The {@code opening} function opens one group, and its result is an error
-   * message, or an empty string on success.
-   */
+  /** Creates an opener. The {@code opening} function opens one group. */
   public PacedGroupOpener(
       NodeId self,
       NodeEnvironment environment,
       Transport transport,
       OpenGroups openGroups,
       Collection<GroupId> groups,
-      Function<GroupId, CompletableFuture<String>> opening,
+      Function<GroupId, CompletableFuture<HostResult>> opening,
       IntConsumer progress) {
     this.self = self;
     this.environment = environment;
@@ -74,19 +72,19 @@ public final class PacedGroupOpener {
     this.elections =
         new StartupElectionTracker(this::hasLeader, this::reachesQuorum, environment.nanoTime());
     this.waiting = new ArrayDeque<>(groups);
-    groups.forEach(group -> problems.put(group, new CompletableFuture<>()));
+    groups.forEach(group -> results.put(group, new CompletableFuture<>()));
   }
 
   /** Starts opening the groups, and returns the future result of each. */
-  public Map<GroupId, CompletableFuture<String>> start() {
+  public Map<GroupId, CompletableFuture<HostResult>> start() {
     tick();
-    return problems;
+    return results;
   }
 
   private synchronized void tick() {
     long now = environment.nanoTime();
     int electing = elections.countLeaderless(now);
-    startedAt.keySet().removeIf(group -> Objects.requireNonNull(problems.get(group)).isDone());
+    startedAt.keySet().removeIf(group -> Objects.requireNonNull(results.get(group)).isDone());
     startedAt.values().removeIf(start -> now - start >= SLOW_OPEN_NANOS);
     while (!waiting.isEmpty()
         && startedAt.size() < MAX_CONCURRENT_OPENS
@@ -95,7 +93,7 @@ public final class PacedGroupOpener {
       startedAt.put(group, now);
       electing++;
       elections.add(group, now);
-      var unused = opening.apply(group).thenAccept(problem -> onFinished(group, problem));
+      var unused = opening.apply(group).thenAccept(result -> onFinished(group, result));
     }
     if (!waiting.isEmpty()) {
       Runnable unused = environment.schedule(now + POLL_INTERVAL_NANOS, this::tick);
@@ -134,11 +132,11 @@ public final class PacedGroupOpener {
     }
   }
 
-  private void onFinished(GroupId group, String problem) {
+  private void onFinished(GroupId group, HostResult result) {
     try {
       progress.accept(finished.incrementAndGet());
     } finally {
-      Objects.requireNonNull(problems.get(group)).complete(problem);
+      Objects.requireNonNull(results.get(group)).complete(result);
     }
   }
 
@@ -148,7 +146,9 @@ public final class PacedGroupOpener {
    */
   public synchronized void stop() {
     waiting.forEach(
-        group -> Objects.requireNonNull(problems.get(group)).complete("the host was closed"));
+        group ->
+            Objects.requireNonNull(results.get(group))
+                .complete(HostResult.failed("the host was closed")));
     waiting.clear();
   }
 }

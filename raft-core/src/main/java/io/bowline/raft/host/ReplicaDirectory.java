@@ -2,6 +2,7 @@ package io.bowline.raft.host;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.common.HostException;
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.logging.GuardedLogger;
@@ -39,16 +40,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Opens, creates and destroys the replicas of one host directory. The operations run on the
- * lifecycle stage. Each returns a future with an error message, which is empty on success.
+ * lifecycle stage.
  *
  * <p>Thread-safe.
  */
 public final class ReplicaDirectory {
-  /**
-   * Starts the answer to a destroy request that changed nothing; see {@code GroupAdmin.destroy}.
-   */
-  static final String DESTROY_REFUSED = "refused: ";
-
   /**
    * Opens replicas in this directory as the application's {@code GroupFactory} describes them. The
    * calls block. With {@code quiet}, a replica logs its start at DEBUG.
@@ -67,7 +63,7 @@ public final class ReplicaDirectory {
 
   /** A blocking operation that opens or destroys a replica. */
   private interface ReplicaOperation {
-    void run() throws Exception;
+    HostResult run() throws Exception;
   }
 
   private static final int MAX_FULLY_LOGGED_STARTS = 8;
@@ -137,8 +133,8 @@ public final class ReplicaDirectory {
   }
 
   /** Opens the stored groups that are not open yet, and returns the result for each. */
-  public Map<GroupId, CompletableFuture<String>> resumeAll(IntConsumer progress) {
-    Map<GroupId, CompletableFuture<String>> all =
+  public Map<GroupId, CompletableFuture<HostResult>> resumeAll(IntConsumer progress) {
+    Map<GroupId, CompletableFuture<HostResult>> all =
         openPaced(groups(), application::resume, progress);
     var unused =
         CompletableFuture.allOf(all.values().toArray(new CompletableFuture<?>[0]))
@@ -154,7 +150,7 @@ public final class ReplicaDirectory {
   /**
    * Like {@link #resumeAll}, but opens the given groups and bootstraps those that are not stored.
    */
-  public Map<GroupId, CompletableFuture<String>> bootstrapOrResumeAll(
+  public Map<GroupId, CompletableFuture<HostResult>> bootstrapOrResumeAll(
       Map<GroupId, Membership> initial, IntConsumer progress) {
     Map<GroupId, Membership> members = new TreeMap<>(initial);
     return openPaced(
@@ -171,7 +167,7 @@ public final class ReplicaDirectory {
     void open(GroupId group, boolean quiet) throws Exception;
   }
 
-  private Map<GroupId, CompletableFuture<String>> openPaced(
+  private Map<GroupId, CompletableFuture<HostResult>> openPaced(
       Set<GroupId> wanted, GroupOpener opening, IntConsumer progress) {
     Set<GroupId> all = new TreeSet<>(wanted);
     all.removeIf(this::isOpen);
@@ -198,23 +194,29 @@ public final class ReplicaDirectory {
             transport,
             openGroups,
             all,
-            group -> run(group, () -> opening.open(group, !fullyLogged.contains(group))),
+            group ->
+                run(
+                    group,
+                    () -> {
+                      opening.open(group, !fullyLogged.contains(group));
+                      return HostResult.DONE;
+                    }),
             progress);
     openers.add(opener);
     if (closed) {
       opener.stop();
     }
-    Map<GroupId, CompletableFuture<String>> problems = opener.start();
+    Map<GroupId, CompletableFuture<HostResult>> results = opener.start();
     var unused =
-        CompletableFuture.allOf(problems.values().toArray(new CompletableFuture<?>[0]))
+        CompletableFuture.allOf(results.values().toArray(new CompletableFuture<?>[0]))
             .thenRun(() -> openers.remove(opener));
-    return problems;
+    return results;
   }
 
-  /** Runs the operation in the background. The result is an error message, or empty on success. */
-  private CompletableFuture<String> run(GroupId group, ReplicaOperation work) {
+  /** Runs the operation in the background. */
+  private CompletableFuture<HostResult> run(GroupId group, ReplicaOperation work) {
     operations.put(group, () -> "the operation is queued behind those of other groups");
-    CompletableFuture<String> problem = new CompletableFuture<>();
+    CompletableFuture<HostResult> future = new CompletableFuture<>();
     environment
         .executor(Stage.LIFECYCLE)
         .execute(
@@ -222,20 +224,20 @@ public final class ReplicaDirectory {
               operations.put(
                   group,
                   () -> "the host is waiting for its disk, the GroupFactory or the state machine");
-              String why = "";
+              HostResult result = HostResult.DONE;
               try {
-                work.run();
+                result = work.run();
               } catch (Exception e) {
-                why = e.getMessage() == null ? e.toString() : e.getMessage();
+                result = HostResult.failed(e);
               } catch (Error e) {
-                why = e.toString();
+                result = HostResult.failed(e.toString());
                 throw e; // Rethrow the error so that the executor logs its stack trace.
               } finally {
                 operations.remove(group);
-                problem.complete(why);
+                future.complete(result);
               }
             });
-    return problem;
+    return future;
   }
 
   private boolean isOpen(GroupId group) {
@@ -313,7 +315,7 @@ public final class ReplicaDirectory {
    * most suitable directory. If this directory holds a replica that an identical request could have
    * created, that replica is kept, and opened if necessary.
    */
-  CompletableFuture<String> createReplica(GroupId group, @Nullable Membership initial) {
+  CompletableFuture<HostResult> createReplica(GroupId group, @Nullable Membership initial) {
     // A replica that has met another group of its name stays out of bootstrap until it is reopened
     // (identity.md rule 7). That group may have been destroyed since.
     Replica node = openGroups.replica(group);
@@ -326,16 +328,16 @@ public final class ReplicaDirectory {
     return closeAndRun(group, reopens ? node : null, () -> openReplica(group, initial));
   }
 
-  private void openReplica(GroupId group, @Nullable Membership initial) throws Exception {
+  private HostResult openReplica(GroupId group, @Nullable Membership initial) throws Exception {
     finishDestroy(group);
     if (!holds(group)) {
       chooseDirectory().application.create(group, initial);
-      return;
+      return HostResult.DONE;
     }
     Identity found = log.storageProvider(group).owner();
     if (initial == null ? !found.past().joined() : found.list().listHash() != initial.listHash()) {
       FoundingId bootstrapId = bootstrapId(group);
-      throw new HostException(
+      return HostResult.failed(
           "the host already has a different replica of group '"
               + group
               + (bootstrapId == null ? "'" : "', with bootstrap ID " + bootstrapId)
@@ -343,6 +345,7 @@ public final class ReplicaDirectory {
     } else if (!isOpen(group)) {
       application.resume(group, false);
     }
+    return HostResult.DONE;
   }
 
   /** Returns the directory with the fewest groups among those with the most headroom. Blocks. */
@@ -374,7 +377,7 @@ public final class ReplicaDirectory {
   }
 
   /** Like {@link #run}, but first closes the node, if there is one. */
-  private CompletableFuture<String> closeAndRun(
+  private CompletableFuture<HostResult> closeAndRun(
       GroupId group, @Nullable Replica node, ReplicaOperation work) {
     if (node == null) {
       return run(group, work);
@@ -397,7 +400,7 @@ public final class ReplicaDirectory {
    * @param incarnation the storage ID of the replica to erase; if null, nothing is erased, and only
    *     the unfinished cleanup of an earlier destroy request is run
    */
-  public CompletableFuture<String> destroy(
+  public CompletableFuture<HostResult> destroy(
       GroupId group, @Nullable FoundingId bootstrapId, @Nullable Incarnation incarnation) {
     String other = reasonNotToDestroy(group, bootstrapId);
     return closeAndRun(
@@ -410,7 +413,7 @@ public final class ReplicaDirectory {
             if (other == null && !isOpen(group)) {
               application.resume(group, false);
             }
-            throw new HostException(DESTROY_REFUSED + reason);
+            return HostResult.refused(reason);
           }
           if (incarnation != null && incarnation.equals(incarnation(group))) {
             log.runWithReserve(() -> journal.begin(group, incarnation));
@@ -419,6 +422,7 @@ public final class ReplicaDirectory {
             journal.confirm(group);
           }
           finishDestroy(group);
+          return HostResult.DONE;
         });
   }
 

@@ -3,6 +3,7 @@ package io.bowline.raft.host;
 import io.bowline.raft.host.ReplicaRequestGuard.Verdict;
 import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageSender;
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
@@ -100,25 +101,25 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
     if (replica == null) {
       return directories.stream().anyMatch(directory -> directory.holds(request.group()))
           ? inProgress(request, subject + " is not open")
-          : answer(request, subject + " was created, but is no longer there");
+          : fail(request, subject + " was created, but is no longer there");
     }
     NodeRuntime runtime = replica.runtime();
     FoundingId bootstrapId = runtime.bootstrapId();
     if (runtime.haltedBecause() != null) {
-      return answer(request, subject + " has halted: " + runtime.haltedBecause());
+      return fail(request, subject + " has halted: " + runtime.haltedBecause());
     } else if (bootstrapId == null) {
       FoundingStatus status = runtime.bootstrapStatus();
       return status.stopped() == null || status.state() == Founding.State.COMPLETE
           ? inProgress(request, status.text())
-          : answer(request, status.stopped() + ". If the other replica" + LEFTOVER_REMEDY);
+          : fail(request, status.stopped() + ". If the other replica" + LEFTOVER_REMEDY);
     }
     subject += ", with bootstrap ID " + bootstrapId + ",";
     if (runtime.removedAt().isPresent()) {
-      return answer(request, subject + " was removed from its group. Destroy it first");
+      return fail(request, subject + " was removed from its group. Destroy it first");
     }
     return request.needsLeader() && runtime.view().leader() == null
         ? inProgress(request, subject + " knows no leader. If it" + LEFTOVER_REMEDY)
-        : answer(request, "");
+        : answer(request, HostResult.DONE);
   }
 
   /**
@@ -134,10 +135,11 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
           answer(
               request,
               request instanceof HostMessage.DestroyReplica
-                  ? ReplicaDirectory.DESTROY_REFUSED
-                      + "the host has no host directory, and destroys replicas only in one"
-                  : "the host has no host directory in which to store replicas: open one with"
-                      + " RaftHost.directory"));
+                  ? HostResult.refused(
+                      "the host has no host directory, and destroys replicas only in one")
+                  : HostResult.failed(
+                      "the host has no host directory in which to store replicas: open one with"
+                          + " RaftHost.directory")));
     }
     String running = directory.describeOperation(group);
     if (running != null) {
@@ -145,9 +147,9 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
     }
     Incarnation current = directory.incarnation(group);
     if (guarded != null) {
-      String refusal = refusal(guarded, current);
-      if (refusal != null) {
-        return CompletableFuture.completedFuture(answer(request, refusal));
+      String staleness = staleness(guarded, current);
+      if (staleness != null) {
+        return CompletableFuture.completedFuture(answer(request, HostResult.stale(staleness)));
       }
       if (!guard.hasValidNonce(guarded)) {
         return CompletableFuture.completedFuture(
@@ -167,16 +169,16 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
     if (request instanceof HostMessage.DestroyReplica destroy) {
       return directory
           .destroy(group, destroy.bootstrapId(), current)
-          .thenApply(problem -> answer(request, problem));
+          .thenApply(result -> answer(request, result));
     }
     HostMessage.Created created = new HostMessage.Created(directory.bootstrapId(group));
     return directory
         .createReplica(group, ((HostMessage.CreateReplica) request).initial())
         .thenApply(
-            problem ->
-                problem.isEmpty() && guarded != null
-                    ? new HostMessage.Reply(request.requestId(), "", created)
-                    : answer(request, problem));
+            result ->
+                result.isDone() && guarded != null
+                    ? new HostMessage.Reply(request.requestId(), result, created)
+                    : answer(request, result));
   }
 
   /**
@@ -202,7 +204,7 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
    * Returns an error message if this create or destroy request could undo a newer one for the same
    * group, or null if it may proceed.
    */
-  private @Nullable String refusal(HostMessage.Guarded guarded, @Nullable Incarnation current) {
+  private @Nullable String staleness(HostMessage.Guarded guarded, @Nullable Incarnation current) {
     boolean destroys = guarded.request() instanceof HostMessage.DestroyReplica;
     if (isNoOp(guarded.request(), current)) {
       // The replica is already in the requested state, so the request is harmless even if it is
@@ -219,20 +221,24 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
             + guarded.request().group()
             + "' after this request started. Repeat the request if it is still intended";
     if (verdict == Verdict.CHANGED || namesAnother) {
-      return "stale request: the host " + change;
+      return "the host " + change;
     }
     // If the host no longer knows whether a newer request has overtaken this one, refuse it. A
     // create is still allowed if this host has never destroyed a replica: however old the request
     // is, it cannot bring a destroyed replica back.
     if (verdict == Verdict.UNKNOWN
         && (destroys || directories.stream().anyMatch(ReplicaDirectory::hasEverDestroyed))) {
-      return "stale request: the host has restarted or changed many groups, and may have " + change;
+      return "the host has restarted or changed many groups, and may have " + change;
     }
     return null;
   }
 
-  private static HostMessage answer(HostMessage.Request request, String problem) {
-    return new HostMessage.Reply(request.requestId(), truncate(problem));
+  private static HostMessage answer(HostMessage.Request request, HostResult result) {
+    return new HostMessage.Reply(request.requestId(), HostResult.parse(truncate(result.text())));
+  }
+
+  private static HostMessage fail(HostMessage.Request request, String problem) {
+    return answer(request, HostResult.failed(problem));
   }
 
   private static HostMessage inProgress(HostMessage.Request request, String reason) {

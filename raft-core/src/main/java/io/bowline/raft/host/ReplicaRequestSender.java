@@ -2,6 +2,7 @@ package io.bowline.raft.host;
 
 import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageSender;
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
@@ -130,7 +131,8 @@ public final class ReplicaRequestSender {
     Pending pending;
     synchronized (this) {
       if (stopped) {
-        return CompletableFuture.completedFuture(new HostMessage.Reply(0, CLOSED));
+        return CompletableFuture.completedFuture(
+            new HostMessage.Reply(0, HostResult.failed(CLOSED)));
       }
       id = (GUARDED_TAG << Integer.SIZE) | Integer.toUnsignedLong(++sequence);
       pending = new Pending(host, request.apply(id), startedNanos, timeoutNanos);
@@ -243,6 +245,8 @@ public final class ReplicaRequestSender {
   }
 
   private void fail(Pending pending, String problem) {
-    onReply(pending.host, new HostMessage.Reply(pending.request.requestId(), problem));
+    onReply(
+        pending.host,
+        new HostMessage.Reply(pending.request.requestId(), HostResult.failed(problem)));
   }
 }

@@ -1,6 +1,7 @@
 package io.bowline.raft.host;
 
 import io.bowline.raft.host.autopilot.ReplicaStore;
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.FoundingId;
@@ -29,14 +30,16 @@ public record StoredReplicas(
   }
 
   @Override
-  public CompletableFuture<String> join(GroupId group) {
+  public CompletableFuture<HostResult> join(GroupId group) {
     ReplicaDirectory directory = ReplicaRequestHandler.directoryFor(directories, group);
     if (directory == null) {
       return CompletableFuture.completedFuture(
-          "the group is not open on this host: open it with join(), or open a host directory");
+          HostResult.failed(
+              "the group is not open on this host: open it with join(), or open a host directory"));
     }
     return directory.describeOperation(group) != null
-        ? CompletableFuture.completedFuture("another operation on the group is in progress")
+        ? CompletableFuture.completedFuture(
+            HostResult.failed("another operation on the group is in progress"))
         : directory.createReplica(group, null);
   }
 
@@ -56,13 +59,14 @@ public record StoredReplicas(
   }
 
   @Override
-  public CompletableFuture<String> destroy(
+  public CompletableFuture<HostResult> destroy(
       GroupId group, @Nullable FoundingId bootstrapId, Incarnation incarnation) {
     ReplicaDirectory directory = ReplicaRequestHandler.directoryFor(directories, group);
     return directory == null
             || directory.describeOperation(group) != null
             || !incarnation.equals(incarnation(group))
-        ? CompletableFuture.completedFuture("another operation on the group has intervened")
+        ? CompletableFuture.completedFuture(
+            HostResult.failed("another operation on the group has intervened"))
         : directory.destroy(group, bootstrapId, incarnation);
   }
 }

@@ -1,6 +1,7 @@
 package io.bowline.raft.host.autopilot;
 
 import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.host.rebuild.MembershipPoll;
 import io.bowline.raft.host.rebuild.ReplacementService;
 import io.bowline.raft.host.rebuild.ReplicaReplacer;
@@ -121,24 +122,25 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
 
   /** Also called by the {@link ReplicaReplacer}, on its own thread. */
   @Override
-  public CompletableFuture<String> join(GroupId group) {
+  public CompletableFuture<HostResult> join(GroupId group) {
     return join(group, store.incarnation(group) == null);
   }
 
-  private CompletableFuture<String> join(GroupId group, boolean isNew) {
+  private CompletableFuture<HostResult> join(GroupId group, boolean isNew) {
     if (host.isPaused() || !beingCreated.add(group)) {
-      return CompletableFuture.completedFuture("autopilot is paused, or is creating the replica");
+      return CompletableFuture.completedFuture(
+          HostResult.failed("autopilot is paused, or is creating the replica"));
     }
-    CompletableFuture<String> result = store.join(group);
-    var unused = result.thenAccept(problem -> host.execute(() -> onCreated(group, isNew, problem)));
-    return result;
+    CompletableFuture<HostResult> created = store.join(group);
+    var unused = created.thenAccept(result -> host.execute(() -> onCreated(group, isNew, result)));
+    return created;
   }
 
-  private void onCreated(GroupId group, boolean isNew, String problem) {
+  private void onCreated(GroupId group, boolean isNew, HostResult result) {
     beingCreated.remove(group);
     Incarnation created = store.incarnation(group);
-    report("create", group, problem);
-    if (isNew && problem.isEmpty() && created != null) {
+    report("create", group, result);
+    if (isNew && result.isDone() && created != null) {
       incoming.put(group, new Incoming(created, host.now()));
       host.sendReports();
     } else if (isNew && created != null) {
@@ -175,7 +177,7 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
     HostMessage.Created found =
         new HostMessage.Created(open == null ? null : open.runtime.bootstrapId());
     return new HostMessage.Reply(
-        request.requestId(), "", store.incarnation(group) == null ? null : found);
+        request.requestId(), HostResult.DONE, store.incarnation(group) == null ? null : found);
   }
 
   void tick() {
@@ -308,14 +310,13 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
         store
             .destroy(group, bootstrapId, incarnation)
             .thenAccept(
-                problem ->
-                    host.execute(() -> onDestroyed(group, bootstrapId, incarnation, problem)));
+                result -> host.execute(() -> onDestroyed(group, bootstrapId, incarnation, result)));
   }
 
   private void onDestroyed(
-      GroupId group, @Nullable FoundingId bootstrapId, Incarnation incarnation, String problem) {
-    report("destroy", group, problem);
-    if (!problem.isEmpty()) {
+      GroupId group, @Nullable FoundingId bootstrapId, Incarnation incarnation, HostResult result) {
+    report("destroy", group, result);
+    if (!result.isDone()) {
       retries.put(
           group,
           new Retry(incarnation, host.now(), () -> destroy(group, bootstrapId, incarnation)));
@@ -323,15 +324,15 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
   }
 
   /** Counts the action in a root group, because the replica itself may not exist. */
-  private void report(String action, GroupId group, String problem) {
+  private void report(String action, GroupId group, HostResult result) {
     GuardedLogger log = LOG.withContext(host.self, group);
-    if (problem.isEmpty()) {
+    if (result.isDone()) {
       log.info("autopilot has finished: " + action + " this host's replica");
       host.roots().stream()
           .limit(1)
           .forEach(root -> root.runtime.metrics().countAutopilotActions(action, 1));
     } else {
-      log.warn(null, "autopilot cannot " + action + " this host's replica: " + problem);
+      log.warn(null, "autopilot cannot " + action + " this host's replica: " + result.text());
     }
   }
 }

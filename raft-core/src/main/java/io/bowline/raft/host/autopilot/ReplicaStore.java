@@ -1,5 +1,6 @@
 package io.bowline.raft.host.autopilot;
 
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
@@ -20,10 +21,10 @@ public interface ReplicaStore extends ReplicaReplacer.LocalReplicas {
 
   /**
    * Erases the replica with this incarnation, unless it has joined a group with another bootstrap
-   * ID. The result is an error message, or empty on success.
+   * ID.
    *
    * @param bootstrapId null to erase the replica only if it has joined no group
    */
-  CompletableFuture<String> destroy(
+  CompletableFuture<HostResult> destroy(
       GroupId group, @Nullable FoundingId bootstrapId, Incarnation incarnation);
 }

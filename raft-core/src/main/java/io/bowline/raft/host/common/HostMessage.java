@@ -135,13 +135,13 @@ public sealed interface HostMessage {
   /**
    * The result of a {@link Request}.
    *
-   * @param problem empty on success
    * @param created set after a successful {@link CreateReplica}, except by older releases, which
    *     also ignore {@link CheckReplica}
    */
-  record Reply(long requestId, String problem, @Nullable Created created) implements HostMessage {
-    public Reply(long requestId, String problem) {
-      this(requestId, problem, null);
+  record Reply(long requestId, HostResult result, @Nullable Created created)
+      implements HostMessage {
+    public Reply(long requestId, HostResult result) {
+      this(requestId, result, null);
     }
   }
 

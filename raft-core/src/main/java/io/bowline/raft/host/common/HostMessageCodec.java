@@ -111,7 +111,7 @@ public final class HostMessageCodec {
       writeBootstrapId(out, destroy.bootstrapId());
     } else if (message instanceof HostMessage.Reply answer) {
       writeHeader(out, 8, answer.requestId());
-      out.writeUTF(answer.problem());
+      out.writeUTF(answer.result().text());
       HostMessage.Created created = answer.created();
       if (created != null) {
         out.writeByte(1);
@@ -294,7 +294,7 @@ public final class HostMessageCodec {
       case 8 ->
           new HostMessage.Reply(
               in.readLong(),
-              in.readUTF(),
+              HostResult.parse(in.readUTF()),
               in.read() == 1 ? new HostMessage.Created(optionalBootstrapId(in)) : null);
       case 9 ->
           new HostMessage.Guarded(

@@ -1,5 +1,6 @@
 package io.bowline.raft.host.rebuild;
 
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.rebuild.MembershipPoll.GroupReport;
 import io.bowline.raft.logging.GuardedLogger;
@@ -48,8 +49,8 @@ public final class ReplicaReplacer {
     /** Returns the incarnation of the group's replica, or null if there is none. */
     @Nullable Incarnation incarnation(GroupId group);
 
-    /** Opens a joining replica. The result is an error message, or empty on success. */
-    CompletableFuture<String> join(GroupId group);
+    /** Opens a joining replica. */
+    CompletableFuture<HostResult> join(GroupId group);
   }
 
   /** The state of one group that still lists a lost replica. */
@@ -57,7 +58,7 @@ public final class ReplicaReplacer {
     String problem = "the replacement has not started yet";
     @Nullable String lastFailure;
     long nextNanos;
-    @Nullable CompletableFuture<String> joining;
+    @Nullable CompletableFuture<HostResult> joining;
 
     Attempt(long nowNanos) {
       nextNanos = nowNanos;
@@ -230,13 +231,13 @@ public final class ReplicaReplacer {
   }
 
   private void join(GroupId group, Attempt attempt, long now) {
-    CompletableFuture<String> joining = attempt.joining;
+    CompletableFuture<HostResult> joining = attempt.joining;
     if (joining == null) {
       attempt.joining = local.join(group);
     } else if (joining.isDone()) {
       attempt.joining = null;
-      if (!joining.join().isEmpty()) {
-        backOff(group, attempt, joining.join(), now);
+      if (!joining.join().isDone()) {
+        backOff(group, attempt, joining.join().text(), now);
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.bowline.raft.host.common;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -76,8 +77,8 @@ class HostMessageCodecTest {
           hashes(null, 0),
           hashes(new HashReport.State(8, -1, 9), HashReport.MAX_WINDOWS),
           new HostMessage.InProgress(1, "closing"),
-          new HostMessage.Reply(2, "", new HostMessage.Created(null)),
-          new HostMessage.Reply(2, "", new HostMessage.Created(new FoundingId(5, 6))),
+          new HostMessage.Reply(2, HostResult.DONE, new HostMessage.Created(null)),
+          new HostMessage.Reply(2, HostResult.DONE, new HostMessage.Created(new FoundingId(5, 6))),
           new HostMessage.ReplaceReplica(NONCE, GROUP, new Incarnation(5, 6)),
           new HostMessage.HostReport(
               "host:1",
@@ -90,7 +91,7 @@ class HostMessageCodecTest {
                   new HostMessage.Applicant(GROUP, new Incarnation(5, 6), new FoundingId(1, 2)))),
           new HostMessage.Invitation(GROUP),
           new HostMessage.FindReplica(4, GROUP, 7),
-          new HostMessage.Reply(2, "no"));
+          new HostMessage.Reply(2, HostResult.failed("no")));
 
   private static HostMessage hashes(HashReport.@Nullable State state, int windows) {
     return new HostMessage.Hashes(
@@ -174,9 +175,34 @@ class HostMessageCodecTest {
         .startsWith(oldReport);
     assertThat(
             HexFormat.of()
-                .formatHex(bytes(new HostMessage.Reply(2, "", new HostMessage.Created(id)))))
+                .formatHex(
+                    bytes(new HostMessage.Reply(2, HostResult.DONE, new HostMessage.Created(id)))))
         .isEqualTo(
             "08" + "0000000000000002" + "0000" + "01" + "0000000000000005" + "0000000000000006");
+  }
+
+  @Test
+  void resultsKeepTheTextsOfOlderReleases() {
+    Map.of(
+            "", HostResult.DONE,
+            "refused: a", HostResult.refused("a"),
+            "stale request: b", HostResult.stale("b"),
+            "c", HostResult.failed("c"))
+        .forEach(
+            (text, result) -> {
+              HostMessage reply = new HostMessage.Reply(2, result);
+              assertThat(HexFormat.of().formatHex(bytes(reply)))
+                  .isEqualTo(
+                      "08%016x%04x%s",
+                      2, text.length(), HexFormat.of().formatHex(text.getBytes(UTF_8)));
+              assertThat(HostMessageCodec.decode(HostMessageCodec.encode(reply))).isEqualTo(reply);
+            });
+  }
+
+  @Test
+  void exceptionWithAnEmptyMessageIsNotSentAsSuccess() {
+    assertThat(HostResult.failed(new IllegalStateException("")).text())
+        .contains("IllegalStateException");
   }
 
   @Test

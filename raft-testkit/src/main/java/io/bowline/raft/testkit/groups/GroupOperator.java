@@ -4,6 +4,7 @@ import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.GroupsOutcome;
 import io.bowline.raft.RaftAdmin;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.MembershipOutcome;
@@ -111,7 +112,8 @@ final class GroupOperator {
 
   private void countRefusal(GroupsOutcome<NodeId> outcome) {
     boolean refused =
-        outcome.problems().values().stream().anyMatch(text -> text.startsWith("stale request"));
+        outcome.problems().values().stream()
+            .anyMatch(text -> HostResult.parse(text).status() == HostResult.Status.STALE);
     cluster.simulation.marks().hitIf(refused, MultiGroupCoverage.STALE_REQUEST_REFUSED);
   }
 

@@ -11,6 +11,7 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageCodec;
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
@@ -197,7 +198,9 @@ class ReplicaLifecycleTest {
 
     deliver(new HostMessage.DestroyReplica(2, GROUP, ANY_ID));
     assertThat(target.hasReplica()).isFalse();
-    assertThat(sent).contains(new HostMessage.Reply(1, ""), new HostMessage.Reply(2, ""));
+    assertThat(sent)
+        .contains(
+            new HostMessage.Reply(1, HostResult.DONE), new HostMessage.Reply(2, HostResult.DONE));
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.bowline.raft.grpc.proto.PeerBatch;
 import io.bowline.raft.grpc.proto.PeerPacket;
 import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageCodec;
+import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.host.common.LeaderReport;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.EntryBatch;
@@ -148,7 +149,7 @@ final class MessageTargets {
                       1,
                       new HashReport.State(4, 5, 6),
                       List.of(new HashReport.Window(7, 8, 9)))),
-              new HostMessage.Reply(2, "", new HostMessage.Created(id)),
+              new HostMessage.Reply(2, HostResult.DONE, new HostMessage.Created(id)),
               new HostMessage.MembershipQuery(nonce, false, GROUP),
               new HostMessage.MembershipReport(
                   nonce, GROUP, 2, true, false, "no", 7, MEMBERS, id, true))

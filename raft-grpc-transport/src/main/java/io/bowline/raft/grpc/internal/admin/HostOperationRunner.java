@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc.internal.admin;
 
 import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.GroupsOutcome;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminReply;
@@ -72,11 +73,12 @@ final class HostOperationRunner {
                     stream.finish(
                         result.isDone()
                             ? AdminCodec.done(host.node() + " has no replica of group " + group)
-                            : notDestroyed(String.join("; ", result.problems().values()))));
+                            : notDestroyed(result, host.node())));
   }
 
-  private static AdminOutcome.Builder notDestroyed(String problem) {
-    if (problem.startsWith("refused") || problem.startsWith("stale request")) {
+  private static AdminOutcome.Builder notDestroyed(GroupsOutcome<NodeId> result, NodeId host) {
+    String problem = String.join("; ", result.problems().values());
+    if (result.isRefused(host)) {
       return AdminCodec.refused("NOT_DESTROYED", problem.replaceFirst("^refused: ", ""));
     }
     // A timeout or a failed cleanup may follow the deletion.
