@@ -167,9 +167,13 @@ final class HealthMonitor {
     }
   }
 
-  /** Whether the last check found no problem. Thread-safe. */
-  boolean isServing() {
-    return reportedProblem == null;
+  /**
+   * Whether the last check found no problem that affects reads. A node that replaces a lost replica
+   * is up to date, and unready only so that an orchestrator stops no other node. Thread-safe.
+   */
+  boolean answersReads() {
+    HealthState.Problem problem = reportedProblem;
+    return problem == null || problem == HealthState.Problem.REPLACING;
   }
 
   /**

@@ -15,6 +15,7 @@ import io.bowline.raft.threads.DeferredWakeups;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -158,6 +159,11 @@ final class NodeLoop extends Actor {
       }
       long applicable = core.finishIteration(now, applyBatcher.finishIteration(now));
       reads.releaseUpTo(applicable);
+      if (lifecycle.removedAt().isPresent()) {
+        // Not only once, because a read that was admitted before the removal may be queued after
+        // it.
+        reads.onRemoved(Objects.requireNonNull(lifecycle.refusal()));
+      }
       health.check(now, core);
       lifecycle.checkGracefulClose(now);
     }

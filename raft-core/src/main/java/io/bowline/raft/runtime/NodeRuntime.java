@@ -599,7 +599,7 @@ public final class NodeRuntime {
     if (queries.stream().allMatch(query -> query.mode.needsLeader())) {
       return new Refusal.NotLeader();
     }
-    return health.isServing()
+    return health.answersReads()
         ? overload
         : new Refusal.Unconfirmed(
             "the node is not serving, and cannot queue more reads: try another member");

@@ -140,6 +140,44 @@ class ReadScenariosTest {
     assertRefused(followerNode().read("").join(), Refusal.NotLeader.class);
   }
 
+  /** Such a replica is unready only so that an orchestrator stops no other node. */
+  @Test
+  void learnerWhoseLostPredecessorStillVotesReportsOverload() {
+    Outcome.Committed<String> rain = write("rain");
+    NodeId other = cluster.followers().get(1);
+    cluster.crash(follower);
+    cluster.join(follower);
+    cluster.beginChange(new MemberChange.Replace(follower, follower, cluster.address(follower)));
+    cluster.await("add the learner", () -> cluster.membership().members().size() == 4);
+    cluster.crash(other); // The replacement now has no quorum, so it cannot finish.
+    cluster.letPass(ELECTION_TIMEOUT.dividedBy(2));
+
+    assertThat(cluster.membership().members()).hasSize(4);
+    assertThat(reply(readAt(follower, ReadMode.atLeast(rain)))).isEqualTo("rain");
+    assertRefused(readAtFollowerUntilRefused(), Refusal.Overloaded.class);
+  }
+
+  /** No leader answers a removed replica, and its client tries no other member while it waits. */
+  @Test
+  void removedReplicaRefusesItsWaitingReadsAtOnce() {
+    Outcome.Committed<String> rain = write("rain");
+    cluster.isolate(follower);
+    cluster.change(new MemberChange.Remove(follower));
+    cluster.letPass(ELECTION_TIMEOUT.multipliedBy(3));
+    var awaitsLeader = followerNode().read("", ReadMode.anyMember());
+    var awaitsCommit =
+        followerNode().read("", new ReadMode.AtLeast(rain.founding(), rain.index() + 100));
+    cluster.letPass(ELECTION_TIMEOUT.dividedBy(100));
+    assertThat(awaitsLeader).isNotDone();
+
+    cluster.heal();
+    cluster.cluster().network().resetDeadConnections();
+    cluster.await("refuse the reads", () -> awaitsLeader.isDone() && awaitsCommit.isDone());
+
+    assertRefused(awaitsLeader.join(), Refusal.NotServed.class);
+    assertRefused(awaitsCommit.join(), Refusal.NotServed.class);
+  }
+
   private Outcome<String> readAtFollowerUntilRefused() {
     CompletableFuture<Outcome<String>> last;
     do {

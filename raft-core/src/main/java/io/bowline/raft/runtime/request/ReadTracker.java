@@ -393,6 +393,13 @@ public final class ReadTracker {
     confirmed.forEach(queries -> queries.forEach(query -> outcomes.refused(query, HEALING)));
   }
 
+  /** Refuses the member reads that wait for a read index or a commit, which will never come. */
+  public void onRemoved(Refusal refusal) {
+    requestedAt.keySet().forEach(ticket -> refuse(remove(ticket), refusal));
+    awaitingCommit.forEach(read -> outcomes.refuseAndSettle(read.query(), refusal));
+    awaitingCommit.clear();
+  }
+
   /** Refuses every outstanding read. */
   public void stop(Refusal refusal) {
     unconfirmed.values().forEach(queries -> refuse(queries, refusal));
