@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
-import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.RunObserver;
-import io.bowline.raft.testkit.simulation.StorageLayout;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -48,59 +45,6 @@ class CampaignSimTest {
     seeds.run(0x2000, 1, 1, this::count);
     seeds.run(0x3000, 1, 5, this::count);
     assertThat(committed).isPositive();
-  }
-
-  @Test
-  void voteCountsAsDurableAfterItsWriteIsRetriedOnAFullDisk() {
-    FaultSchedule faults =
-        FaultSchedule.parse(
-            """
-            0.211357343s for 2.346512251s WriteFailure node=n2
-            0.894680808s for 1.135175064s HeldForRoom node=n2
-            """);
-    RunPlan plan =
-        RunPlan.of(0x8C041296576L)
-            .withLayout(StorageLayout.GROUP_DIRECTORY)
-            .withNodes(3)
-            .withClients(1)
-            .withMaxOperations(0)
-            .withSchedule(faults);
-
-    assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
-  }
-
-  @Test
-  void leaderMayGiveWayToASlowedReplicaThatAppliesPromptly() {
-    RunPlan plan =
-        RunPlan.of(0xC1A200007EAL)
-            .withNodes(3)
-            .withClients(2)
-            .withLength(Duration.ofSeconds(29))
-            .withSchedule(FaultSchedule.parse("3s for 25s EquallySlowReplicas millis=3145"));
-
-    assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
-  }
-
-  /** The leader has applied nothing when n3 first asks, so the snapshot comes ten seconds later. */
-  @Test
-  void replicaMayRefuseReadsUntilASnapshotReplacesItsCorruptDatabase() {
-    FaultSchedule faults =
-        FaultSchedule.parse(
-            """
-            0s for 2.14987457s StartsLate node=n3 nanos=2149874570
-            0.675353886s for 1.224725168s ClientPause client=0 nanos=113157259
-            1.115363119s for 6.962654533s DiskFull node=n3
-            8.484948412s for 0.652076109s CorruptDatabase node=n3 part=TABLE
-            10.1785219s for 4.363870918s Calm
-            """);
-    RunPlan plan =
-        RunPlan.of(0xF4D5000000FBL)
-            .withNodes(3)
-            .withClients(2)
-            .withLength(Duration.ofSeconds(15))
-            .withSchedule(faults);
-
-    assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
   }
 
   @Test

@@ -9,9 +9,11 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.testkit.cluster.LeadershipTransferOperator;
 import io.bowline.raft.testkit.faults.DiskFault;
 import io.bowline.raft.testkit.faults.Fault;
+import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.faults.LeadershipFault;
 import io.bowline.raft.testkit.faults.NetworkFault;
 import io.bowline.raft.testkit.faults.OperatorFault;
@@ -314,5 +316,23 @@ class LeadershipScenariosTest {
     assertThat(sent)
         .anyMatch(Message.TimeoutNow.class::isInstance)
         .noneMatch(Message.PreVote.class::isInstance);
+  }
+
+  /** A slowed replica with lucky timing applies promptly, so the check must allow the transfer. */
+  @Test
+  void slowLeaderMayGiveWayToAReplicaThatAppliesPromptly() {
+    NodeId prompt = cluster.followers().get(0);
+    FaultSchedule.parse("0s for 1s EquallySlowReplicas millis=3500")
+        .strikes()
+        .forEach(strike -> cluster.strike(strike.fault()));
+    Objects.requireNonNull(cluster.cluster().node(slot(prompt)).environment())
+        .stage(NodeEnvironment.Stage.APPLY)
+        .release();
+
+    for (int i = 0; i < 10; i++) {
+      diary.tryToWrite("entry " + i);
+    }
+
+    assertThat(cluster.leader()).isEqualTo(prompt);
   }
 }

@@ -66,6 +66,22 @@ class SimulatedDiskTest {
     return disk.open(FILE);
   }
 
+  /** The durability model would otherwise miss a vote that a node wrote twice and then synced. */
+  @Test
+  void retriedWriteReportsTheBytesThatItsFailedAttemptLeftInTheCache() throws IOException {
+    DiskFile file = durableFile();
+    String text = "vote".repeat(16 * SimulatedFile.SECTOR);
+    List<Long> starts = new ArrayList<>();
+    machine.watch(path -> true, (written, from, to, bytes) -> starts.add(from));
+    machine.failWrites(1);
+    assertThatThrownBy(() -> write(file, 0, text)).isInstanceOf(IOException.class);
+    assertThat(read(file, 0, 4)).as("the start of the failed write").isEqualTo("vote");
+
+    write(file, 0, text);
+
+    assertThat(starts).containsExactly(0L);
+  }
+
   @Test
   void powerCutLosesUnsyncedData() throws IOException {
     DiskFile file = durableFile();

@@ -12,6 +12,7 @@ import io.bowline.raft.testkit.checks.calls.FaultFreeCallListener;
 import io.bowline.raft.testkit.checks.calls.FaultFreeCallListener.Kind;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
+import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -196,6 +197,25 @@ class FaultFreeChecksTest {
     cluster.node(follower()).crash();
 
     assertViolation("CALM_KEEPS_UP", () -> simulation.run(Duration.ofSeconds(5)));
+  }
+
+  /** The replica keeps up with the log, and no query reveals the damage that it must heal. */
+  @Test
+  void phaseDoesNotStartWhileADatabaseWouldFailQueries() {
+    cluster.service().useSimulatedDatabase();
+    cluster.history().limit(0);
+    enterFaultFreePhase();
+    cluster.faultFreePhases().end();
+    FaultSchedule.parse("0s for 1s CorruptDatabase part=TABLE node=" + cluster.id(follower()))
+        .strikes()
+        .forEach(strike -> strike.fault().strike(cluster));
+
+    cluster.faultFreePhases().begin();
+    simulation.run(Duration.ofSeconds(3));
+
+    assertThat(Objects.requireNonNull(cluster.service().database(follower())).failsQueries())
+        .isTrue();
+    assertThat(cluster.faultFreePhases().isActive()).isFalse();
   }
 
   @Test
