@@ -341,8 +341,8 @@ final class Leader implements Role {
             : roundHistory.lastTimeAtMost(reply.round());
     if (reply.round() <= round && sentAt != CounterHistory.UNKNOWN) {
       peer.onHeartbeatReply(reply.round(), reply.replication(), sentAt, state.now());
-      // Once heartbeats stop, no later reply would correct the report of an overtaken one.
-      if (reply.round() >= peer.round() || !quiescence.isOffered()) {
+      // An overtaken reply is out of date, and in a quiescent group no later one would correct it.
+      if (reply.round() >= peer.round()) {
         peer.updateCondition(reply.applied(), reply.full());
         peer.setDeclinesLeadership(reply.declinesLeadership());
       }

@@ -112,11 +112,6 @@ final class Quiescence {
     return round != 0 && awaitingReply.isEmpty();
   }
 
-  /** Returns whether an offer is open or has been accepted. */
-  boolean isOffered() {
-    return round != 0;
-  }
-
   /**
    * Offers to quiesce instead of sending a heartbeat, if the group is idle and all reachable
    * members are up to date. Abandons an earlier offer that is still open.
