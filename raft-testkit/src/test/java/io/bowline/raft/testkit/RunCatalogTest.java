@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.campaign.PlanFile;
 import io.bowline.raft.testkit.checks.coverage.LivenessCoverage;
+import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.cluster.settings.RunCatalog;
 import io.bowline.raft.testkit.faults.FaultSchedule;
@@ -76,6 +77,22 @@ class RunCatalogTest {
 
     assertThat(reports.map(RunReport::requirePassed))
         .anyMatch(report -> report.marks().containsKey(event.text()));
+  }
+
+  /** Random faults reach this required coverage point so rarely that a campaign could miss it. */
+  @Test
+  @Tag("slow")
+  void lateCommitCaseCommitsAnEntryAfterTheNextElection() {
+    Stream<RunReport> reports =
+        seedsOf("late_commit")
+            .limit(6)
+            .mapToObj(seed -> new SimulatedRun(RunPlan.of(seed), RunObserver.NONE).run());
+
+    assertThat(reports.map(RunReport::requirePassed))
+        .filteredOn(
+            report ->
+                report.marks().containsKey(ReplicationCoverage.COMMITTED_BY_OLD_LEADER.text()))
+        .hasSizeGreaterThanOrEqualTo(2);
   }
 
   /** Shrinking starts from the recorded plan, which must turn autopilot on by its faults. */

@@ -282,6 +282,43 @@ sealed interface StormFault extends Fault {
   }
 
   /**
+   * Makes the leader of three nodes commit after its successor's election. It is suspended while it
+   * stores a large entry that only one follower has. That follower is elected, but cannot replicate
+   * the entry. The old leader resumes, finishes its write, and has a majority in its old term.
+   *
+   * @param nanos how long the leader is suspended
+   */
+  record LateCommit(long nanos) implements StormFault {
+    private static final long REPLICATION_NANOS = 250_000_000;
+    private static final int ENTRY_BYTES = 1_000;
+
+    @Override
+    public Runnable strike(Cluster cluster) {
+      int leader = cluster.leaderSlot();
+      if (leader < 0 || cluster.size() < 3) {
+        return () -> {};
+      }
+      int successor = (leader + 1) % 3;
+      int third = (leader + 2) % 3;
+      ScenarioFaultInjector steps = new ScenarioFaultInjector(cluster, leader);
+      steps.setLinkBlocked(third, true);
+      cluster.network().dropLargerThan(successor, third, ENTRY_BYTES);
+      cluster.stallDisk(leader, 2 * REPLICATION_NANOS);
+      cluster.node(leader).write(1, ENTRY_BYTES);
+      steps.schedule(
+          REPLICATION_NANOS,
+          () -> {
+            steps.setIsolated(true);
+            new ClockFault.Suspend(cluster.id(leader), nanos).strike(cluster);
+          });
+      return () -> {
+        steps.end();
+        cluster.network().dropLargerThan(successor, third, 0);
+      };
+    }
+  }
+
+  /**
    * Reads at a fixed rate, so that a read meets a state that lasts only a few milliseconds. A mode
    * that needs the leader is used there, and the others on every node.
    *
