@@ -5,6 +5,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.apply.StoppedDatabase;
+import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.nio.file.Path;
 import java.util.List;
@@ -160,7 +161,11 @@ public interface DurableState extends Snapshottable {
       throws Exception {
     FileDisk disk = new FileDisk();
     if (dataDirectory != null) {
+      Path log = ServiceDirectory.log(dataDirectory);
       StoppedDatabase.requireNoRestore(disk, dataDirectory);
+      if (disk.exists(log)) { // The caller may have given a service's whole directory.
+        StoppedDatabase.requireNoRestore(disk, log);
+      }
     }
     StoppedDatabase database = new StoppedDatabase(state.stored());
     database.backUp(

@@ -1,13 +1,16 @@
 package io.bowline.raft.rocksdb;
 
 import io.bowline.raft.DurableState;
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The command that prints a stopped database's last entry, or turns the database into a backup.
@@ -16,6 +19,13 @@ import java.nio.file.Path;
  */
 final class DatabaseTool {
   private static final int PROGRESS_SHIFT = 28; // reports every 256 MiB
+  private static final String LEVELS =
+      """
+      Give the levels with which the group was bootstrapped:
+        FEATURE_LEVEL      3 under autopilot and 1 without it, unless the service set another
+        APPLICATION_LEVEL  the highest since() of the version that formed the group, or its
+                           GroupBuilder.applicationLevel if that was higher; 1 if it had neither
+      A wrong application level silently changes how the restored group applies commands.""";
 
   private DatabaseTool() {}
 
@@ -28,12 +38,15 @@ final class DatabaseTool {
     boolean hasLevels = args.length == 4 && (args[2] + " " + args[3]).matches("\\d{1,9} \\d{1,9}");
     if (args.length != 1 && args.length != 2 && !hasLevels) {
       out.println("Usage: DatabaseTool DATABASE [BACKUP [FEATURE_LEVEL APPLICATION_LEVEL]]");
+      out.println(LEVELS);
       return 2;
     }
     Path directory = Path.of(args[0]);
     // Opening would create a database.
     if (!Files.exists(directory.resolve("CURRENT"))) {
-      out.println(directory + " holds no RocksDB database: check the path");
+      Path inner = directory.resolve("database"); // where a RocksService keeps it
+      String remedy = Files.exists(inner) ? "specify " + inner : "check the path";
+      out.println(directory + " holds no RocksDB database: " + remedy);
       return 1;
     }
     try (var state = RocksStateMachine.<Object, Object>open(directory, (command, tx) -> command)) {
@@ -47,6 +60,7 @@ final class DatabaseTool {
                 : null;
         // The records alone reveal an incomplete restore, because the snapshots omit them.
         DurableState.backUp(state, null, initial, Path.of(args[1]), progress(out));
+        reportLevels(out, Path.of(args[1]), initial);
         out.printf(
             "Wrote %s. Restoring it LOSES all writes after index %d, acknowledged or not.%n",
             args[1], last.index());
@@ -54,7 +68,30 @@ final class DatabaseTool {
       return 0;
     } catch (Exception e) {
       out.println(e instanceof IOException ? e.getMessage() : e);
+      if (String.valueOf(e.getMessage()).contains("application level")) {
+        out.println(LEVELS);
+      }
       return 1;
+    }
+  }
+
+  private static void reportLevels(PrintStream out, Path backup, @Nullable GroupSettings given)
+      throws IOException {
+    out.println("Verifying " + backup);
+    GroupSettings stored =
+        BackupFormat.verify(new FileDisk(), backup).membership().membership().settings();
+    out.printf(
+        "The backup has feature level %d and application level %d.%n",
+        stored.featureLevel(), stored.applicationLevel());
+    if (given == null) {
+      return;
+    } else if (given.featureLevel() == stored.featureLevel()
+        && given.applicationLevel() == stored.applicationLevel()) {
+      out.println(
+          "The tool cannot confirm levels that never changed. Check them before you restore.");
+      out.println(LEVELS);
+    } else {
+      out.println("The database records these levels, so the given ones were ignored.");
     }
   }
 

@@ -80,7 +80,8 @@ class DatabaseToolTest {
   void backupRestoresTheStateIndexAndLevels() throws Exception {
     assertThat(run(0, database)).contains("applied index " + lastIndex + ",");
     assertThat(run(0, database, backup, 3, 1))
-        .contains("LOSES all writes after index " + lastIndex);
+        .contains("LOSES all writes after index " + lastIndex)
+        .contains("feature level 3 and application level 1", "cannot confirm");
     assertThat(new FileDisk().list(root.resolve("out"))).containsExactly("totals.backup");
 
     try (InputStream in = Files.newInputStream(backup)) {
@@ -99,7 +100,8 @@ class DatabaseToolTest {
         });
     // A restored database records its membership, which overrides the given levels.
     Path second = root.resolve("second.backup");
-    run(0, root.resolve("new/database"), second, 1, 1);
+    assertThat(run(0, root.resolve("new/database"), second, 1, 1))
+        .contains("feature level 3 and application level 1", "were ignored");
     assertThat(BackupFormat.verify(new FileDisk(), second).membership().membership().settings())
         .isEqualTo(SETTINGS);
   }
@@ -108,9 +110,12 @@ class DatabaseToolTest {
   void badArgumentsAreRefusedAndWriteNothing() throws IOException {
     Path existing = Files.writeString(root.resolve("existing"), "kept");
 
-    assertThat(run(1, database, backup)).contains("feature level and application level");
+    assertThat(run(1, database, backup))
+        .contains("feature level and application level", "highest since()");
+    assertThat(run(1, database.getParent())).contains("specify " + database);
+    assertThat(run(1, database, backup, 3, 0)).contains("applicationLevel");
     assertThat(run(1, database, backup, 99, 1)).contains("featureLevel");
-    assertThat(run(2, database, backup, "three", 1)).contains("Usage");
+    assertThat(run(2, database, backup, "three", 1)).contains("Usage", "highest since()");
     assertThat(run(1, root.resolve("typo"), backup, 3, 1)).contains("no RocksDB database");
     assertThat(run(1, database, existing, 3, 1)).contains("already exists");
 
@@ -142,6 +147,19 @@ class DatabaseToolTest {
     try (var state = RocksStateMachine.open(database, ADDER)) {
       assertThatThrownBy(
               () -> DurableState.backUp(state, data, SETTINGS, backup, SnapshotPace.FREE))
+          .hasMessageContaining("incomplete restore");
+    }
+  }
+
+  @Test
+  void restoreMarkerIsFoundFromTheDirectoryOfTheService() throws Exception {
+    Files.createFile(root.resolve("old/raft/restoring"));
+
+    try (var state = RocksStateMachine.open(database, ADDER)) {
+      assertThatThrownBy(
+              () ->
+                  DurableState.backUp(
+                      state, root.resolve("old"), SETTINGS, backup, SnapshotPace.FREE))
           .hasMessageContaining("incomplete restore");
     }
   }
