@@ -16,6 +16,7 @@ import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.transport.Transport;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -78,6 +79,7 @@ public final class Autopilot extends Actor {
   private volatile Runnable cancelTick = () -> {};
   private volatile boolean stopped;
   private @Nullable String listError;
+  private List<String> listWarnings = List.of();
   private Map<NodeId, List<String>> dialled = Map.of();
 
   /** Changes whenever a host reports another address or other applicants. */
@@ -200,7 +202,12 @@ public final class Autopilot extends Actor {
   private void readList() {
     String error = null;
     try {
-      HostList next = settings.read();
+      List<String> warnings = new ArrayList<>();
+      HostList next = settings.read(warnings::add);
+      if (!warnings.equals(listWarnings)) {
+        listWarnings = warnings;
+        warnings.forEach(warning -> log.warn(null, warning));
+      }
       if (!next.equals(list)) {
         log.info("the list of hosts has changed", "hosts", next.hosts().keySet());
         list = next;

@@ -4,6 +4,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Problems;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The values of an {@code AutopilotConfig}, which documents them. */
@@ -36,12 +37,19 @@ public record AutopilotSettings(
    * Reads the list. Blocks, and throws {@link IllegalArgumentException} if there is no valid one.
    */
   HostList read() {
-    String text;
+    return new HostList(HostList.parse(sourceName, readText()), voters, featureLevel);
+  }
+
+  /** Like {@link #read()}, but also reports the entries that look wrong. */
+  HostList read(Consumer<String> warnings) {
+    return new HostList(HostList.parse(sourceName, readText(), warnings), voters, featureLevel);
+  }
+
+  private String readText() {
     try {
-      text = source.call().replace("\uFEFF", "");
+      return source.call().replace("\uFEFF", "");
     } catch (Exception e) {
       throw new IllegalArgumentException("cannot read the list of hosts: " + e, e);
     }
-    return new HostList(HostList.parse(sourceName, text), voters, featureLevel);
   }
 }

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +41,9 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
   /** Does not follow later releases, because that would end their rollback by surprise. */
   private static final int DEFAULT_FEATURE_LEVEL = 3;
 
-  private static final Pattern ENTRY = Pattern.compile("([^= ]+)=([^= ]+)(?: zone=([^= ]+))?");
+  private static final Pattern ENTRY = Pattern.compile("([^= ]+)=([^= ]+)(?: (?i:zone)=([^= ]+))?");
+  private static final String QUOTE = "[\"'\u2018\u2019\u201C\u201D]";
+  private static final Pattern QUOTED = Pattern.compile(QUOTE + "(.+)" + QUOTE);
   private static final int MAX_ENTRY_LENGTH = 500;
 
   /** A listed host. Its zone is empty if the list gives none. */
@@ -48,15 +51,23 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
 
   /** Throws {@link IllegalArgumentException}, naming the line, if the text is not a valid list. */
   static Map<NodeId, Host> parse(String sourceName, String text) {
+    return parse(sourceName, text, warning -> {});
+  }
+
+  /** Also reports the entries that look wrong, but that earlier releases accept. */
+  static Map<NodeId, Host> parse(String sourceName, String text, Consumer<String> warnings) {
     Map<NodeId, Host> hosts = new TreeMap<>();
     List<String> lines = text.lines().toList();
     for (int i = 0; i < lines.size(); i++) {
       for (String entry : lines.get(i).split("#", 2)[0].split(",", -1)) {
+        String place = sourceName + ", line " + (i + 1) + ": ";
         try {
-          parseEntry(entry.replaceAll("\\h+", " ").replaceAll(" ?= ?", "=").strip(), hosts);
+          parseEntry(
+              entry.replaceAll("\\h+", " ").replaceAll(" ?= ?", "=").strip(),
+              hosts,
+              warning -> warnings.accept(place + warning));
         } catch (IllegalArgumentException e) {
-          throw new IllegalArgumentException(
-              sourceName + ", line " + (i + 1) + ": " + e.getMessage(), e);
+          throw new IllegalArgumentException(place + e.getMessage(), e);
         }
       }
     }
@@ -66,7 +77,7 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
     return hosts;
   }
 
-  private static void parseEntry(String entry, Map<NodeId, Host> hosts) {
+  private static void parseEntry(String entry, Map<NodeId, Host> hosts, Consumer<String> warnings) {
     if (entry.isEmpty()) {
       return;
     }
@@ -74,15 +85,51 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
     Matcher parts = ENTRY.matcher(entry);
     require(parts.matches(), "'" + entry + "' is invalid: write ID=HOST:PORT [zone=NAME]");
     NodeId id = NodeId.of(parts.group(1));
-    String address = parts.group(2);
-    String problem = AddressParser.problem(address);
-    require(problem == null, "the address '" + address + "' " + problem);
     require(!hosts.containsKey(id), "'" + id + "' is listed twice: remove one entry");
-    require(
-        hosts.values().stream().noneMatch(other -> other.address().equals(address)),
-        "the address '" + address + "' is listed twice: give each host its own");
     require(hosts.size() < MAX_HOSTS, "list at most " + MAX_HOSTS + " hosts");
-    hosts.put(id, new Host(address, Objects.requireNonNullElse(parts.group(3), "")));
+    String address = parseAddress(parts.group(2), hosts.values(), warnings);
+    String zone = Objects.requireNonNullElse(parts.group(3), "");
+    // Zones stay as written, because hosts of all releases must compute the same placement.
+    hosts.values().stream()
+        .map(Host::zone)
+        .filter(other -> !other.equals(zone) && unquote(other).equalsIgnoreCase(unquote(zone)))
+        .findFirst()
+        .ifPresent(
+            other ->
+                warnings.accept(
+                    "'" + zone + "' and '" + other + "' are different zones: spell them alike"));
+    hosts.put(id, new Host(address, zone));
+  }
+
+  private static String parseAddress(
+      String written, Collection<Host> others, Consumer<String> warnings) {
+    String address = unquote(written);
+    String subject = "the address '" + address + "' ";
+    String problem = addressProblem(address, others);
+    if (problem != null) {
+      // Earlier releases took the quotes for part of the address, and accepted the list.
+      require(
+          !written.equals(address) && AddressParser.problem(written) == null, subject + problem);
+      warnings.accept(subject + problem);
+      return written;
+    } else if (AddressParser.isWildcard(address)) {
+      warnings.accept(
+          subject + "is a wildcard, which other machines cannot reach: use the host's name");
+    } else if (!address.replaceAll(QUOTE, "").equals(address)) {
+      warnings.accept(subject + "contains a quote: remove it");
+    }
+    return address;
+  }
+
+  private static @Nullable String addressProblem(String address, Collection<Host> others) {
+    return others.stream().anyMatch(other -> other.address().equals(address))
+        ? "is listed twice: give each host its own"
+        : AddressParser.problem(address);
+  }
+
+  private static String unquote(String text) {
+    Matcher quoted = QUOTED.matcher(text);
+    return quoted.matches() ? quoted.group(1) : text;
   }
 
   private static void require(boolean holds, String problem) {

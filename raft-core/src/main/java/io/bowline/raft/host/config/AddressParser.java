@@ -14,6 +14,11 @@ public final class AddressParser {
 
   private AddressParser() {}
 
+  /** Returns whether the host stands for all interfaces, as 0.0.0.0 and [::] do. */
+  public static boolean isWildcard(String address) {
+    return address.matches("(?i)([0.]+|\\*|\\[(::ffff)?[0:.]+]):[^:]+");
+  }
+
   /** Returns the reason why the address is invalid, or null if it is valid. */
   public static @Nullable String problem(String address) {
     int colon = address.lastIndexOf(':');

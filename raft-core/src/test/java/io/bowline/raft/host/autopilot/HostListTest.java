@@ -16,6 +16,7 @@ import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -83,6 +84,47 @@ class HostListTest {
         .isThrownBy(() -> read(() -> "# hosts\r\n\r\n" + text(3) + "\r\n" + line))
         .withMessageStartingWith("hosts, line 6: ")
         .withMessageContaining(message);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"\"%s\"", "'%s'", "\u201C%s\u201D"})
+  void quotesAroundAnAddressAreStripped(String quoted) {
+    String text = "\nn4=" + quoted.formatted("h:1") + " zone=a,n5=" + quoted.formatted("[::1]:2");
+
+    assertThat(read(() -> text(3) + text).hosts())
+        .contains(
+            entry(NodeId.of("n4"), new Host("h:1", "a")),
+            entry(NodeId.of("n5"), new Host("[::1]:2", "")));
+  }
+
+  @Test
+  void zoneKeywordIgnoresCaseButZoneNamesStayAsWritten() {
+    assertThat(read(() -> text(3) + "\nn4=h:1 ZONE=\"A\"").hosts())
+        .containsEntry(NodeId.of("n4"), new Host("h:1", "\"A\""));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "n5=0.0.0.0:1|'0.0.0.0:1' is a wildcard",
+        "n5=\"0.0.0.0:1\"|'0.0.0.0:1' is a wildcard",
+        "n5=[::]:1|is a wildcard",
+        "n5=[0:0:0:0:0:0:0:0]:1|is a wildcard",
+        "n5=*:1|is a wildcard",
+        "n5=\"h:99999\"|has a port above",
+        "n5=\"host1:7101\"|is listed twice",
+        "n5=\"h:2|contains a quote",
+        "n5=h:2 zone=A|'A' and 'a' are different zones",
+        "n5=h:2 zone='a'|are different zones"
+      })
+  void doubtfulEntryIsAcceptedWithAWarningThatNamesTheLine(String line, String message) {
+    List<String> warnings = new ArrayList<>();
+    String text = text(3) + "\nn4=10.0.0.0:1 zone=a\n" + line + "\nn6=[::1]:1 zone=b";
+
+    assertThat(HostList.parse("hosts", text, warnings::add)).hasSize(6);
+    assertThat(warnings).singleElement().asString().startsWith("hosts, line 5: ").contains(message);
   }
 
   @Test
