@@ -35,6 +35,7 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.shared.SharedLog;
 import java.io.IOException;
@@ -452,8 +453,16 @@ public final class GroupBuilder<C, R> {
   }
 
   private StoragePrecheck inspectStorage() throws HostException {
-    return StoragePrecheck.inspect(
-        storageProvider(newEnvironment()), storageName(), group, host.node());
+    GuardedEnvironment environment = newEnvironment();
+    StoragePrecheck found =
+        StoragePrecheck.inspect(storageProvider(environment), storageName(), group, host.node());
+    if (home != null && found.isEmpty()) {
+      for (Path other :
+          List.of(home, ServiceDirectory.log(home), ServiceDirectory.database(home))) {
+        found.requireNotMisplacedIn(filesIn(other, environment), other);
+      }
+    }
+    return found;
   }
 
   private String storageName() {
@@ -492,7 +501,7 @@ public final class GroupBuilder<C, R> {
           storage);
     } else {
       problems.given("directory", home, "set the directory for this replica's files");
-      directory = home == null || storage != null ? null : home.resolve("raft");
+      directory = home == null || storage != null ? null : ServiceDirectory.log(home);
     }
     problems.unless(
         config.maxBatchBytes() <= host.maxMessageBytes(),
@@ -555,13 +564,15 @@ public final class GroupBuilder<C, R> {
   }
 
   private StorageProvider storageProvider(GuardedEnvironment environment) {
-    return storage != null
-        ? storage
-        : new SegmentedStorage(
-            host.environment().disk(),
-            Objects.requireNonNull(directory),
-            storageOptions,
-            environment.executor(NodeEnvironment.Stage.MAINTENANCE));
+    return storage != null ? storage : filesIn(Objects.requireNonNull(directory), environment);
+  }
+
+  private SegmentedStorage filesIn(Path path, GuardedEnvironment environment) {
+    return new SegmentedStorage(
+        host.environment().disk(),
+        path,
+        storageOptions,
+        environment.executor(NodeEnvironment.Stage.MAINTENANCE));
   }
 
   /** Opens storage by bootstrapping, joining or resuming. */
@@ -582,7 +593,7 @@ public final class GroupBuilder<C, R> {
     }
     StateMachine<C, R> machine;
     try {
-      machine = factory.open(Objects.requireNonNull(home).resolve("database"));
+      machine = factory.open(ServiceDirectory.database(Objects.requireNonNull(home)));
     } catch (IOException e) {
       // Wrap the cause, or a corrupt database would be taken for a corrupt log and rebuild it.
       throw HostException.of(

@@ -4,6 +4,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.HostCallbacks;
 import io.bowline.raft.host.ReplicaDirectory;
 import io.bowline.raft.host.common.HostException;
+import io.bowline.raft.host.config.StoragePrecheck;
 import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.NodeLogContext;
@@ -47,6 +48,7 @@ public final class HostDirectory {
       throws HostException {
     host.nodes.requireOpen();
     NodeEnvironment environment = host.environment();
+    StoragePrecheck.requireHostNotMisplaced(environment.disk(), path);
     SharedLog.Dependencies parts =
         new SharedLog.Dependencies(
             environment.disk(),

@@ -1,5 +1,6 @@
 package io.bowline.raft.host.config;
 
+import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.common.HostException;
 import io.bowline.raft.host.common.HostException.Reason;
@@ -7,6 +8,12 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.common.ServiceDirectory;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.shared.SharedLog;
+import io.bowline.raft.storage.shared.SharedLogInspection;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +38,46 @@ public record StoragePrecheck(
 
   public boolean isEmpty() {
     return owner == null;
+  }
+
+  /**
+   * Throws if the storage is empty and {@code other} holds a usable replica of this group and node.
+   * A restore was then probably given the wrong path, and a new replica would hide its data.
+   */
+  public void requireNotMisplacedIn(SegmentedStorage other, Path otherPath) throws HostException {
+    Identity found;
+    try {
+      found = isEmpty() && other.exists() ? other.owner() : null;
+    } catch (StorageException notAReplica) {
+      return; // for example, a host directory or a file of the application
+    }
+    if (found != null
+        && !found.fenced()
+        && found.group().equals(group)
+        && found.node().equals(self)) {
+      throw misplaced(otherPath, "a replica of group " + group, storageName);
+    }
+  }
+
+  /** The same check for a host directory, which the runbook's path for a service would nest. */
+  public static void requireHostNotMisplaced(Disk disk, Path directory) throws HostException {
+    Path other = ServiceDirectory.log(directory);
+    try {
+      if (!SharedLog.exists(disk, directory) && SharedLogInspection.isHostDirectory(disk, other)) {
+        throw misplaced(other, "a host directory", directory.toString());
+      }
+    } catch (IOException e) {
+      throw HostException.of(e);
+    }
+  }
+
+  private static HostException misplaced(Path found, String contents, String expected) {
+    return new HostException(
+        Reason.NO_DIRECTORY,
+        ("%s holds %s, but the node expects it in %s and would start empty. If a backup was restored"
+                + " into the wrong directory, move the restored files into %3$s."
+                + " Otherwise correct the configured directory, or move the old files away")
+            .formatted(found, contents, expected));
   }
 
   /**

@@ -4,6 +4,7 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.common.DirectoryLock;
+import io.bowline.raft.storage.common.ServiceDirectory;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -34,7 +35,9 @@ final class DirectoryInspector {
   private static Identity read(Path directory) throws StorageException {
     Path file = directory.resolve(IdentityFile.NAME);
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-      throw new StorageException(directory + " holds no storage: " + file + " does not exist");
+      Path log = ServiceDirectory.log(directory);
+      String remedy = Files.exists(log) ? "specify " + log : file + " does not exist";
+      throw new StorageException(directory + " holds no storage: " + remedy);
     }
     requireNotHeld(directory);
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {

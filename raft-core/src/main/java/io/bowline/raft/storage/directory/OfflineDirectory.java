@@ -9,6 +9,7 @@ import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.common.DirectoryLock;
+import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.shared.SharedLogInspection;
@@ -46,7 +47,7 @@ final class OfflineDirectory implements Closeable {
   static OfflineDirectory open(Disk disk, Path path, String holder) throws IOException {
     UnfinishedRebuild.requireComplete(disk, path);
     if (!disk.exists(path.resolve(IdentityFile.NAME))) {
-      Path log = path.resolve("raft"); // where a group with a StateMachineFactory keeps its log
+      Path log = ServiceDirectory.log(path);
       String remedy = disk.exists(log) ? log.toString() : "a node's data directory";
       throw new DirectoryRefusedException(
           Reason.NO_DIRECTORY, path + " holds no storage: specify " + remedy);

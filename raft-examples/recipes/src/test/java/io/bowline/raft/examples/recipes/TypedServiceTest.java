@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.AutopilotConfig;
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.GroupFactory;
 import io.bowline.raft.LeaderTask;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
@@ -43,6 +45,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs typed commands on real nodes and RocksDB. */
 @Tag("slow")
@@ -156,6 +160,80 @@ class TypedServiceTest {
     assertThat(home.resolve("raft")).isNotEmptyDirectory();
     try (var reopened = SERVICE.open(home.resolve("database"))) {
       assertThat(reopened.<Long>inspect(view -> view.get(COUNTS, "a").orElse(0L))).isEqualTo(1);
+    }
+  }
+
+  /** Leaves the files of a stopped replica in {@code path}, as a restore does. */
+  private static void createReplica(RaftHost host, GroupId group, Path path) throws Exception {
+    plainGroup(host, group, path).bootstrap(alone(host)).close();
+  }
+
+  private static GroupBuilder<String, String> plainGroup(RaftHost host, GroupId group, Path path) {
+    return host.group(group, RocksStateMachine.<String, String>inMemory((text, tx) -> text))
+        .commands(Codec.utf8())
+        .replies(Codec.utf8())
+        .directory(path);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "database"})
+  void serviceStartsNoEmptyReplicaBesideOneInTheWrongDirectory(String wrong) throws Exception {
+    Path home = directory.resolve("counts");
+    try (RaftHost host = openHost()) {
+      createReplica(host, GROUP, home.resolve(wrong));
+      var group = host.group(GROUP, SERVICE).directory(home);
+
+      assertThatThrownBy(() -> group.bootstrap(alone(host)))
+          .hasMessageContainingAll(home.resolve(wrong) + " holds", home.resolve("raft").toString());
+      assertThatThrownBy(group::join).hasMessageContaining("wrong directory");
+      assertThat(home.resolve("raft")).doesNotExist();
+
+      Path moved = Files.move(home.resolve(wrong), directory.resolve("moved"));
+      Files.move(moved, Files.createDirectories(home).resolve("raft"));
+      group.resume();
+      assertThat(host.groups()).containsOnlyKeys(GROUP);
+    }
+  }
+
+  @Test
+  void plainGroupStartsNoEmptyReplicaAboveOneInTheDirectoryOfAService() throws Exception {
+    try (RaftHost host = openHost()) {
+      createReplica(host, GROUP, directory.resolve("raft"));
+
+      assertThatThrownBy(() -> createReplica(host, GROUP, directory))
+          .hasMessageContaining("wrong directory");
+    }
+  }
+
+  @Test
+  void nestedDirectoryIsIgnoredIfItHoldsAnotherGroupOrTheRightOneHasAReplica() throws Exception {
+    GroupId other = GroupId.of("other");
+    try (RaftHost host = openHost()) {
+      createReplica(host, other, directory.resolve("a/raft"));
+      createReplica(host, GROUP, directory.resolve("a"));
+      createReplica(host, GROUP, directory.resolve("b"));
+      createReplica(host, GROUP, directory.resolve("b/raft"));
+
+      plainGroup(host, GROUP, directory.resolve("b")).resume();
+
+      assertThat(host.groups()).containsOnlyKeys(GROUP);
+    }
+  }
+
+  @Test
+  void hostDirectoryStartsNothingEmptyBesideDataInTheWrongDirectory() throws Exception {
+    Path home = directory.resolve("counts");
+    Path path = directory.resolve("shared");
+    GroupFactory factory = (owner, id) -> owner.group(id, SERVICE).directory(home);
+    try (RaftHost host = openHost()) {
+      createReplica(host, GROUP, home.resolve("raft"));
+      var shared = host.directory(path.resolve("raft"), StorageOptions.defaults(), factory);
+
+      shared.bootstrapOrResumeAll(Map.of(GROUP, alone(host)), opened -> {}).get();
+
+      assertThat(host.groups()).isEmpty();
+      assertThatThrownBy(() -> host.directory(path, StorageOptions.defaults(), factory))
+          .hasMessageContaining("wrong directory");
     }
   }
 
