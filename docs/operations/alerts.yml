@@ -44,6 +44,16 @@ groups:
         annotations:
           summary: 'Replicas of group {{ $labels.group }} have diverged; run bowline doctor before you restart a node'
           runbook: docs/operations/diverged.md
+      - alert: BowlineHandlerThrows
+        # The second term covers exceptions before the first scrape.
+        expr: >-
+          max by (job, group) (increase(bowline_database_handler_exceptions[15m]) > 0
+          or (bowline_database_handler_exceptions > 0 unless bowline_database_handler_exceptions offset 15m))
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A handler of group {{ $labels.group }} threw an unexpected exception; see the log for its stack trace'
+          runbook: docs/operations/failing-command.md#rejected-by-an-exception
       - alert: BowlineLeaderFlaps
         # A rolling restart causes up to one election per member.
         expr: >-

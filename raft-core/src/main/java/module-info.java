@@ -24,6 +24,7 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   exports io.bowline.raft.logging to
       io.bowline.raft.grpc,
+      io.bowline.raft.rocksdb,
       io.bowline.raft.testkit;
   exports io.bowline.raft.threads to
       io.bowline.raft.grpc;
@@ -32,6 +33,7 @@ module io.bowline.raft {
   exports io.bowline.raft.runtime.compare to
       io.bowline.raft.testkit;
   exports io.bowline.raft.runtime.exec to
+      io.bowline.raft.rocksdb,
       io.bowline.raft.testkit;
   exports io.bowline.raft.runtime.session to
       io.bowline.raft.testkit;

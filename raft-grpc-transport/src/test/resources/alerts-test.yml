@@ -153,6 +153,20 @@ tests:
               summary: Replicas of group g have diverged; run bowline doctor before you restart a node
               runbook: docs/operations/diverged.md
 
+  - name: handlers throw before the first scrape, later, or not after a restart
+    interval: 1m
+    input_series:
+      - {series: 'bowline_database_handler_exceptions{group="early",node="n1"}', values: 3x40}
+      - {series: 'bowline_database_handler_exceptions{group="late",node="n1"}', values: 0x19 1x15 0x5}
+    promql_expr_test:
+      - expr: count by (group) (ALERTS{alertname="BowlineHandlerThrows"})
+        eval_time: 5m
+        exp_samples: [{labels: '{group="early"}', value: 1}]
+      - expr: count by (group) (ALERTS{alertname="BowlineHandlerThrows"})
+        eval_time: 25m
+        exp_samples: [{labels: '{group="late"}', value: 1}]
+      - {expr: 'ALERTS{alertname="BowlineHandlerThrows"}', eval_time: 39m, exp_samples: []}
+
   - name: work fails briefly on one node and persistently on another
     interval: 1m
     input_series:

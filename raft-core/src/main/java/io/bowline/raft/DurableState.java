@@ -98,7 +98,8 @@ public interface DurableState extends Snapshottable {
 
   /**
    * Returns the current values of the {@code bowline.database} metrics. The keys are {@code bytes},
-   * {@code cache.bytes}, {@code pending.merge.bytes} and {@code stalled}, which is 1 while the
+   * {@code cache.bytes}, {@code pending.merge.bytes}, {@code handler.exceptions}, which counts the
+   * unexpected exceptions that did not halt the node, and {@code stalled}, which is 1 while the
    * database delays writes and otherwise 0. Any may be missing, and other keys are ignored.
    *
    * <p>Called when the node starts, and then every five seconds until it returns an empty map. It

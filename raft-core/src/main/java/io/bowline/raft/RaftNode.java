@@ -189,7 +189,14 @@ public final class RaftNode<C, R> implements AutoCloseable {
       CommandType<Q, A> type, Q request, Function<C, CompletableFuture<Outcome<R>>> proposer) {
     return proposer
         .apply((C) type.command(request))
-        .thenApply(outcome -> outcome.map(reply -> ((Reply) reply).value(type)));
+        .thenApply(outcome -> unwrap(type, outcome.map(Reply.class::cast)));
+  }
+
+  private static <A> Outcome<A> unwrap(CommandType<?, A> type, Outcome<Reply> outcome) {
+    String reason = outcome.hasReply() ? outcome.orElseThrow().rejection().orElse(null) : null;
+    return reason == null
+        ? outcome.map(reply -> reply.value(type))
+        : new Outcome.NotCommitted<>(new Refusal.Invalid(reason), null);
   }
 
   /** Like {@link #propose}, but refuses the command unless this node leads the given term. */

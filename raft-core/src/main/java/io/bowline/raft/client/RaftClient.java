@@ -8,6 +8,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.SnapshotWork.Kind;
 import io.bowline.raft.model.Tracer;
 import io.bowline.raft.watch.WatchProtocol;
@@ -630,7 +631,11 @@ public final class RaftClient<C, R> implements AutoCloseable {
           return new Outcome.Committed<>(
               done.founding(), done.index(), codec.decode(done.reply().view()));
         } catch (Throwable thrown) { // Kotlin and Scala codecs throw checked exceptions too
-          return undecodable(done.index(), thrown);
+          // A rejection is the command's only result, so it is definite even after a lost attempt.
+          String rejection = Reply.rejectionIn(done.reply().view()).orElse(null);
+          return rejection == null
+              ? undecodable(done.index(), thrown)
+              : new Outcome.NotCommitted<>(new Refusal.Invalid(rejection), null);
         }
       }
       if (ending instanceof Outcome.NotCommitted<Payload> not) {

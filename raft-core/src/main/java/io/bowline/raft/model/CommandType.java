@@ -114,6 +114,11 @@ public final class CommandType<Q, A> {
     return new Reply(this, requireNonNull(value, () -> "the reply to " + this + " is null"));
   }
 
+  /** Returns the reply to a command whose handler throws a {@link Rejection} with this reason. */
+  public Reply rejection(String reason) {
+    return Reply.rejecting(this, requireNonNull(reason, "reason"));
+  }
+
   @Override
   public String toString() {
     return name.isEmpty() ? "the tick" : "command '" + name + "'";

@@ -15,7 +15,8 @@ enum NameHeader {
   QUERY(0xFF425151),
   QUERY_REPLY(0xFF425141),
   COMMAND(0xFF424351),
-  COMMAND_REPLY(0xFF424341);
+  COMMAND_REPLY(0xFF424341),
+  COMMAND_REJECTION(0xFF424352);
 
   private static final int NAME_OFFSET = Integer.BYTES + 1;
 
@@ -45,6 +46,11 @@ enum NameHeader {
     return length > bytes.remaining()
         ? Optional.empty()
         : Optional.of(US_ASCII.decode(bytes.slice(NAME_OFFSET, length)).toString());
+  }
+
+  /** Like {@link #nameIn}, but returns the bytes that follow the name. */
+  Optional<ByteBuffer> bodyIn(ByteBuffer encoded) {
+    return nameIn(encoded).map(name -> encoded.slice().position(NAME_OFFSET + name.length()));
   }
 
   /** Returns a codec that adds this header, and throws {@code problem} for bytes without it. */

@@ -125,7 +125,8 @@ public sealed interface Refusal {
   }
 
   /**
-   * The request is invalid, for example because a codec or query threw or the command is too large.
+   * The request is invalid, for example because a codec or query threw, the command is too large,
+   * or its handler threw a {@link Rejection}.
    */
   record Invalid(String detail) implements Refusal {
     @Override

@@ -1,17 +1,34 @@
 package io.bowline.raft.model;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CodingErrorAction;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
  * The reply to a {@link Command}, together with its {@link CommandType}. A caller that passes a
- * type and a request receives the value itself. Immutable if the value is.
+ * type and a request receives the value itself, or {@link Outcome.NotCommitted} if the reply is a
+ * {@linkplain #rejection rejection}. Immutable if the value is.
  */
 public final class Reply {
   private static final Reply TICK = CommandType.TICK.reply(true);
+
+  /** Must never change, because all replicas must cache the same bytes. */
+  private static final int MAX_REASON_BYTES = 1_024;
+
+  /** The value of a rejection. */
+  private record Rejected(String reason) {
+    @Override
+    public String toString() {
+      return "rejected: " + reason;
+    }
+  }
 
   private final CommandType<?, ?> type;
   private final Object value;
@@ -19,6 +36,16 @@ public final class Reply {
   Reply(CommandType<?, ?> type, Object value) {
     this.type = type;
     this.value = value;
+  }
+
+  /** Cuts the reason between two characters, so that the reply equals its decoded copy. */
+  static Reply rejecting(CommandType<?, ?> type, String reason) {
+    ByteBuffer bytes = ByteBuffer.allocate(MAX_REASON_BYTES);
+    UTF_8
+        .newEncoder()
+        .onMalformedInput(CodingErrorAction.REPLACE)
+        .encode(CharBuffer.wrap(reason), bytes, true);
+    return new Reply(type, new Rejected(Codec.utf8().decode(bytes.flip())));
   }
 
   /** Returns the reply to {@link Command#tick}. */
@@ -30,23 +57,50 @@ public final class Reply {
   public static Codec<Reply> codec(Collection<? extends CommandType<?, ?>> types) {
     Function<ByteBuffer, CommandType<?, ?>> finder =
         CommandType.finder(NameHeader.COMMAND_REPLY, types);
+    Function<ByteBuffer, CommandType<?, ?>> rejectionFinder =
+        CommandType.finder(NameHeader.COMMAND_REJECTION, types);
     return Codec.of(
-        reply -> reply.encode(reply.type), bytes -> finder.apply(bytes).decodeReply(bytes));
+        reply -> reply.encode(reply.type),
+        bytes ->
+            rejectionIn(bytes)
+                .map(reason -> rejectionFinder.apply(bytes).rejection(reason))
+                .orElseGet(() -> finder.apply(bytes).decodeReply(bytes)));
+  }
+
+  /**
+   * Returns the reason if the bytes encode a rejection, which {@link CommandType#replies} cannot
+   * decode. Does not move the buffer's position.
+   */
+  public static Optional<String> rejectionIn(ByteBuffer encoded) {
+    return NameHeader.COMMAND_REJECTION.bodyIn(encoded).map(Codec.utf8()::decode);
   }
 
   private <A> byte[] encode(CommandType<?, A> own) {
-    return own.replies().encode(value(own));
+    return value instanceof Rejected rejected
+        ? NameHeader.COMMAND_REJECTION
+            .prefix(own.name(), Codec.utf8(), "not a rejection")
+            .encode(rejected.reason())
+        : own.replies().encode(value(own));
+  }
+
+  /** Returns the reason if the command was {@linkplain Rejection rejected}, and so has no value. */
+  public Optional<String> rejection() {
+    return value instanceof Rejected rejected ? Optional.of(rejected.reason()) : Optional.empty();
   }
 
   /**
    * Returns the value.
    *
    * @throws IllegalArgumentException if this is the reply to another type of command
+   * @throws IllegalStateException if the command was rejected
    */
   @SuppressWarnings("unchecked") // Callers must use one pair of types for each command name.
   public <A> A value(CommandType<?, A> expected) {
     if (!type.name().equals(expected.name())) {
       throw new IllegalArgumentException("this is a reply to " + type + ", not to " + expected);
+    }
+    if (value instanceof Rejected) {
+      throw new IllegalStateException(type + " has no reply, because it was " + value);
     }
     return (A) value;
   }

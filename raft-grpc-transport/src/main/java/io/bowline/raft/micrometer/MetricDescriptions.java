@@ -73,6 +73,9 @@ final class MetricDescriptions {
               "Memory in use in the database's cache, which other databases may share"),
           Map.entry(
               "bowline.database.pending.merge.bytes", "Bytes that the database still has to merge"),
+          Map.entry(
+              "bowline.database.handler.exceptions",
+              "Exceptions that rejectingExceptions() has caught since the database was opened"),
           Map.entry("bowline.database.stalled", "1 while the database delays or stops writes"),
           Map.entry("bowline.snapshot.bytes", "Size of the newest usable snapshot on this node"),
           Map.entry("bowline.snapshot.seconds", "Time to write and verify one snapshot"),

@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit;
 
+import io.bowline.raft.DurableState;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.LeaderTask;
 import io.bowline.raft.QueryableStateMachine;
@@ -55,6 +56,7 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   private Consumer<? super RunEnd<C, R>> finalCheck = any -> {};
   private @Nullable Model<?, Request<C>, R> model;
   private @Nullable UnaryOperator<M> recovery;
+  private boolean allowsHandlerExceptions;
   private int applicationLevel = 1;
   private final Map<Integer, Codec<?>> legacyCommands = new TreeMap<>();
   private @Nullable Served<?, ?> previousVersion;
@@ -162,6 +164,16 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
    */
   public ServiceUnderTest<C, R, M> holding(Consumer<? super M> condition) {
     invariant = condition;
+    return this;
+  }
+
+  /**
+   * Lets the handlers of a {@code RocksService} with {@code rejectingExceptions()} throw. Otherwise
+   * any exception but a {@link io.bowline.raft.model.Rejection} fails the run, because that option
+   * would hide bugs from the test.
+   */
+  public ServiceUnderTest<C, R, M> allowingHandlerExceptions() {
+    allowsHandlerExceptions = true;
     return this;
   }
 
@@ -315,9 +327,25 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   @Override
   public Replica<C, R> replica() {
     M empty = machine.get();
+    Consumer<M> check =
+        !allowsHandlerExceptions
+                && empty instanceof QueryableStateMachine<?, ?> typed
+                && !typed.commandTypes().isEmpty()
+            ? this::checkHandlersAndInvariant
+            : invariant::accept;
     return recovery == null
-        ? Replica.of(empty, hash, invariant)
-        : Replica.of(empty, hash, invariant, recovery);
+        ? Replica.of(empty, hash, check)
+        : Replica.of(empty, hash, check, recovery);
+  }
+
+  private void checkHandlersAndInvariant(M state) {
+    if (state instanceof DurableState database
+        && database.databaseMetrics().getOrDefault("handler.exceptions", 0L) > 0) {
+      throw new AssertionError(
+          "a handler threw an exception, which rejectingExceptions() caught. Remove that option to"
+              + " see the exception, or call allowingHandlerExceptions() if the test expects it");
+    }
+    invariant.accept(state);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,23 +27,29 @@ import java.util.function.BiFunction;
  * }</pre>
  *
  * <p>Handlers must keep all state in the tables, and those of commands and timers must be
- * deterministic. If one of those throws, its batch is rolled back and the node halts. To reject a
- * command, return an error value.
+ * deterministic. To reject a command, throw a {@link Rejection}. Any other exception rolls back the
+ * batch and halts the node, unless the service is {@link #rejectingExceptions}.
  *
  * <p>Immutable and thread-safe: each method returns a copy, and many groups may share a service.
  */
 public final class RocksService implements StateMachineFactory<Command, Reply> {
-  private final TypedApplication application;
+  private final ServiceHandlers handlers;
   private final RocksConfig config;
+  private final boolean rejectsExceptions;
 
-  private RocksService(TypedApplication application, RocksConfig config) {
-    this.application = application;
+  private RocksService(ServiceHandlers handlers, RocksConfig config, boolean rejectsExceptions) {
+    this.handlers = handlers;
     this.config = config;
+    this.rejectsExceptions = rejectsExceptions;
+  }
+
+  private RocksService with(ServiceHandlers changed) {
+    return new RocksService(changed, config, rejectsExceptions);
   }
 
   /** Returns a service without commands, and with {@link RocksConfig#defaults}. */
   public static RocksService create() {
-    return new RocksService(TypedApplication.EMPTY, RocksConfig.defaults());
+    return new RocksService(ServiceHandlers.EMPTY, RocksConfig.defaults(), false);
   }
 
   /**
@@ -53,8 +60,7 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    */
   public <Q, A> RocksService command(
       CommandType<Q, A> type, BiFunction<Q, RocksTransaction, A> handler) {
-    return new RocksService(
-        application.withCommand(type, requireNonNull(handler, "handler")), config);
+    return with(handlers.withCommand(type, requireNonNull(handler, "handler")));
   }
 
   /**
@@ -63,7 +69,7 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * @throws IllegalArgumentException if the service has a query of that name
    */
   public <Q, A> RocksService lookup(QueryType<Q, A> type, RocksQuery.Answerer<Q, A> answerer) {
-    return new RocksService(application.withQuery(type, RocksQuery.lookup(type, answerer)), config);
+    return with(handlers.withQuery(type, RocksQuery.lookup(type, answerer)));
   }
 
   /**
@@ -72,7 +78,7 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * @throws IllegalArgumentException if the service has a query of that name
    */
   public <Q, A> RocksService scan(QueryType<Q, A> type, RocksQuery.Answerer<Q, A> answerer) {
-    return new RocksService(application.withQuery(type, RocksQuery.scan(type, answerer)), config);
+    return with(handlers.withQuery(type, RocksQuery.scan(type, answerer)));
   }
 
   /**
@@ -81,17 +87,31 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * 1,000 fire before one command, so after a larger burst a command can see an overdue timer.
    *
    * @param handler applies the effect of a timer, which is already removed. It may set and cancel
-   *     timers, including due ones
+   *     timers, including due ones. After a {@link Rejection}, the timer fires again a minute later
    * @throws IllegalArgumentException if the service has timers of that name
    */
   public <K> RocksService timers(TimerTable<K> table, BiConsumer<K, RocksTransaction> handler) {
-    return new RocksService(
-        application.withTimers(table, requireNonNull(handler, "handler")), config);
+    return with(handlers.withTimers(table, requireNonNull(handler, "handler")));
+  }
+
+  /**
+   * Treats a handler's other {@link RuntimeException}s like a {@link Rejection} with a fixed
+   * reason, instead of halting the node. They are counted in {@code
+   * bowline.database.handler.exceptions}, and logged once a minute for each handler. The node still
+   * halts on a storage error, an {@link Error}, an interrupt, or data that does not decode.
+   *
+   * <p><b>This trades a halt for a risk of divergence.</b> If only an upgraded member throws, it
+   * rejects a command that the others apply. Without this option it halts, and a rollback loses
+   * nothing. For the same reason, the fix of a handler that has thrown must take effect only at a
+   * new {@linkplain RocksTransaction#applicationLevel application level}.
+   */
+  public RocksService rejectingExceptions() {
+    return new RocksService(handlers, config, true);
   }
 
   /** Sets the memory and options of the databases that this service opens. */
   public RocksService config(RocksConfig settings) {
-    return new RocksService(application, requireNonNull(settings, "settings"));
+    return new RocksService(handlers, requireNonNull(settings, "settings"), rejectsExceptions);
   }
 
   /**
@@ -101,11 +121,12 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    */
   @Override
   public RocksStateMachine<Command, Reply> open(Path directory) throws IOException {
-    return RocksStateMachine.open(directory, application, config);
+    return RocksStateMachine.open(
+        directory, new TypedApplication(handlers, rejectsExceptions), config);
   }
 
   /** Creates an empty state machine for the simulator; see {@link RocksStateMachine#inMemory}. */
   public RocksStateMachine<Command, Reply> inMemory() {
-    return RocksStateMachine.inMemory(application);
+    return RocksStateMachine.inMemory(new TypedApplication(handlers, rejectsExceptions));
   }
 }

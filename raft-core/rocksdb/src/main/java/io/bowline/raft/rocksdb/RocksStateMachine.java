@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -257,7 +258,11 @@ public sealed class RocksStateMachine<C, R>
 
   @Override
   public Map<String, Long> databaseMetrics() {
-    return engine.metrics();
+    Map<String, Long> metrics = new TreeMap<>(engine.metrics());
+    if (application instanceof TypedApplication typed) {
+      metrics.putAll(typed.metrics());
+    }
+    return metrics;
   }
 
   @Override

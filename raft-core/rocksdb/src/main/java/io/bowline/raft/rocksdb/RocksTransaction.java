@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads and writes the tables for a command. Reads see the writes of this and all earlier commands.
  * The writes are held on the heap until the batch of commands ends, and are then committed
- * together. If a command throws, none of them is.
+ * together. If an exception fails the batch, none of them is.
  */
 public final class RocksTransaction extends RocksView {
   /** Further signals are sent at once, because a needless signal only wakes a watch in vain. */
@@ -43,6 +43,11 @@ public final class RocksTransaction extends RocksView {
 
   TimerGaps timerGaps(String table) {
     return timerGaps.computeIfAbsent(table, first -> new TimerGaps());
+  }
+
+  /** Returns the names of the timer tables that recent commands have changed. */
+  Set<String> changedTimerTables() {
+    return timerGaps.keySet();
   }
 
   /** Inserts or replaces the key's value, which must not be null. */
@@ -101,6 +106,7 @@ public final class RocksTransaction extends RocksView {
 
   /** Ends a command or a timer: sends its signals, and puts its writes beyond a rollback. */
   void keepChanges() {
+    decodingFailure = null; // Replicas form different batches, so it must not outlast the command.
     overwritten.clear();
     timerGapRepairs.clear();
     signals.forEach(batch::signal);

@@ -11,6 +11,7 @@ import java.util.Spliterator;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
@@ -36,6 +37,9 @@ public sealed class RocksView permits RocksTransaction {
 
   /** The first storage error, which the application may have caught. */
   private @Nullable RuntimeException failure;
+
+  /** Why a key or value did not decode for the current command, which may have caught it. */
+  @Nullable Throwable decodingFailure;
 
   private boolean finished;
 
@@ -66,7 +70,7 @@ public sealed class RocksView permits RocksTransaction {
     byte[] encoded = table.encodeKey(key);
     Optional<byte[]> changed = changes.get(encoded);
     if (changed != null) {
-      return changed.map(table::decodeValue);
+      return changed.map(value -> decode(table::decodeValue, value));
     }
     byte[] stored;
     try {
@@ -75,7 +79,7 @@ public sealed class RocksView permits RocksTransaction {
       failure = e;
       throw e;
     }
-    return stored == null ? Optional.empty() : Optional.of(table.decodeValue(stored));
+    return stored == null ? Optional.empty() : Optional.of(decode(table::decodeValue, stored));
   }
 
   /** Returns all entries in ascending key order. See {@link #scan(Table.Range)}. */
@@ -97,12 +101,21 @@ public sealed class RocksView permits RocksTransaction {
    * store the position of the head and scan {@linkplain Table.Range#from from} there.
    */
   public final <K, V> Stream<Map.Entry<K, V>> scan(Table.Range<K, V> range) {
-    return entries(range.span).map(range.table::decode);
+    return entries(range.span).map(entry -> decode(range.table::decode, entry));
   }
 
   /** Like {@link #scan(Table.Range)}, but returns only the keys, and decodes no values. */
   public final <K> Stream<K> keys(Table.Range<K, ?> range) {
-    return entries(range.span).map(entry -> range.table.decodeKey(entry.getKey()));
+    return entries(range.span).map(entry -> decode(range.table::decodeKey, entry.getKey()));
+  }
+
+  private <S, T> T decode(Function<S, T> decoder, S stored) {
+    try {
+      return decoder.apply(stored);
+    } catch (Throwable e) { // Kotlin and Scala codecs throw checked exceptions too.
+      decodingFailure = e;
+      throw e;
+    }
   }
 
   final Stream<Map.Entry<byte[], byte[]>> entries(KeySpan span) {

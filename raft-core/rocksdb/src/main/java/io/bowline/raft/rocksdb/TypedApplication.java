@@ -1,81 +1,52 @@
 package io.bowline.raft.rocksdb;
 
-import static java.util.Collections.emptySortedMap;
 import static java.util.Objects.requireNonNull;
 
+import io.bowline.raft.logging.ControlCharacters;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
-import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.ServiceHandlers.CommandHandler;
+import io.bowline.raft.rocksdb.ServiceHandlers.TimerHandler;
+import io.bowline.raft.runtime.exec.TimerFailedException;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs the handlers of a {@link RocksService}. The maps are sorted by name, so that the order of
- * the declarations cannot affect the state, and are never modified.
- */
-record TypedApplication(
-    SortedMap<String, CommandHandler<?, ?>> commands,
-    SortedMap<String, RocksQuery<?, ?>> queriesByName,
-    SortedMap<String, TimerHandler<?>> timers)
-    implements TimedRocksApplication<Command, Reply> {
-  static final TypedApplication EMPTY =
-      new TypedApplication(emptySortedMap(), emptySortedMap(), emptySortedMap());
+/** Runs the handlers of a {@link RocksService} for one replica, on its apply stage. */
+final class TypedApplication implements TimedRocksApplication<Command, Reply> {
+  private static final GuardedLogger LOG = GuardedLogger.of(TypedApplication.class);
+  private static final int MAX_KEY_CHARS = 200;
 
-  /** Must never change, because all releases must fire the same timers at the same entry. */
+  // These must never change, because all releases must fire the same timers at the same entry.
   private static final int MAX_TIMERS_PER_COMMAND = 1_000;
+  private static final Duration TIMER_RETRY_DELAY = Duration.ofMinutes(1);
 
-  record CommandHandler<Q, A>(CommandType<Q, A> type, BiFunction<Q, RocksTransaction, A> handler) {
-    Reply apply(Command command, RocksTransaction tx) {
-      return type.reply(handler.apply(command.request(type), tx));
-    }
-  }
+  private final ServiceHandlers handlers;
+  private final RejectionPolicy rejections;
+  private final Set<String> reportedTimerTables = new HashSet<>();
 
-  record TimerHandler<K>(TimerTable<K> table, BiConsumer<K, RocksTransaction> handler) {
-    void fireFirst(RocksTransaction tx) {
-      K key = table.removeDue(tx, 1).get(0);
-      tx.keepChanges();
-      handler.accept(key, tx);
-      tx.keepChanges();
-    }
-  }
-
-  <Q, A> TypedApplication withCommand(
-      CommandType<Q, A> type, BiFunction<Q, RocksTransaction, A> handler) {
-    return new TypedApplication(
-        plus(commands, "command", type.name(), new CommandHandler<>(type, handler)),
-        queriesByName,
-        timers);
-  }
-
-  TypedApplication withQuery(QueryType<?, ?> type, RocksQuery<?, ?> query) {
-    return new TypedApplication(commands, plus(queriesByName, "query", type.name(), query), timers);
-  }
-
-  <K> TypedApplication withTimers(TimerTable<K> table, BiConsumer<K, RocksTransaction> handler) {
-    return new TypedApplication(
-        commands,
-        queriesByName,
-        plus(timers, "timer table", table.name, new TimerHandler<>(table, handler)));
-  }
-
-  private static <V> SortedMap<String, V> plus(
-      SortedMap<String, V> handlers, String kind, String name, V handler) {
-    SortedMap<String, V> copy = new TreeMap<>(handlers);
-    if (copy.put(name, handler) != null) {
-      throw new IllegalArgumentException(
-          "the service already has a " + kind + " '" + name + "': give each its own name");
-    }
-    return copy;
+  TypedApplication(ServiceHandlers handlers, boolean rejectsExceptions) {
+    this.handlers = handlers;
+    this.rejections = new RejectionPolicy(rejectsExceptions);
   }
 
   List<CommandType<?, ?>> commandTypes() {
-    return commands.values().stream().<CommandType<?, ?>>map(CommandHandler::type).toList();
+    return handlers.commands().values().stream()
+        .<CommandType<?, ?>>map(CommandHandler::type)
+        .toList();
+  }
+
+  /** Thread-safe. */
+  Map<String, Long> metrics() {
+    return rejections.metrics();
   }
 
   @Override
@@ -85,19 +56,75 @@ record TypedApplication(
       if (due == null) {
         break;
       }
-      due.fireFirst(tx);
+      fireFirst(due, tx);
     }
-    return command.equals(tick())
-        ? Reply.tick()
-        : requireNonNull(commands.get(command.type().name()), "the command has no handler")
-            .apply(command, tx);
+    Reply reply = command.equals(tick()) ? Reply.tick() : runHandler(command, tx);
+    reportTimersWithoutHandler(tx);
+    return reply;
+  }
+
+  private Reply runHandler(Command command, RocksTransaction tx) {
+    CommandHandler<?, ?> handler =
+        requireNonNull(
+            handlers.commands().get(command.type().name()), "the command has no handler");
+    try {
+      return handler.apply(command, tx);
+    } catch (RuntimeException e) {
+      return handler.type().rejection(rejections.rejectOrThrow(e, handler.type().toString(), tx));
+    }
+  }
+
+  private <K> void fireFirst(TimerHandler<K> timers, RocksTransaction tx) {
+    TimerTable<K> table = timers.table();
+    K key = null;
+    try {
+      key = table.removeDue(tx, 1).get(0);
+      tx.keepChanges();
+      try {
+        timers.handler().accept(key, tx);
+      } catch (RuntimeException e) {
+        // Dropping the timer would lose an expiry.
+        rejections.rejectOrThrow(e, "timer table '" + table.name + "'", tx);
+        table.schedule(tx, key, TIMER_RETRY_DELAY);
+      }
+      tx.keepChanges();
+    } catch (Throwable e) {
+      if (UserCodeGuard.isFatal(e)) {
+        throw e;
+      }
+      throw new TimerFailedException(describeTimer(key) + " of table '" + table.name + "'", e);
+    }
+  }
+
+  private static String describeTimer(@Nullable Object key) {
+    if (key == null) {
+      return "the first timer";
+    }
+    String text = key instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : key.toString();
+    return "the timer '"
+        + ControlCharacters.escape(text.substring(0, Math.min(text.length(), MAX_KEY_CHARS)))
+        + "'";
+  }
+
+  /** Only warns, because a handler may itself take such timers with {@code removeDue}. */
+  private void reportTimersWithoutHandler(RocksTransaction tx) {
+    for (String table : tx.changedTimerTables()) {
+      if (!handlers.timers().containsKey(table) && reportedTimerTables.add(table)) {
+        LOG.warn(
+            null,
+            "the timer table '"
+                + table
+                + "' has no handler, so its timers never fire. Add one with RocksService.timers;"
+                + " see docs/guide/timers-and-watches.md#timers");
+      }
+    }
   }
 
   /** Returns the timers with the earliest deadline, if that is at most {@code limit}. */
   private @Nullable TimerHandler<?> earliest(RocksView view, long limit) {
     TimerHandler<?> found = null;
     long earliest = limit;
-    for (TimerHandler<?> candidate : timers.values()) {
+    for (TimerHandler<?> candidate : handlers.timers().values()) {
       OptionalLong next = candidate.table().nextDeadline(view);
       if (next.isPresent()
           && (found == null ? next.getAsLong() <= limit : next.getAsLong() < earliest)) {
@@ -121,6 +148,6 @@ record TypedApplication(
 
   @Override
   public List<RocksQuery<?, ?>> queries() {
-    return List.copyOf(queriesByName.values());
+    return List.copyOf(handlers.queries().values());
   }
 }

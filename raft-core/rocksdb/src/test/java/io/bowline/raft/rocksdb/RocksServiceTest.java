@@ -3,7 +3,6 @@ package io.bowline.raft.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
@@ -227,6 +226,44 @@ class RocksServiceTest {
   }
 
   @Test
+  void warnsOnceAboutATimerTableWithoutAHandler() throws Exception {
+    var machine = service.timers(A, (key, tx) -> {}).inMemory();
+
+    List<String> log =
+        Scripts.logOf(
+            () -> {
+              run(machine, 0, tx -> A.put(tx, 1L, 5), tx -> B.put(tx, 1L, 5));
+              return run(machine, 0, tx -> B.put(tx, 2L, 5));
+            });
+
+    assertThat(log).singleElement().asString().contains("WARN", "timer table 'b' has no handler");
+  }
+
+  @Test
+  void scansAPairByItsFirstPart() throws Exception {
+    record Posting(String account, long number) {}
+    Table<Posting, String> postings =
+        Table.of(
+            "postings",
+            KeyCodec.pair(
+                Posting::new, Posting::account, KeyCodec.utf8(), Posting::number, KeyCodec.int64()),
+            Codec.utf8());
+    run(
+        service.inMemory(),
+        0,
+        tx -> {
+          List.of("ad", "ada", "adam")
+              .forEach(name -> tx.put(postings, new Posting(name, -1), name));
+          var ofAda =
+              postings
+                  .range()
+                  .from(new Posting("ada", Long.MIN_VALUE))
+                  .through(new Posting("ada", Long.MAX_VALUE));
+          assertThat(tx.scan(ofAda).map(Map.Entry::getValue)).containsExactly("ada");
+        });
+  }
+
+  @Test
   void refusesDuplicateNames() {
     assertThatThrownBy(() -> service.command(RUN.since(2), (number, tx) -> ""))
         .hasMessageContaining("already has a command 'run'");
@@ -292,39 +329,7 @@ class RocksServiceTest {
     for (Consumer<RocksTransaction> script : batch) {
       scripts.add(script);
     }
-    List<Reply> replies = new ArrayList<>();
-    machine.apply(
-        new CommittedBatch<>() {
-          @Override
-          public boolean next() {
-            return replies.size() < scripts.size();
-          }
-
-          @Override
-          public long index() {
-            return replies.size() + 1L;
-          }
-
-          @Override
-          public long timeNanos() {
-            return time;
-          }
-
-          @Override
-          public Command command() {
-            return RUN.command((long) replies.size());
-          }
-
-          @Override
-          public void reply(Reply reply) {
-            replies.add(reply);
-          }
-
-          @Override
-          public void signal(String key) {
-            signals.add(key);
-          }
-        });
-    return replies.get(replies.size() - 1).value(RUN);
+    List<Command> commands = LongStream.range(0, batch.length).mapToObj(RUN::command).toList();
+    return Scripts.applyTyped(machine, time, commands, signals).get(batch.length - 1).value(RUN);
   }
 }

@@ -2,11 +2,16 @@ package io.bowline.raft.rocksdb;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.StateRecord;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 
 /** Drives a state machine without a node. Each command is a function of its transaction. */
 final class Scripts {
@@ -60,6 +65,61 @@ final class Scripts {
             return List.of(StateRecord.put(new byte[] {0}, new byte[] {(byte) scripts.length}));
           }
         });
+  }
+
+  /** Applies one batch of typed commands, collects its signals, and returns its replies. */
+  static List<Reply> applyTyped(
+      RocksStateMachine<Command, Reply> state,
+      long time,
+      List<Command> commands,
+      List<String> signals)
+      throws Exception {
+    List<Reply> replies = new ArrayList<>();
+    state.apply(
+        new CommittedBatch<>() {
+          @Override
+          public boolean next() {
+            return replies.size() < commands.size();
+          }
+
+          @Override
+          public long index() {
+            return replies.size() + 1L;
+          }
+
+          @Override
+          public long timeNanos() {
+            return time;
+          }
+
+          @Override
+          public Command command() {
+            return commands.get(replies.size());
+          }
+
+          @Override
+          public void reply(Reply reply) {
+            replies.add(reply);
+          }
+
+          @Override
+          public void signal(String key) {
+            signals.add(key);
+          }
+        });
+    return replies;
+  }
+
+  /** Returns the lines that the action logs on this thread. */
+  static List<String> logOf(Callable<?> action) throws Exception {
+    List<String> lines = new ArrayList<>();
+    var before = GuardedLogger.divert((level, text) -> lines.add(level + " " + text.get()));
+    try {
+      action.call();
+    } finally {
+      GuardedLogger.divert(before);
+    }
+    return lines;
   }
 
   static byte[] snapshot(RocksStateMachine<?, ?> state) throws Exception {

@@ -1,7 +1,9 @@
 package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Rejection;
 import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.TimerFailedException;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 
 /** Builds the halt reasons for failures on the apply stage. Each includes a remedy. */
@@ -10,6 +12,13 @@ final class ApplyFailureMessages {
 
   /** Describes an exception that the state machine or its codec threw during a batch. */
   static String reason(ApplyCursor cursor, Throwable thrown) {
+    if (thrown instanceof TimerFailedException) {
+      return "before the command at index "
+          + cursor.failedAt()
+          + ", "
+          + thrown.getMessage()
+          + ": fix the timer's handler and restart; see docs/operations/failing-command.md";
+    }
     EntryId command = cursor.unansweredCommand();
     String reason = reasonAndFix(cursor, thrown);
     return command == null
@@ -57,6 +66,7 @@ final class ApplyFailureMessages {
         + index
         + " threw "
         + thrown
+        + (thrown instanceof Rejection ? " (only a RocksService's handlers may throw this)" : "")
         + ": no entry is skipped; fix the state machine and restart";
   }
 

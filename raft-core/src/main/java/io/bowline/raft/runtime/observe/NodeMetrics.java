@@ -53,6 +53,7 @@ public final class NodeMetrics {
       List.of(
           "bowline.database.bytes",
           "bowline.database.cache.bytes",
+          "bowline.database.handler.exceptions",
           "bowline.database.pending.merge.bytes",
           "bowline.database.stalled");
 

@@ -1,0 +1,281 @@
+package io.bowline.raft.rocksdb;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.TimedStateMachine;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.Rejection;
+import io.bowline.raft.model.Reply;
+import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.SimulatedCluster;
+import io.bowline.raft.testkit.junit.SimCluster;
+import io.bowline.raft.testkit.junit.SimTest;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class RejectionTest {
+  private static final Table<String, String> NOTES =
+      Table.of("notes", KeyCodec.utf8(), Codec.utf8());
+  private static final Table<String, Long> MISREAD =
+      Table.of("notes", KeyCodec.utf8(), Codec.int64());
+  private static final Table<Long, String> MISKEYED =
+      Table.of("notes", KeyCodec.int64(), Codec.utf8());
+  private static final TimerTable<String> TIMERS = TimerTable.of("expiry", KeyCodec.utf8());
+  private static final CommandType<Long, Long> RUN =
+      CommandType.of("run", Codec.int64(), Codec.int64());
+  private static final long MINUTE = Duration.ofMinutes(1).toNanos();
+  private static final Reply UNEXPECTED =
+      RUN.rejection("the handler threw an exception; see the server's log");
+
+  private final List<Consumer<RocksTransaction>> scripts = new ArrayList<>();
+  private final List<String> signals = new ArrayList<>();
+  private Consumer<RocksTransaction> afterTimer = tx -> {};
+
+  private final RocksService service =
+      RocksService.create()
+          .command(
+              RUN,
+              (number, tx) -> {
+                scripts.get(number.intValue()).accept(tx);
+                return number;
+              })
+          .timers(
+              TIMERS,
+              (key, tx) -> {
+                tx.merge(NOTES, "fired", key, String::concat);
+                afterTimer.accept(tx);
+              });
+
+  @Test
+  void undoesTheCommandButNotEarlierCommandsOrTimers() throws Exception {
+    var machine = service.inMemory();
+
+    List<Reply> replies =
+        run(
+            machine,
+            0,
+            tx -> {
+              tx.put(NOTES, "a", "kept");
+              TIMERS.put(tx, "due", 0);
+              TIMERS.put(tx, "later", 9);
+            },
+            tx -> {
+              tx.put(NOTES, "a", "undone");
+              tx.signal("undone");
+              TIMERS.remove(tx, "later");
+              throw new Rejection("no");
+            },
+            tx -> tx.put(NOTES, "b", "kept"));
+
+    assertThat(replies).containsExactly(RUN.reply(0L), RUN.rejection("no"), RUN.reply(2L));
+    assertThat(notes(machine))
+        .containsExactly(Map.entry("a", "kept"), Map.entry("b", "kept"), Map.entry("fired", "due"));
+    assertThat(signals).isEmpty();
+    assertThat(((TimedStateMachine<?, ?>) machine).nextDeadline()).hasValue(9);
+  }
+
+  @Test
+  void hasFixedBytesThatNoReplyCodecMistakesForAValue() {
+    Codec<Reply> codec = Reply.codec(List.of(RUN));
+    byte[] bytes = codec.encode(RUN.rejection("no"));
+
+    assertThat(HexFormat.of().formatHex(bytes)).isEqualTo("ff4243520372756e6e6f");
+    assertThat(codec.decode(ByteBuffer.wrap(bytes)).rejection()).hasValue("no");
+    assertThat(RUN.reply(1L).rejection()).isEmpty();
+    assertThatThrownBy(() -> RUN.replies().decode(ByteBuffer.wrap(bytes)))
+        .isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> RUN.rejection("no").value(RUN)).hasMessageContaining("rejected: no");
+  }
+
+  @Test
+  void cutsTheReasonBetweenCharacters() {
+    assertThat(RUN.rejection("\uD83C" + "🎁".repeat(300)).rejection())
+        .hasValue("?" + "🎁".repeat(255));
+  }
+
+  @Test
+  void otherExceptionHaltsByDefault() {
+    RuntimeException bug = new IllegalStateException();
+
+    assertThatThrownBy(() -> run(service.inMemory(), 0, throwing(bug))).isSameAs(bug);
+  }
+
+  @Test
+  void optionRejectsOtherExceptionsWithAFixedReasonAndReportsThem() throws Exception {
+    var machine = service.rejectingExceptions().config(RocksConfig.defaults()).inMemory();
+    var bug = throwing(new IllegalStateException("a bug"));
+    List<Reply> replies = new ArrayList<>();
+
+    List<String> log =
+        Scripts.logOf(
+            () -> {
+              replies.addAll(run(machine, 0, throwing(new Rejection("no")), bug, bug));
+              return run(machine, MINUTE, bug);
+            });
+
+    assertThat(replies).containsExactly(RUN.rejection("no"), UNEXPECTED, UNEXPECTED);
+    assertThat(machine.databaseMetrics()).containsEntry("handler.exceptions", 3L);
+    assertThat(log).hasSize(2);
+    assertThat(log.get(0))
+        .contains("WARN", "command 'run'", "application level", "index=2", "a bug");
+    assertThat(log.get(1)).contains("more=1");
+  }
+
+  static Stream<Throwable> localFailures() {
+    return Stream.of(
+        new StackOverflowError(), new StorageException("disk"), new InterruptedException());
+  }
+
+  @ParameterizedTest
+  @MethodSource("localFailures")
+  void failureThatOtherReplicasMayNotMeetHalts(Throwable local) {
+    for (RuntimeException wrapper : List.of(new RuntimeException(), new Rejection("no"))) {
+      wrapper.initCause(new RuntimeException(local));
+
+      assertThatThrownBy(() -> run(service.rejectingExceptions().inMemory(), 0, throwing(wrapper)))
+          .hasRootCause(local);
+    }
+  }
+
+  @Test
+  void storageErrorThatTheHandlerSwallowedHalts() {
+    RuntimeException error = new UncheckedIOException(new StorageException("disk"));
+    Engine.Reader failing =
+        new Engine.Reader() {
+          @Override
+          public byte[] get(byte[] key) {
+            throw error;
+          }
+
+          @Override
+          public boolean readPage(KeySpan span, int limit, Deque<Map.Entry<byte[], byte[]>> page) {
+            throw error;
+          }
+        };
+    RocksTransaction tx = new RocksTransaction(failing, null, Map.of());
+    assertThatThrownBy(() -> tx.get(NOTES, "a")).isSameAs(error);
+
+    assertThatThrownBy(() -> new RejectionPolicy(true).rejectOrThrow(new Rejection("no"), "", tx))
+        .isSameAs(error);
+  }
+
+  static Stream<Consumer<RocksTransaction>> undecodableReads() {
+    return Stream.of(
+        tx -> tx.get(MISREAD, "a"),
+        tx -> tx.scan(MISREAD).forEach(entry -> {}),
+        tx -> tx.keys(MISKEYED.range()).forEach(key -> {}));
+  }
+
+  @ParameterizedTest(name = "{index}")
+  @MethodSource("undecodableReads")
+  void undecodableDataHaltsOnlyTheCommandThatReadItAndThrew(Consumer<RocksTransaction> read)
+      throws Exception {
+    var machine = service.rejectingExceptions().inMemory();
+    Consumer<RocksTransaction> write = tx -> tx.put(NOTES, "a", "short");
+    Consumer<RocksTransaction> swallow =
+        tx -> assertThatThrownBy(() -> read.accept(tx)).isInstanceOf(RuntimeException.class);
+    var reject = throwing(new Rejection("no"));
+
+    assertThatThrownBy(() -> run(machine, 0, write, read)).hasMessageContaining("does not decode");
+    assertThat(run(machine, 0, write, swallow, reject))
+        .endsWith(RUN.reply(1L), RUN.rejection("no"));
+    assertThatThrownBy(() -> run(machine, 0, swallow.andThen(reject)))
+        .hasMessageContaining("does not decode");
+  }
+
+  static Stream<RuntimeException> timerFailures() {
+    return Stream.of(new Rejection("not yet"), new IllegalStateException());
+  }
+
+  @ParameterizedTest
+  @MethodSource("timerFailures")
+  void rejectedTimerFiresAgainAMinuteLater(RuntimeException thrown) throws Exception {
+    var machine =
+        (thrown instanceof Rejection ? service : service.rejectingExceptions()).inMemory();
+    run(machine, 0, tx -> TIMERS.put(tx, "hold", 5));
+    afterTimer = throwing(thrown);
+
+    assertThat(run(machine, 7, tx -> tx.rollback())).containsExactly(RUN.reply(0L));
+    assertThat(notes(machine)).isEmpty();
+    assertThat(((TimedStateMachine<?, ?>) machine).nextDeadline()).hasValue(7 + MINUTE);
+
+    afterTimer = tx -> {};
+    run(machine, 7 + MINUTE, tx -> {});
+    assertThat(notes(machine)).containsExactly(Map.entry("fired", "hold"));
+  }
+
+  private static final RocksService FLAKY =
+      RocksService.create()
+          .rejectingExceptions()
+          .command(
+              RUN,
+              (serial, tx) -> {
+                long count = tx.merge(MISREAD, "count", 1L, Long::sum);
+                if (serial % 10 == 0) {
+                  throw new IllegalStateException("a bug");
+                }
+                return count;
+              });
+
+  @SimTest(seeds = 2, nodes = 3, seconds = 5)
+  void handlerThatThrowsForOneRequestInTenSurvivesRandomFaults(SimCluster cluster) {
+    cluster.run(
+        ServiceUnderTest.of(FLAKY::inMemory)
+            .allowingHandlerExceptions()
+            .recoveredBy(RocksStateMachine::afterCrash)
+            .hashedBy(RocksStateMachine::stateHash)
+            .asking((random, serial) -> RUN.command(serial))
+            .explainedBy(
+                0L,
+                (count, command) -> command.request(RUN) % 10 == 0 ? count : count + 1,
+                (count, command) ->
+                    command.request(RUN) % 10 == 0 ? UNEXPECTED : RUN.reply(count)));
+  }
+
+  @Test
+  void simulatorFailsOnAnExceptionThatTheTestDidNotAllow() {
+    var counter = SimulatedCluster.of(3).serve(ServiceUnderTest.of(FLAKY::inMemory));
+    assertThat(counter.write(RUN, 1L)).isOne();
+
+    assertThatThrownBy(() -> counter.write(RUN.command(10L)))
+        .hasMessageContaining("allowingHandlerExceptions()");
+  }
+
+  private static Consumer<RocksTransaction> throwing(RuntimeException thrown) {
+    return tx -> {
+      throw thrown;
+    };
+  }
+
+  private static List<Map.Entry<String, String>> notes(RocksStateMachine<?, ?> machine) {
+    return machine.inspect(view -> view.scan(NOTES).toList());
+  }
+
+  @SafeVarargs
+  private List<Reply> run(
+      RocksStateMachine<Command, Reply> machine, long time, Consumer<RocksTransaction>... batch)
+      throws Exception {
+    scripts.clear();
+    for (Consumer<RocksTransaction> script : batch) {
+      scripts.add(script);
+    }
+    List<Command> commands = LongStream.range(0, batch.length).mapToObj(RUN::command).toList();
+    return Scripts.applyTyped(machine, time, commands, signals);
+  }
+}

@@ -1,0 +1,225 @@
+package io.bowline.raft.examples.recipes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.grpc.LocalCluster;
+import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.Rejection;
+import io.bowline.raft.model.Reply;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.rocksdb.KeyCodec;
+import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.RocksStateMachine;
+import io.bowline.raft.rocksdb.Table;
+import io.bowline.raft.rocksdb.TimerTable;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs handlers that throw on real nodes. */
+@Tag("slow")
+@Timeout(180)
+class RejectingServiceTest {
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+  private static final Table<Long, Long> SEATS = Table.of("seats", KeyCodec.int64(), Codec.int64());
+  private static final CommandType<Long, Long> TAKE =
+      CommandType.of("take", Codec.int64(), Codec.int64());
+  private static final CommandType<Long, Long> UNLOCK =
+      CommandType.of("unlock", Codec.int64(), Codec.int64());
+  private static final QueryType<Long, Long> COUNT =
+      QueryType.of("count", Codec.int64(), Codec.int64());
+  private static final long UNLOCKED = -1;
+
+  /** Until it is unlocked, fails for one seat in ten and rejects another. */
+  private static final RocksService SERVICE =
+      RocksService.create()
+          .rejectingExceptions()
+          .command(
+              TAKE,
+              (seat, tx) -> {
+                tx.merge(SEATS, seat, 1L, Long::sum);
+                boolean locked = tx.get(SEATS, UNLOCKED).isEmpty();
+                if (locked && seat % 10 == 3) {
+                  throw new IllegalStateException("a bug");
+                }
+                if (locked && seat % 10 == 7) {
+                  throw new Rejection("seat " + seat + " is locked");
+                }
+                return seat;
+              })
+          .command(UNLOCK, (any, tx) -> tx.merge(SEATS, UNLOCKED, 0L, Long::sum))
+          .scan(COUNT, (view, any) -> view.scan(SEATS).mapToLong(seat -> seat.getValue()).sum());
+
+  private volatile boolean losesReplies;
+
+  /** A state on the heap is restored from the snapshot, and one on disk from its own records. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void retryGetsTheSameRejectionAfterSnapshotsAndFailovers(boolean onDisk) throws Exception {
+    try (var cluster =
+            LocalCluster.start(
+                3, node -> onDisk ? node.group(SERVICE) : node.group(SERVICE.inMemory()));
+        var transport = GrpcClientTransport.plaintext();
+        var client =
+            cluster
+                .node(cluster.leader())
+                .clientBuilder()
+                .transport(lossy(transport))
+                .timeout(MINUTE.multipliedBy(2))
+                .open()) {
+      client.submitAndWait(TAKE, 100L).orElseThrow();
+      losesReplies = true;
+      List<CompletableFuture<Outcome<Long>>> calls =
+          LongStream.range(0, 50).mapToObj(seat -> client.submit(TAKE, seat)).toList();
+      await().atMost(MINUTE).until(() -> cluster.client().readAndWait(COUNT, 0L).orElse(0L) == 41);
+      // From here on, a command that ran again would succeed.
+      long unlockedAt =
+          ((Outcome.Committed<Long>) cluster.client().submitAndWait(UNLOCK, 0L)).index();
+      for (NodeId id : cluster.nodes()) {
+        await()
+            .atMost(MINUTE)
+            .until(() -> cluster.node(id).status().get().lastApplied() >= unlockedAt);
+        assertThat(cluster.node(id).snapshot().get()).isInstanceOf(SnapshotOutcome.Taken.class);
+        cluster.restart(id);
+      }
+      cluster.stop(cluster.leader());
+      assertThat(calls).noneMatch(CompletableFuture::isDone);
+      losesReplies = false;
+
+      for (int seat = 0; seat < calls.size(); seat++) {
+        Outcome<Long> outcome = calls.get(seat).get();
+        switch (seat % 10) {
+          case 3 -> assertRejected(outcome, "the handler threw an exception; see the server's log");
+          case 7 -> assertRejected(outcome, "seat " + seat + " is locked");
+          default -> assertThat(outcome.orElseThrow()).isEqualTo(seat);
+        }
+      }
+      assertThat(cluster.client().readAndWait(COUNT, 0L).orElseThrow()).isEqualTo(41);
+    }
+  }
+
+  @Test
+  void typedCallersGetARefusalAndUntypedCallersAReply() throws Exception {
+    try (var cluster = LocalCluster.start(1, node -> node.group(SERVICE))) {
+      RaftNode<Command, Reply> node = cluster.node(cluster.leader());
+      String reason = "seat 7 is locked";
+      assertRejected(cluster.client().submitAndWait(TAKE, 7L), reason);
+      assertRejected(node.propose(TAKE, 7L).get(), reason);
+      assertThat(node.propose(TAKE.command(7L)).get().orElseThrow().rejection()).hasValue(reason);
+      assertThat(cluster.client().submitAndWait(TAKE.command(7L)).orElseThrow().rejection())
+          .hasValue(reason);
+
+      var session = node.openSession().get().orElseThrow();
+      long sequence = session.nextSequence();
+      assertRejected(session.propose(sequence, TAKE, 7L).get(), reason);
+      node.propose(UNLOCK, 0L).get().orElseThrow();
+      assertRejected(session.propose(sequence, TAKE, 7L).get(), reason);
+    }
+  }
+
+  @Test
+  void haltNamesTheTimerAndDoesNotOfferToDropACommand() throws Exception {
+    TimerTable<String> holds = TimerTable.of("holds", KeyCodec.utf8());
+    RocksService service =
+        RocksService.create()
+            .command(
+                TAKE,
+                (seat, tx) -> {
+                  holds.schedule(tx, "row\n" + seat, Duration.ZERO);
+                  return seat;
+                })
+            .timers(holds, (key, tx) -> tx.get(SEATS, 0L).orElseThrow());
+    try (var cluster = LocalCluster.start(1, node -> node.group(service))) {
+      RaftNode<Command, Reply> node = cluster.node(cluster.leader());
+      cluster.client().submitAndWait(TAKE, 5L).orElseThrow();
+
+      assertThat(haltReason(node))
+          .contains("the timer 'row\\n5' of table 'holds' threw java.util.NoSuchElementException")
+          .doesNotContain("--stop-before");
+    }
+  }
+
+  @Test
+  void rejectionOutsideARocksServiceHaltsAndSaysSo() throws Exception {
+    RocksStateMachine<String, String> plain =
+        RocksStateMachine.inMemory(
+            (text, tx) -> {
+              throw new Rejection("no");
+            });
+    try (var cluster =
+        LocalCluster.start(
+            1, node -> node.group(plain).commands(Codec.utf8()).replies(Codec.utf8()))) {
+      RaftNode<String, String> node = cluster.node(cluster.leader());
+
+      assertThat(node.propose("a").get()).isInstanceOf(Outcome.Unknown.class);
+      assertThat(haltReason(node)).contains("only a RocksService's handlers may throw this");
+    }
+  }
+
+  private static String haltReason(RaftNode<?, ?> node) {
+    return await()
+        .atMost(MINUTE)
+        .until(() -> node.status().get().haltedBecause(), Objects::nonNull);
+  }
+
+  private static void assertRejected(Outcome<Long> outcome, String reason) {
+    assertThat(outcome).isEqualTo(new Outcome.NotCommitted<>(new Refusal.Invalid(reason), null));
+  }
+
+  private ClientTransport lossy(ClientTransport transport) {
+    return new ClientTransport() {
+      @Override
+      public Connection connect(String address, Listener client) {
+        return transport.connect(
+            address,
+            new Listener() {
+              @Override
+              public void opened() {
+                client.opened();
+              }
+
+              @Override
+              public void replies(List<ClientReply> replies) {
+                client.replies(
+                    replies.stream()
+                        .filter(reply -> !(losesReplies && reply instanceof ClientReply.Done))
+                        .toList());
+              }
+
+              @Override
+              public void writable() {
+                client.writable();
+              }
+
+              @Override
+              public void closed(String reason) {
+                client.closed(reason);
+              }
+            });
+      }
+
+      @Override
+      public void close() {
+        transport.close();
+      }
+    };
+  }
+}
