@@ -139,7 +139,7 @@ public final class GroupBuilder<C, R> {
    * @return this builder
    */
   public GroupBuilder<C, R> replies(Codec<R> codec) {
-    replies = codec;
+    replies = codec == null ? null : codec.forStorage();
     return this;
   }
 
@@ -693,7 +693,7 @@ public final class GroupBuilder<C, R> {
         new StateMachineAdapter<>(
             Objects.requireNonNull(stateMachine),
             Objects.requireNonNull(commands),
-            Objects.requireNonNull(replies).forStorage(),
+            Objects.requireNonNull(replies),
             Objects.requireNonNull(typedQueries));
     ListenerAdapter events = new ListenerAdapter(listener, environment);
     boolean usesSharedLog = SharedLog.isShared(storage);

@@ -158,6 +158,8 @@ class StateMachineFailureTest {
     methods(Codec.class).forEach(name -> points.add("commands." + name));
     methods(Codec.class).forEach(name -> points.add("replies." + name));
     points.add("callback");
+    // No node calls this method. A builder does, so its caller gets the exception.
+    points.removeIf(point -> point.endsWith(".forStorage"));
 
     assertThat(TABLE.keySet()).containsExactlyInAnyOrderElementsOf(points);
   }

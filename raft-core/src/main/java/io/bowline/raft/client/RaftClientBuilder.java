@@ -91,7 +91,7 @@ public final class RaftClientBuilder<C, R> {
   // The cast is safe, because only the codec being replaced depends on the reply type.
   @SuppressWarnings("unchecked")
   public <S> RaftClientBuilder<C, S> replies(Codec<S> codec) {
-    replies = codec;
+    replies = codec == null ? null : codec.forStorage();
     return (RaftClientBuilder<C, S>) this;
   }
 
@@ -311,7 +311,7 @@ public final class RaftClientBuilder<C, R> {
     ClientEnvironment effective = given == null ? SharedClientThreads.acquire() : given;
     return new RaftClient<>(
         (Codec<C>) (commands == null ? Command.codec(List.of()) : commands),
-        (Codec<R>) (replies == null ? Reply.codec(List.of()) : replies.forStorage()),
+        (Codec<R>) (replies == null ? Reply.codec(List.of()) : replies),
         limits(),
         requireNonNull(transport),
         effective,

@@ -146,7 +146,7 @@ class RejectingServiceTest {
                   holds.schedule(tx, "row\n" + seat, Duration.ZERO);
                   return seat;
                 })
-            .timers(holds, (key, tx) -> tx.get(SEATS, 0L).orElseThrow());
+            .timers(holds, (key, tx) -> tx.delete(SEATS, tx.get(SEATS, 0L).orElseThrow()));
     try (var cluster = LocalCluster.start(1, node -> node.group(service))) {
       RaftNode<Command, Reply> node = cluster.node(cluster.leader());
       cluster.client().submitAndWait(TAKE, 5L).orElseThrow();

@@ -11,6 +11,7 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.codec.JacksonCodec;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.grpc.LocalCluster;
@@ -32,6 +33,7 @@ import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.rocksdb.TimerTable;
 import io.bowline.raft.storage.StorageOptions;
+import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -126,6 +128,24 @@ class TypedServiceTest {
       assertThat(client.await(COUNT, "a", MINUTE).get().orElseThrow()).isZero();
       cluster.restart(cluster.leader());
       assertThat(client.submitAndWait(ADD, "task").orElseThrow()).isGreaterThan(1);
+    }
+  }
+
+  @Test
+  void plainCallersReadAReplyThatExceedsTheLimitsOfRequests() throws Exception {
+    BigInteger huge = BigInteger.TEN.pow(1_001);
+    Codec<BigInteger> numbers = JacksonCodec.of(BigInteger.class);
+    var machine = RocksStateMachine.<String, BigInteger>inMemory((text, tx) -> huge);
+    try (var cluster =
+            LocalCluster.start(
+                1, node -> node.group(machine).commands(Codec.utf8()).replies(numbers));
+        var client = cluster.node(cluster.leader()).clientBuilder().replies(numbers).open()) {
+      var session = cluster.node(cluster.leader()).openSession().get().orElseThrow();
+      long sequence = session.nextSequence();
+      session.propose(sequence, "a").get().orElseThrow();
+
+      assertThat(session.propose(sequence, "a").get().orElseThrow()).isEqualTo(huge);
+      assertThat(client.submitAndWait("a").orElseThrow()).isEqualTo(huge);
     }
   }
 
