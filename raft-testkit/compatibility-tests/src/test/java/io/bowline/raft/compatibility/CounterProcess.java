@@ -302,7 +302,8 @@ final class CounterProcess {
     }
   }
 
-  private static void serve(Function<String[], Object> handler) {
+  /** Answers each line of standard input with one line, until the input ends. */
+  static void serve(Function<String[], Object> handler) {
     Object library = RaftHost.class.getProtectionDomain().getCodeSource().getLocation();
     new BufferedReader(new InputStreamReader(System.in, UTF_8))
         .lines()

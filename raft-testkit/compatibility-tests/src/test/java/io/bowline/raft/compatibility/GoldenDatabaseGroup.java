@@ -41,6 +41,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -119,7 +120,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
           RaftHost.builder()
               .cluster(ClusterId.of("golden"))
               .node(NodeId.of(id))
-              .transport(transport(id))
+              .transport(transport(id, ports, handler -> handlers.put(id, handler)))
               .open();
       GroupBuilder<String, String> group =
           host.group(GROUP, state)
@@ -139,19 +140,20 @@ final class GoldenDatabaseGroup implements AutoCloseable {
   }
 
   /** The stored addresses are placeholders, which this transport replaces with today's ports. */
-  private Transport transport(String id) {
-    Transport grpc = GrpcTransport.builder().plaintext().listen(address(id)).build();
+  static Transport transport(String id, List<Integer> ports, Consumer<TransportHandler> onStart) {
+    Transport grpc =
+        GrpcTransport.builder().plaintext().listen(address(id, ports)).advertise(id + ":1").build();
     Map<NodeId, List<String>> peers =
         MEMBERS.stream()
             .filter(peer -> !peer.equals(id))
-            .collect(Collectors.toMap(NodeId::of, peer -> List.of(address(peer))));
+            .collect(Collectors.toMap(NodeId::of, peer -> List.of(address(peer, ports))));
     return (Transport)
         Proxy.newProxyInstance(
             Transport.class.getClassLoader(),
             new Class<?>[] {Transport.class},
             (proxy, method, args) -> {
               if (method.getName().equals("start")) {
-                handlers.put(id, (TransportHandler) args[1]);
+                onStart.accept((TransportHandler) args[1]);
               } else if (method.getName().equals("peers")) {
                 args[1] = peers;
               }
@@ -159,7 +161,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
             });
   }
 
-  private String address(String id) {
+  private static String address(String id, List<Integer> ports) {
     return "127.0.0.1:" + ports.get(MEMBERS.indexOf(id));
   }
 

@@ -1,23 +1,23 @@
 package io.bowline.raft.compatibility;
 
 import static io.bowline.raft.compatibility.CounterProcess.INITIAL_NODES;
+import static io.bowline.raft.compatibility.MixedProcesses.TIMEOUT;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.compatibility.CounterProcess.Setup;
+import io.bowline.raft.compatibility.MixedProcesses.Version;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.examples.lab.Ports;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -38,22 +38,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 class MixedClusterTest {
-  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int SPARE_NODES = 2;
-
-  private enum Version {
-    RELEASED,
-    CURRENT
-  }
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
   private final Map<Integer, NodeProcess> nodes = new TreeMap<>();
   private final Map<Version, NodeProcess> clients = new EnumMap<>(Version.class);
-  private final List<NodeProcess> started = new ArrayList<>();
-  private ReleasedBuild release;
-  private String releasedClassPath;
+  private MixedProcesses processes;
   private Setup setup;
   private String addresses;
 
@@ -64,7 +56,9 @@ class MixedClusterTest {
 
   @AfterEach
   void killProcesses() {
-    started.forEach(NodeProcess::kill);
+    if (processes != null) {
+      processes.close();
+    }
   }
 
   @Test
@@ -103,7 +97,17 @@ class MixedClusterTest {
 
   @Test
   void upgradeOfADatabaseWithTimersAndRollbackKeepReplicasEqual() throws Exception {
-    startCluster("33adec5a", Setup.DATABASE);
+    upgradeDatabaseAndRollBack(ReleasedBuild.LATEST);
+  }
+
+  @Test
+  @Tag("long")
+  void upgradeOfAnOlderDatabaseAndRollbackKeepReplicasEqual() throws Exception {
+    upgradeDatabaseAndRollBack("33adec5a");
+  }
+
+  private void upgradeDatabaseAndRollBack(String commit) throws Exception {
+    startCluster(commit, Setup.DATABASE);
     assertThat(ask(clients.get(Version.RELEASED), "fill")).startsWith("Committed");
     assertThat(number(nodes.get(0), "level")).isEqualTo(3);
 
@@ -182,8 +186,7 @@ class MixedClusterTest {
   }
 
   private void startCluster(String commit, Setup features) throws Exception {
-    release = new ReleasedBuild(commit);
-    releasedClassPath = release.classPath();
+    processes = new MixedProcesses(commit, directory);
     setup = features;
     addresses =
         Ports.free(INITIAL_NODES + SPARE_NODES).stream()
@@ -358,33 +361,18 @@ class MixedClusterTest {
   }
 
   private NodeProcess start(Version version, String role, String id) throws IOException {
-    boolean released = version == Version.RELEASED;
-    List<String> command =
-        List.of(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-XX:TieredStopAtLevel=1",
-            "-XX:+UseSerialGC",
-            "-Xmx256m",
-            "-D"
-                + CounterProcess.HOSTS_PROPERTY
-                + "="
-                + (released || hostsFile == null ? "" : hostsFile),
-            "-D" + CounterProcess.RELAXED_PROPERTY + "=" + isRelaxed,
-            "-cp",
-            released ? releasedClassPath : System.getProperty("java.class.path"),
-            CounterProcess.class.getName(),
-            setup.name(),
-            addresses,
-            directory.toString(),
-            role,
-            id);
-    NodeProcess process = NodeProcess.start(command, directory.resolve(role + "-" + id + ".log"));
-    started.add(process);
-    Path library = Path.of(URI.create(ask(process, "library")));
-    assertThat(release.contains(library))
-        .as("%s is the released build", library)
-        .isEqualTo(released);
-    return process;
+    Object hosts = version == Version.RELEASED || hostsFile == null ? "" : hostsFile;
+    return processes.start(
+        version,
+        role + "-" + id,
+        "-D" + CounterProcess.HOSTS_PROPERTY + "=" + hosts,
+        "-D" + CounterProcess.RELAXED_PROPERTY + "=" + isRelaxed,
+        CounterProcess.class.getName(),
+        setup.name(),
+        addresses,
+        directory.toString(),
+        role,
+        id);
   }
 
   private long number(NodeProcess process, String request) {
@@ -392,9 +380,6 @@ class MixedClusterTest {
   }
 
   private String ask(NodeProcess process, String request) {
-    return process
-        .ask(request, TIMEOUT)
-        .orElseThrow(
-            () -> new AssertionError("no answer to '" + request + "'; logs are in " + directory));
+    return processes.ask(process, request);
   }
 }

@@ -23,6 +23,9 @@ import java.util.stream.Stream;
 final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
 
+  /** The only release that the slow tier builds. Tests of older ones are in the long tier. */
+  static final String LATEST = "fd01f100";
+
   /** The libraries that users depend on. A release need not have all of them. */
   private static final List<String> MODULES =
       List.of(

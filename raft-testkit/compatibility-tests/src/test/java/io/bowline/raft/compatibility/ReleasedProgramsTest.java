@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -19,8 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * this build with the same data directory. It finds changes of behavior, which {@link
  * ReleasedApiTest} cannot see.
  *
- * <p>A program takes its address as the only argument, checks its own results, prints how often it
- * has run, and must then exit by itself. Do not edit a program to make this test pass.
+ * <p>A program takes three free addresses as its arguments, checks its own results, prints how
+ * often it has run, and must then exit by itself. Do not edit a program to make this test pass.
  */
 @Tag("slow")
 class ReleasedProgramsTest {
@@ -28,16 +29,21 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"Reminders", "ElectionLog"})
+  @ValueSource(strings = {"Warehouse", "TypedStartup"})
   void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
-    assertWorksWithoutRecompilation("33adec5a", program);
+    assertWorksWithoutRecompilation(ReleasedBuild.LATEST, program);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"Glossary", "StartupJob"})
+  @CsvSource({
+    "33adec5a, Reminders",
+    "33adec5a, ElectionLog",
+    "459a0d35, Glossary",
+    "459a0d35, StartupJob"
+  })
   @Tag("long")
-  void programOfAnOlderReleaseKeepsWorking(String program) throws Exception {
-    assertWorksWithoutRecompilation("459a0d35", program);
+  void programOfAnOlderReleaseKeepsWorking(String commit, String program) throws Exception {
+    assertWorksWithoutRecompilation(commit, program);
   }
 
   private void assertWorksWithoutRecompilation(String commit, String program) throws Exception {
@@ -45,17 +51,19 @@ class ReleasedProgramsTest {
     Path source = directory.resolve(program + ".java");
     Files.copy(Path.of("src/test/resources", commit, program + ".java.txt"), source);
     run("javac", "-proc:none", "-cp", released, "-d", "classes", source.toString());
-    String address = "127.0.0.1:" + Ports.free(1).get(0);
+    List<String> addresses = Ports.free(3).stream().map(port -> "127.0.0.1:" + port).toList();
 
-    assertThat(runProgram(program, released, address)).contains("completed run 1");
-    assertThat(runProgram(program, System.getProperty("java.class.path"), address))
+    assertThat(runProgram(program, released, addresses)).contains("completed run 1");
+    assertThat(runProgram(program, System.getProperty("java.class.path"), addresses))
         .contains("completed run 2");
   }
 
-  private List<String> runProgram(String program, String libraries, String address)
+  private List<String> runProgram(String program, String libraries, List<String> addresses)
       throws Exception {
     String classPath = "classes" + File.pathSeparator + libraries;
-    return run("java", "-cp", classPath, "programs." + program, address);
+    List<String> arguments = new ArrayList<>(List.of("-cp", classPath, "programs." + program));
+    arguments.addAll(addresses);
+    return run("java", arguments.toArray(String[]::new));
   }
 
   private List<String> run(String tool, String... arguments) throws Exception {

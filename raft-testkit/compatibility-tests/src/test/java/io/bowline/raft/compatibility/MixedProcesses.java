@@ -1,0 +1,64 @@
+package io.bowline.raft.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.examples.lab.NodeProcess;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Runs test classes as processes, on a release or on this build, and kills them when closed. A
+ * process must answer its requests with {@link CounterProcess#serve}.
+ */
+final class MixedProcesses implements AutoCloseable {
+  static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+  enum Version {
+    RELEASED,
+    CURRENT
+  }
+
+  private final ReleasedBuild release;
+  private final String releasedClassPath;
+  private final Path logs;
+  private final List<NodeProcess> started = new ArrayList<>();
+
+  MixedProcesses(String commit, Path logs) throws IOException, InterruptedException {
+    this.release = new ReleasedBuild(commit);
+    this.releasedClassPath = release.classPath();
+    this.logs = logs;
+  }
+
+  /** The arguments are any system properties, the main class, and its arguments. */
+  NodeProcess start(Version version, String name, String... arguments) throws IOException {
+    boolean released = version == Version.RELEASED;
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-cp"));
+    command.add(released ? releasedClassPath : System.getProperty("java.class.path"));
+    command.addAll(List.of(arguments));
+    NodeProcess process = NodeProcess.start(command, logs.resolve(name + ".log"));
+    started.add(process);
+    Path library = Path.of(URI.create(ask(process, "library")));
+    assertThat(release.contains(library))
+        .as("%s is the released build", library)
+        .isEqualTo(released);
+    return process;
+  }
+
+  String ask(NodeProcess process, String request) {
+    return process
+        .ask(request, TIMEOUT)
+        .orElseThrow(
+            () -> new AssertionError("no answer to '" + request + "'; logs are in " + logs));
+  }
+
+  @Override
+  public void close() {
+    started.forEach(NodeProcess::kill);
+  }
+}

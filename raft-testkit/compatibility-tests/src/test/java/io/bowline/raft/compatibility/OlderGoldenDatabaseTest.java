@@ -1,0 +1,15 @@
+package io.bowline.raft.compatibility;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Opens the databases of the releases before the latest one. */
+@Tag("long")
+@ParameterizedClass
+@ValueSource(strings = "33adec5a")
+class OlderGoldenDatabaseTest extends GoldenDatabaseTest {
+  OlderGoldenDatabaseTest(String release) {
+    super(release);
+  }
+}
