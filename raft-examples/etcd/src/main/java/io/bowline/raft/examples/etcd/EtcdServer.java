@@ -3,7 +3,12 @@ package io.bowline.raft.examples.etcd;
 import com.google.rpc.Status;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Outcome;
-import io.etcd.jetcd.api.*;
+import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.LeaseGrantRequest;
+import io.etcd.jetcd.api.LeaseGrpc;
+import io.etcd.jetcd.api.MaintenanceGrpc;
+import io.etcd.jetcd.api.StatusResponse;
+import io.etcd.jetcd.api.WatchGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
@@ -21,6 +26,12 @@ import java.util.function.Function;
 
 /** Maps etcd's RPCs to the service. gRPC answers all other methods with UNIMPLEMENTED. */
 final class EtcdServer {
+  /** The shortest lease that etcd grants with its default election timeout. */
+  private static final long MIN_TTL_SECONDS = 2;
+
+  /** The largest message that etcd reads by default. */
+  private static final int MAX_MESSAGE_BYTES = 2 << 20;
+
   private final HashMap<String, ServerServiceDefinition.Builder> services = new HashMap<>();
 
   void start(RaftNode<?, ?> node, int port) throws IOException {
@@ -30,7 +41,7 @@ final class EtcdServer {
     forward(KVGrpc.getDeleteRangeMethod(), it -> raft.submit(EtcdService.DELETE, it));
     forward(KVGrpc.getTxnMethod(), it -> raft.submit(EtcdService.TXN, it));
     forward(KVGrpc.getCompactMethod(), it -> raft.submit(EtcdService.COMPACT, it.getRevision()));
-    forward(LeaseGrpc.getLeaseGrantMethod(), it -> raft.submit(EtcdService.GRANT, it.getTTL()));
+    forward(LeaseGrpc.getLeaseGrantMethod(), it -> raft.submit(EtcdService.GRANT, ttlOf(it)));
     forward(LeaseGrpc.getLeaseKeepAliveMethod(), it -> raft.submit(EtcdService.RENEW, it.getID()));
     forward(LeaseGrpc.getLeaseRevokeMethod(), it -> raft.submit(EtcdService.REVOKE, it.getID()));
     forward(LeaseGrpc.getLeaseTimeToLiveMethod(), it -> raft.read(EtcdService.TTL, it.getID()));
@@ -39,10 +50,15 @@ final class EtcdServer {
     NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
         .addServices(services.values().stream().map(service -> service.build()).toList())
         .executor(Executors.newFixedThreadPool(128)) // A request blocks until it has a reply.
+        .maxInboundMessageSize(MAX_MESSAGE_BYTES)
         .maxConcurrentCallsPerConnection(1024)
         .permitKeepAliveTime(5, TimeUnit.SECONDS)
         .build()
         .start();
+  }
+
+  private static long ttlOf(LeaseGrantRequest request) {
+    return Math.max(MIN_TTL_SECONDS, request.getTTL());
   }
 
   private static StatusResponse status(RaftNode<?, ?> node) {

@@ -2,6 +2,7 @@ package io.bowline.raft.examples.etcd;
 
 import com.google.protobuf.Any;
 import com.google.protobuf.Message;
+import com.google.rpc.Code;
 import com.google.rpc.Status;
 import io.bowline.raft.codec.ProtobufCodec;
 import io.bowline.raft.model.Codec;
@@ -9,7 +10,11 @@ import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksTransaction;
-import io.etcd.jetcd.api.*;
+import io.etcd.jetcd.api.DeleteRangeRequest;
+import io.etcd.jetcd.api.PutRequest;
+import io.etcd.jetcd.api.RangeRequest;
+import io.etcd.jetcd.api.TxnRequest;
+import io.etcd.jetcd.api.WatchResponse;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import java.util.function.BiFunction;
@@ -18,6 +23,9 @@ import java.util.function.Supplier;
 /**
  * The replicated service: its commands, queries and timers. A command that throws would halt the
  * node, so a reply is a {@link Status} that holds either an error or etcd's response.
+ *
+ * <p>{@link EtcdServer} receives a request, {@link RequestValidator} checks it, and the group runs
+ * it here. {@link KeyReader}, {@link KeyWriter}, {@link History} and {@link Leases} hold the logic.
  */
 final class EtcdService {
   private static final Codec<Status> REPLY = ProtobufCodec.of(Status.parser());
@@ -44,35 +52,39 @@ final class EtcdService {
 
   static final RocksService SERVICE =
       RocksService.create()
-          .command(PUT, (it, tx) -> write(it, tx, Store::put))
-          .command(DELETE, (it, tx) -> write(it, tx, Store::delete))
-          .command(TXN, (it, tx) -> write(it, tx, Store::txn))
-          .command(COMPACT, (it, tx) -> write(it, tx, Store::compact))
-          .command(GRANT, (it, tx) -> write(it, tx, Store::grant))
-          .command(RENEW, (it, tx) -> write(it, tx, Store::renew))
-          .command(REVOKE, (it, tx) -> write(it, tx, Store::revoke))
-          .timers(Store.EXPIRIES, (id, tx) -> write(id, tx, Store::revoke))
-          .scan(RANGE, (view, it) -> attempt(() -> new Store(view).range(it)))
-          .lookup(TTL, (view, id) -> attempt(() -> new Store(view).timeToLive(id)))
-          .lookup(CHANGES, (view, from) -> new Store(view).changes(from));
+          .command(PUT, changingKeys(KeyWriter::put))
+          .command(DELETE, changingKeys(KeyWriter::delete))
+          .command(TXN, changingKeys(KeyWriter::txn))
+          .command(REVOKE, changingKeys(KeyWriter::revoke))
+          .command(COMPACT, (revision, tx) -> attempt(() -> new History(tx).compact(revision, tx)))
+          .command(GRANT, (seconds, tx) -> attempt(() -> Leases.grant(seconds, tx)))
+          .command(RENEW, (id, tx) -> attempt(() -> Leases.renew(id, tx)))
+          .timers(Leases.EXPIRIES, EtcdService::expire)
+          .scan(RANGE, (view, request) -> attempt(() -> new KeyReader(view).range(request)))
+          .lookup(TTL, (view, id) -> attempt(() -> Leases.timeToLive(id, view)))
+          .lookup(CHANGES, (view, from) -> new History(view).changes(from));
 
-  /** Fails the request unless the condition holds. Clients recognize etcd's errors by text. */
-  static void require(boolean condition, io.grpc.Status code, String message) {
-    if (!condition) {
-      throw code.withDescription("etcdserver: " + message).asRuntimeException();
-    }
+  private EtcdService() {}
+
+  private static void expire(long lease, RocksTransaction tx) {
+    History history = new History(tx);
+    new KeyWriter(tx, history).revoke(lease); // It cannot fail, because a lease's size is limited.
+    history.finish(tx);
   }
 
-  /** Applies a command entirely, or not at all. */
-  private static <Q> Status write(
-      Q request, RocksTransaction tx, BiFunction<Store, Q, Message> handler) {
-    Store store = new Store(tx);
-    Status reply = attempt(() -> handler.apply(store, request));
-    store.finish();
-    if (reply.getCode() != 0) {
-      tx.rollback();
-    }
-    return reply;
+  /** Returns a handler that makes all of its changes in one revision, or none if it fails. */
+  private static <Q> BiFunction<Q, RocksTransaction, Status> changingKeys(
+      BiFunction<KeyWriter, Q, Message> change) {
+    return (request, tx) -> {
+      History history = new History(tx);
+      Status reply = attempt(() -> change.apply(new KeyWriter(tx, history), request));
+      if (reply.getCode() == Code.OK_VALUE) {
+        history.finish(tx);
+      } else {
+        tx.rollback();
+      }
+      return reply;
+    };
   }
 
   private static Status attempt(Supplier<Message> handler) {

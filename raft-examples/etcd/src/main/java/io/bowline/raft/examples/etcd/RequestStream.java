@@ -1,24 +1,15 @@
 package io.bowline.raft.examples.etcd;
 
-import static io.bowline.raft.examples.etcd.EtcdService.require;
-
-import com.google.protobuf.Descriptors.EnumValueDescriptor;
-import com.google.protobuf.Message;
 import io.bowline.raft.model.OutcomeException;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.util.List;
 import java.util.function.Function;
 
 /** Handles a call's requests one at a time, and only while the client reads the responses. */
 abstract class RequestStream<Q, A> extends ServerCall.Listener<Q> {
-  /** Matches the full names of the fields that the store does not implement. */
-  private static final String UNSUPPORTED =
-      ".*\\.((sort|min|max|ignore)_.*|physical|filters|keys|request_txn|Compare.range_end|LeaseGrantRequest.ID)";
-
   final ServerCall<Q, A> call;
   private boolean requested;
   private boolean closed;
@@ -57,7 +48,7 @@ abstract class RequestStream<Q, A> extends ServerCall.Listener<Q> {
   @Override
   public void onMessage(Q request) {
     try {
-      requireSupported(request);
+      RequestValidator.validate(request);
       handle(request);
       requested = false;
       onReady();
@@ -65,26 +56,6 @@ abstract class RequestStream<Q, A> extends ServerCall.Listener<Q> {
       close(e.getStatus());
     } catch (OutcomeException e) { // As in etcd, such a write may still be applied.
       close(Status.UNAVAILABLE.withDescription(e.getMessage()));
-    }
-  }
-
-  /** Also refuses the fields and constants of newer clients, which protobuf would ignore. */
-  private static void requireSupported(Object value) {
-    if (value instanceof Message part) {
-      var key = part.getDescriptorForType().findFieldByName("key");
-      require(key == null || part.hasField(key), Status.INVALID_ARGUMENT, "key is not provided");
-      require(part.getSerializedSize() <= 2 << 20, Status.INVALID_ARGUMENT, "request is too large");
-      require(part.getUnknownFields().asMap().isEmpty(), Status.UNIMPLEMENTED, "unknown option");
-      for (var field : part.getAllFields().entrySet()) {
-        String name = field.getKey().getFullName();
-        require(!name.matches(UNSUPPORTED), Status.UNIMPLEMENTED, name + " is not supported");
-        requireSupported(field.getValue());
-      }
-    } else if (value instanceof List<?> list) {
-      require(list.size() <= 128, Status.INVALID_ARGUMENT, "too many operations in txn request");
-      list.forEach(RequestStream::requireSupported);
-    } else if (value instanceof EnumValueDescriptor constant) {
-      require(constant.getIndex() >= 0, Status.UNIMPLEMENTED, "unknown option");
     }
   }
 

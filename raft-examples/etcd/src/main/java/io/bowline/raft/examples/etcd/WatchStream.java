@@ -1,30 +1,60 @@
 package io.bowline.raft.examples.etcd;
 
 import static io.bowline.raft.examples.etcd.EtcdService.CHANGES;
-import static io.bowline.raft.examples.etcd.EtcdService.require;
 
+import com.google.protobuf.ByteString;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
-import io.etcd.jetcd.api.*;
+import io.etcd.jetcd.api.Event;
+import io.etcd.jetcd.api.WatchCreateRequest;
+import io.etcd.jetcd.api.WatchRequest;
+import io.etcd.jetcd.api.WatchResponse;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.LongStream;
 
 /**
  * Serves the watches of one gRPC stream from the local replica. It reads the history from the
  * position of the slowest watch, and only while the client keeps up, so it queues no events.
+ *
+ * <p>Called by gRPC's threads and by the node's callbacks. This object's lock guards all state.
  */
 final class WatchStream extends RequestStream<WatchRequest, WatchResponse> {
-  private final RaftNode<?, ?> node;
+  private static final int MAX_WATCHES = 1024;
 
-  // Guarded by this. A watch's start revision advances to the first one not yet delivered.
-  private final Map<Long, WatchCreateRequest.Builder> watches = new ConcurrentSkipListMap<>();
-  private CompletableFuture<Outcome<WatchResponse>> pending = new CompletableFuture<>();
+  /** The ID in a response that is for all watches, or for one that was refused. */
+  private static final long NO_WATCH_ID = -1;
+
+  // A watch that asked for progress gets it after this wait without a change, and at each multiple
+  // of this number of revisions.
+  private static final Duration PROGRESS_WAIT = Duration.ofSeconds(5);
+  private static final int PROGRESS_REVISIONS = 100;
+
+  private static final class Watch {
+    final WatchCreateRequest request;
+    final KeyRange range;
+
+    /** The first revision that has not been delivered. */
+    long position;
+
+    Watch(WatchCreateRequest request, KeyRange range, long position) {
+      this.request = request;
+      this.range = range;
+      this.position = position;
+    }
+  }
+
+  private final RaftNode<?, ?> node;
+  private final Map<Long, Watch> watches = new TreeMap<>();
+  private CompletableFuture<Outcome<WatchResponse>> pendingRead = new CompletableFuture<>();
   private long nextId;
   private boolean progressRequested;
 
@@ -35,76 +65,102 @@ final class WatchStream extends RequestStream<WatchRequest, WatchResponse> {
 
   @Override
   void handle(WatchRequest request) {
+    // This page has no events. Reading it brings the replica up to date, and gives its revision.
     var now = node.read(CHANGES, Long.MAX_VALUE, ReadMode.anyMember()).join().orElseThrow();
     synchronized (this) {
-      long id = request.hasCreateRequest() ? nextId++ : request.getCancelRequest().getWatchId();
       if (request.hasCreateRequest()) {
-        require(watches.size() < 1024, Status.RESOURCE_EXHAUSTED, "a stream holds 1,024 watches");
-        var watch = request.getCreateRequest().toBuilder();
-        long start = watch.getStartRevision();
-        watches.put(id, watch.setStartRevision(start > 0 ? start : next(now)));
-        call.sendMessage(response(id, now).setCreated(true).build());
-      } else if (request.hasCancelRequest() && watches.remove(id) != null) {
-        call.sendMessage(response(id, now).setCanceled(true).build());
+        create(request.getCreateRequest(), now);
+      } else if (request.hasCancelRequest()) {
+        cancel(request.getCancelRequest().getWatchId(), now);
       }
       progressRequested |= request.hasProgressRequest();
-      poll();
+      restartRead();
+    }
+  }
+
+  private void create(WatchCreateRequest request, WatchResponse now) {
+    EtcdError.unimplementedIf(watches.size() == MAX_WATCHES, "over 1,024 watches on a stream");
+    // Unlike other requests, a watch may omit its key, which then is the smallest one.
+    ByteString key = request.getKey().isEmpty() ? ByteString.copyFromUtf8("\0") : request.getKey();
+    KeyRange range = KeyRange.of(key, request.getRangeEnd());
+    if (range.isEmpty()) {
+      var refusal = response(NO_WATCH_ID, now).setCreated(true).setCanceled(true);
+      call.sendMessage(refusal.setCancelReason("mvcc: watcher range is empty").build());
+      return;
+    }
+    long id = nextId++;
+    long start = request.getStartRevision() > 0 ? request.getStartRevision() : revisionAfter(now);
+    watches.put(id, new Watch(request, range, start));
+    call.sendMessage(response(id, now).setCreated(true).build());
+  }
+
+  private void cancel(long id, WatchResponse now) {
+    if (watches.remove(id) != null) {
+      call.sendMessage(response(id, now).setCanceled(true).build());
     }
   }
 
   /** Replaces the pending read with one that covers all watches. */
-  private synchronized void poll() {
-    pending.cancel(false);
-    var from = positions().min();
-    if (from.isPresent() && call.isReady()) {
-      var wait = Duration.ofSeconds(progressRequested ? 0 : 5);
-      pending = node.await(CHANGES, from.getAsLong(), wait);
-      var unused = pending.thenAccept(outcome -> onRead(from.getAsLong(), outcome));
+  private synchronized void restartRead() {
+    pendingRead.cancel(false);
+    OptionalLong slowest = positions().min();
+    if (slowest.isPresent() && call.isReady()) {
+      long from = slowest.getAsLong();
+      pendingRead = node.await(CHANGES, from, progressRequested ? Duration.ZERO : PROGRESS_WAIT);
+      var unused = pendingRead.thenAccept(outcome -> onRead(from, outcome));
     }
   }
 
-  private synchronized void onRead(long first, Outcome<WatchResponse> outcome) {
+  private synchronized void onRead(long from, Outcome<WatchResponse> outcome) {
     if (!outcome.hasReply()) { // This member is cut off. The client resumes on another one.
       close(Status.UNAVAILABLE.withDescription(outcome.toString()));
-    } else if (call.isReady() && positions().allMatch(position -> position >= first)) {
+    } else if (call.isReady() && positions().allMatch(position -> position >= from)) {
       WatchResponse page = outcome.orElseThrow();
-      watches.forEach((id, watch) -> deliver(id, watch, page));
-      if (progressRequested && positions().allMatch(position -> position == next(page))) {
-        call.sendMessage(response(-1, page).build()); // The ID -1 stands for all watches.
+      new TreeMap<>(watches).forEach((id, watch) -> deliver(id, watch, page));
+      if (progressRequested && positions().allMatch(position -> position == revisionAfter(page))) {
+        call.sendMessage(response(NO_WATCH_ID, page).build());
       }
       progressRequested = false;
     }
-    poll();
+    restartRead();
   }
 
-  private void deliver(long id, WatchCreateRequest.Builder watch, WatchResponse page) {
-    long from = watch.getStartRevision();
+  private void deliver(long id, Watch watch, WatchResponse page) {
+    long next = revisionAfter(page);
     var response = response(id, page);
-    if (from < page.getCompactRevision()) {
+    if (watch.position < page.getCompactRevision()) {
       watches.remove(id);
-      call.sendMessage(
-          response.setCanceled(true).setCompactRevision(page.getCompactRevision()).build());
-    } else if (from <= next(page) && call.isReady()) {
-      var range = Store.KeyRange.of(watch.getKey(), watch.getRangeEnd());
-      for (Event event : page.getEventsList()) {
-        if (event.getKv().getModRevision() >= from && range.contains(event.getKv())) {
-          response.addEvents(watch.getPrevKv() ? event : event.toBuilder().clearPrevKv().build());
-        }
-      }
-      // Report progress after a wait in which nothing changed, and every 100 revisions.
-      boolean progressDue = from == next(page) || from / 100 < next(page) / 100;
-      if (response.getEventsCount() > 0 || (progressDue && watch.getProgressNotify())) {
+      response.setCanceled(true).setCompactRevision(page.getCompactRevision());
+      call.sendMessage(response.build());
+    } else if (watch.position <= next && call.isReady()) {
+      response.addAllEvents(eventsFor(watch, page));
+      boolean isProgressDue =
+          watch.position == next || watch.position / PROGRESS_REVISIONS < next / PROGRESS_REVISIONS;
+      if (response.getEventsCount() > 0 || (isProgressDue && watch.request.getProgressNotify())) {
         call.sendMessage(response.build());
       }
-      watch.setStartRevision(next(page));
+      watch.position = next;
     }
   }
 
-  private LongStream positions() {
-    return watches.values().stream().mapToLong(watch -> watch.getStartRevision());
+  private static List<Event> eventsFor(Watch watch, WatchResponse page) {
+    List<Event> events = new ArrayList<>();
+    for (Event event : page.getEventsList()) {
+      long revision = event.getKv().getModRevision();
+      if (revision >= watch.position && watch.range.contains(KeyRange.key(event.getKv()))) {
+        // Like etcd, omit a previous version that is from a compacted revision.
+        boolean hasPrevKv = watch.request.getPrevKv() && revision > page.getCompactRevision();
+        events.add(hasPrevKv ? event : event.toBuilder().clearPrevKv().build());
+      }
+    }
+    return events;
   }
 
-  private static long next(WatchResponse page) {
+  private LongStream positions() {
+    return watches.values().stream().mapToLong(watch -> watch.position);
+  }
+
+  private static long revisionAfter(WatchResponse page) {
     return page.getHeader().getRevision() + 1;
   }
 
@@ -115,8 +171,8 @@ final class WatchStream extends RequestStream<WatchRequest, WatchResponse> {
   @Override
   public synchronized void onReady() {
     super.onReady();
-    if (pending.isDone()) {
-      poll();
+    if (pendingRead.isDone()) {
+      restartRead();
     }
   }
 }

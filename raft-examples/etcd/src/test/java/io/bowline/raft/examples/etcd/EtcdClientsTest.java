@@ -171,6 +171,20 @@ class EtcdClientsTest {
   }
 
   @Test
+  void watchOfAnEmptyRangeIsCanceledAndOneWithoutAKeyStartsAtTheFirst() throws Exception {
+    var stream = WatchGrpc.newBlockingV2Stub(channel).watch();
+    assertThat(create(stream, "b", "a", 0)).isEqualTo(-1);
+    long first = create(stream, "", "A", 0);
+
+    kv.put(put("0", ""));
+
+    assertThat(stream.read())
+        .returns(first, WatchResponse::getWatchId)
+        .returns(1, WatchResponse::getEventsCount);
+    stream.cancel("done", null);
+  }
+
+  @Test
   void quietWatchThatAsksForNotificationsLearnsOfLaterRevisions() throws Exception {
     var stream = WatchGrpc.newBlockingV2Stub(channel).watch();
     var watch = WatchCreateRequest.newBuilder().setKey(bytes("quiet")).setProgressNotify(true);
@@ -200,10 +214,10 @@ class EtcdClientsTest {
       written.add(kv.put(put("large/" + i, mebibyte, i < 2 ? lease : 0)).getHeader().getRevision());
     }
 
-    assertFails("lease exceeds 3 MiB", () -> kv.put(put("large/x", mebibyte, lease)));
+    assertFails("over 3 MiB", () -> kv.put(put("large/x", mebibyte, lease)));
     assertFails("over 12 MiB", () -> kv.range(range("large/", "large0").build()));
     assertFails("over 12 MiB", () -> kv.deleteRange(delete("large/", "large0")));
-    assertFails("request is too large", () -> kv.put(put("large/x", mebibyte.repeat(2))));
+    assertFails("request is too large", () -> kv.put(put("large/x", "x".repeat(1_600_000))));
     assertThat(kv.range(range("large/", "large0").setLimit(1).build()).getCount()).isEqualTo(13);
     List<Long> seen = new ArrayList<>();
     while (seen.size() < written.size()) {
@@ -211,6 +225,13 @@ class EtcdClientsTest {
     }
     assertThat(seen).isEqualTo(written);
     stream.cancel("done", null);
+
+    for (int i = 0; i < written.size(); i++) {
+      kv.put(put("large/" + i, "small"));
+    }
+    var old = range("large/", "large0").setRevision(written.get(12));
+    assertThat(kv.range(old.setLimit(1).build()).getKvs(0).getValue().size()).isEqualTo(1 << 20);
+    assertThat(kv.range(old.setCountOnly(true).build()).getCount()).isEqualTo(13);
   }
 
   private static long create(

@@ -78,27 +78,27 @@ class EtcdServiceSimTest {
       case 1 -> COMPACT.command(serial / 4);
       case 2, 3 -> GRANT.command(1L);
       case 4 -> (random.nextBoolean() ? RENEW : REVOKE).command(lease);
-      case 5, 6 -> TXN.command(putAll(put("k0", "t" + serial), put(key, "", lease)).build());
+      case 5, 6 -> TXN.command(putAll(put("k", "t" + serial), put(key, "", lease)).build());
       default -> PUT.command(put(key, "v" + serial));
     };
   }
 
   /** A client that lists the oldest revision, and then watches, must arrive at the current keys. */
   private static Void requireHistoryExplainsKeys(RocksView view) {
-    long oldest = Math.max(1, new Store(view).compacted);
+    long oldest = Math.max(1, new History(view).compacted);
     var keys = new TreeMap<String, KeyValue>();
-    for (KeyValue kv : new Store(view).range(allKeysAt(oldest)).getKvsList()) {
-      keys.put(Store.key(kv), kv);
+    for (KeyValue kv : new KeyReader(view).range(allKeysAt(oldest)).getKvsList()) {
+      keys.put(KeyRange.key(kv), kv);
     }
-    for (Event event : new Store(view).changes(oldest + 1).getEventsList()) {
-      String key = Store.key(event.getKv());
+    for (Event event : new History(view).changes(oldest + 1).getEventsList()) {
+      String key = KeyRange.key(event.getKv());
       KeyValue old =
           event.getType() == Event.EventType.PUT ? keys.put(key, event.getKv()) : keys.remove(key);
       assertThat(old).isEqualTo(event.hasPrevKv() ? event.getPrevKv() : null);
     }
-    assertThat(new Store(view).range(allKeysAt(0)).getKvsList())
+    assertThat(new KeyReader(view).range(allKeysAt(0)).getKvsList())
         .isEqualTo(List.copyOf(keys.values()))
-        .allMatch(kv -> kv.getLease() == 0 || view.get(Store.TTLS, kv.getLease()).isPresent());
+        .allMatch(kv -> kv.getLease() == 0 || view.get(Leases.TTLS, kv.getLease()).isPresent());
     return null;
   }
 
@@ -126,6 +126,12 @@ class EtcdServiceSimTest {
     assertThat(store.read(RANGE, allKeysAt(2)).getMessage()).endsWith("has been compacted");
     assertThat(store.write(COMPACT, 3L).getMessage()).endsWith("has been compacted");
     assertThat(store.read(CHANGES, 3L).getEventsCount()).isEqualTo(6);
+  }
+
+  @Test
+  void firstCompactionMayNameRevisionZero() {
+    assertThat(store.write(COMPACT, 0L).getMessage()).isEmpty();
+    assertThat(store.write(COMPACT, 0L).getMessage()).endsWith("has been compacted");
   }
 
   @Test
@@ -163,18 +169,13 @@ class EtcdServiceSimTest {
   @Test
   void transactionReadsItsWritesAndLeavesNothingIfAStepFails() {
     var readAll = RequestOp.newBuilder().setRequestRange(allKeysAt(0));
-    var readOld = RequestOp.newBuilder().setRequestRange(allKeysAt(1));
 
     assertThat(store.write(TXN, putAll(put("a", "1"), put("b", "1", 99)).build()).getMessage())
         .isEqualTo("etcdserver: requested lease not found");
-    assertThat(store.write(TXN, putAll(put("a", "1"), put("a", "2")).build()).getMessage())
-        .isEqualTo("etcdserver: duplicate key given in txn request");
-    assertThat(store.write(TXN, putAll(put("a", "1")).addSuccess(readOld).build()).getCode())
-        .isEqualTo(io.grpc.Status.Code.UNIMPLEMENTED.value());
     Status reply = store.write(TXN, putAll(put("c", "1")).addSuccess(readAll).build());
 
     RangeResponse seen = unpack(reply, TxnResponse.class).getResponses(1).getResponseRange();
-    assertThat(seen.getKvsList()).extracting(Store::key).containsExactly("c");
+    assertThat(seen.getKvsList()).extracting(KeyRange::key).containsExactly("c");
     assertThat(seen.getHeader().getRevision()).isEqualTo(2);
   }
 
@@ -196,7 +197,7 @@ class EtcdServiceSimTest {
     assertThat(list(allKeysAt(0))).containsExactly("c=detached");
     assertThat(store.read(CHANGES, 4L).getEventsList())
         .extracting(
-            it -> it.getType() + " " + Store.key(it.getKv()) + " " + it.getKv().getModRevision())
+            it -> it.getType() + " " + KeyRange.key(it.getKv()) + " " + it.getKv().getModRevision())
         .containsExactly("DELETE a 4", "DELETE b 4");
     assertThat(timeToLive(lease)).isEqualTo(-1);
     assertThat(unpack(store.write(RENEW, lease), LeaseKeepAliveResponse.class).getTTL()).isZero();
@@ -221,7 +222,7 @@ class EtcdServiceSimTest {
 
   private List<String> list(RangeRequest request) {
     return read(request).getKvsList().stream()
-        .map(kv -> Store.key(kv) + "=" + Store.text(kv.getValue()))
+        .map(kv -> KeyRange.key(kv) + "=" + KeyRange.text(kv.getValue()))
         .toList();
   }
 

@@ -22,8 +22,8 @@ final class Programs implements AutoCloseable {
   /** The exit code of a program, and everything that it printed. */
   record Result(int exitCode, String output) {}
 
-  /** The store uses six ports from here on, and a test may use the seventh. */
-  final int firstPort = findFreePorts(7);
+  /** The store uses six ports from here on, and another server may use the next two. */
+  final int firstPort = findFreePorts(8);
 
   private final Path directory;
   private final List<Process> started = new ArrayList<>();
@@ -62,6 +62,23 @@ final class Programs implements AutoCloseable {
     command.addAll(List.of(EtcdMain.class.getName(), data().toString(), "" + firstPort));
     command.addAll(List.of(node));
     return start("store" + String.join("", node), command);
+  }
+
+  /** Starts a real etcd with one member, and returns its address. */
+  String startEtcd() throws IOException {
+    String clients = "http://" + endpoint(7);
+    String peers = "http://" + endpoint(8);
+    start(
+        "etcd",
+        List.of(
+            find("etcd", "bowline.etcd"),
+            "--data-dir=" + directory.resolve("etcd"),
+            "--listen-client-urls=" + clients,
+            "--advertise-client-urls=" + clients,
+            "--listen-peer-urls=" + peers,
+            "--initial-advertise-peer-urls=" + peers,
+            "--initial-cluster=default=" + peers));
+    return endpoint(7);
   }
 
   /** Starts a program, whose output is appended to the log of that name. */
