@@ -44,6 +44,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -416,6 +417,32 @@ public final class RaftHost implements AutoCloseable {
    */
   public Map<GroupId, RaftNode<?, ?>> groups() {
     return new TreeMap<>(groups);
+  }
+
+  /**
+   * Returns the replicas that this host stores but does not have open, and its autopilot's root
+   * groups and zones.
+   *
+   * @return the current inventory; the call does not block
+   */
+  public HostInventory inventory() {
+    List<HostInventory.ClosedReplica> closed = new ArrayList<>();
+    for (ReplicaDirectory directory : directories) {
+      for (GroupId group : directory.closedGroups()) {
+        closed.add(
+            new HostInventory.ClosedReplica(
+                group,
+                Optional.ofNullable(directory.bootstrapId(group)),
+                Optional.ofNullable(directory.openError(group))));
+      }
+    }
+    Autopilot autopilot = services.autopilot();
+    if (autopilot == null) {
+      return new HostInventory(closed, List.of(), Map.of());
+    }
+    Map<NodeId, String> zones = new TreeMap<>();
+    autopilot.list().hosts().forEach((id, host) -> zones.put(id, host.zone()));
+    return new HostInventory(closed, autopilot.rootGroups(), zones);
   }
 
   /**

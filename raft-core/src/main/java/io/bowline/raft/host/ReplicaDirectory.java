@@ -88,6 +88,9 @@ public final class ReplicaDirectory {
   /** The groups with an operation in progress, each with a description of its current step. */
   private final Map<GroupId, Supplier<String>> operations = new ConcurrentHashMap<>();
 
+  /** Why the latest attempt to open a stored replica failed, until one succeeds. */
+  private final Map<GroupId, String> openErrors = new ConcurrentHashMap<>();
+
   private final Set<PacedGroupOpener> openers = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
   private volatile boolean isResumed;
@@ -197,10 +200,12 @@ public final class ReplicaDirectory {
             group ->
                 run(
                     group,
-                    () -> {
-                      opening.open(group, !fullyLogged.contains(group));
-                      return HostResult.DONE;
-                    }),
+                    recordingError(
+                        group,
+                        () -> {
+                          opening.open(group, !fullyLogged.contains(group));
+                          return HostResult.DONE;
+                        })),
             progress);
     openers.add(opener);
     if (closed) {
@@ -238,6 +243,34 @@ public final class ReplicaDirectory {
               }
             });
     return future;
+  }
+
+  /** Wraps an operation that opens a replica, so that the host's inventory can show its failure. */
+  private ReplicaOperation recordingError(GroupId group, ReplicaOperation opening) {
+    return () -> {
+      try {
+        HostResult result = opening.run();
+        if (isOpen(group)) {
+          openErrors.remove(group);
+        }
+        return result;
+      } catch (Exception | Error e) {
+        if (holds(group) && !isOpen(group)) {
+          openErrors.put(group, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+        }
+        throw e;
+      }
+    };
+  }
+
+  /** Returns the groups that are stored here but not open, sorted. */
+  public List<GroupId> closedGroups() {
+    return groups().stream().filter(group -> !isOpen(group)).toList();
+  }
+
+  /** Returns why the latest attempt to open a closed replica failed, or null if none has. */
+  public @Nullable String openError(GroupId group) {
+    return openErrors.get(group);
   }
 
   private boolean isOpen(GroupId group) {
@@ -301,7 +334,7 @@ public final class ReplicaDirectory {
   }
 
   /** Returns the bootstrap ID of the group's replica, or null if it has none yet. Does no I/O. */
-  @Nullable FoundingId bootstrapId(GroupId group) {
+  public @Nullable FoundingId bootstrapId(GroupId group) {
     try {
       Founding founding = log.storageProvider(group).owner().founding();
       return founding.isComplete() ? founding.id() : null;
@@ -325,7 +358,8 @@ public final class ReplicaDirectory {
             && holds(group)
             && bootstrapId(group) == null
             && node.runtime().bootstrapStatus().stopped() != null;
-    return closeAndRun(group, reopens ? node : null, () -> openReplica(group, initial));
+    return closeAndRun(
+        group, reopens ? node : null, recordingError(group, () -> openReplica(group, initial)));
   }
 
   private HostResult openReplica(GroupId group, @Nullable Membership initial) throws Exception {
@@ -419,6 +453,7 @@ public final class ReplicaDirectory {
             log.runWithReserve(() -> journal.begin(group, incarnation));
             requestGuard.recordChange(group);
             log.destroy(group);
+            openErrors.remove(group);
             journal.confirm(group);
           }
           finishDestroy(group);

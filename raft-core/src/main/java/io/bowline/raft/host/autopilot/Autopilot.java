@@ -132,6 +132,11 @@ public final class Autopilot extends Actor {
     return reportingHosts;
   }
 
+  /** Returns the root groups that were open at the last tick, or have opened since. */
+  public List<GroupId> rootGroups() {
+    return roots().stream().map(root -> root.group).toList();
+  }
+
   /** Puts a replica that has just started under autopilot, until it stops. */
   public void manage(GroupId group, NodeRuntime runtime, boolean isRoot) {
     groups.put(group, new GroupController(this, group, runtime, isRoot));

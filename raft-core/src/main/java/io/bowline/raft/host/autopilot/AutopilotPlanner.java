@@ -135,7 +135,7 @@ final class AutopilotPlanner {
     if (applicant.bootstrapId() != null && !applicant.bootstrapId().equals(view.bootstrapId())) {
       obstacle =
           id
-              + " has a replica from another bootstrap of this group: stop the host, and move only this group's directory aside. In a host directory, use bowline admin destroy --confirm instead";
+              + " has a replica from another bootstrap of this group: in a host directory, destroy that replica with bowline admin destroy --confirm; otherwise stop the host, and move only this group's directory aside. Then restart the host";
     }
     // A replica that has joined is added even where it is not wanted, because its host destroys it
     // only after a removal.
@@ -223,7 +223,7 @@ final class AutopilotPlanner {
       Member member = membership.member(id);
       String obstacle =
           member == null
-              ? id + " is not a member yet: if it was removed, start it with an empty directory"
+              ? id + " is not a member yet: if it was removed, see the status of its replica"
               : inability(member);
       if (obstacle != null) {
         return obstacle;

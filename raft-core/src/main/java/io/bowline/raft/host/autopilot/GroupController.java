@@ -152,7 +152,9 @@ final class GroupController {
   private void describeWaiting() {
     FoundingStatus bootstrap = runtime.bootstrapStatus();
     if (runtime.removedAt().isPresent() && isRoot) {
-      publish("join the group", "this replica was removed: restart with an empty directory");
+      publish(
+          "join the group",
+          "this replica was removed: in a host directory, destroy it with bowline admin destroy; otherwise stop the host, and move only this group's directory aside. Then restart the host");
     } else if (runtime.removedAt().isPresent()) {
       publish("destroy this removed replica", "no leader has confirmed its quorum yet");
     } else if (bootstrap.state() == Founding.State.COMPLETE) {

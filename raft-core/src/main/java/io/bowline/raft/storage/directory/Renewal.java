@@ -88,7 +88,7 @@ public final class Renewal {
       throws DirectoryRefusedException {
     String remedy =
         ": once the other members serve, move it and any database aside, and let the node join"
-            + " with an empty directory";
+            + " with an empty directory. In a host directory, destroy only this group's replica";
     Founding founding = old.founding();
     Membership record = founding.record();
     if (recoverable.damage() != null) {

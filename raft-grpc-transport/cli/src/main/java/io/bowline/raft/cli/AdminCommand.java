@@ -166,6 +166,16 @@ final class AdminCommand extends MembershipChangeCommands {
     return runOnHost(requests -> requests.setDrained(id, true));
   }
 
+  @Command(
+      name = "can-stop",
+      description =
+          "Succeeds if every group in which host ID votes has a leader, and a serving majority"
+              + " without that host. Changes nothing.",
+      footer = "Exit code: 0 the host can stop, 1 it must not, 2 wrong usage, 4 no node responded.")
+  int canStop(@Mixin CanStopCommand command) throws InterruptedException {
+    return command.run(remote, timeout);
+  }
+
   @Command(description = "Lets host ID lead groups again. Safe to repeat.")
   int undrain(@Parameters(paramLabel = "ID", description = "Node ID of the host.") String id) {
     return runOnHost(requests -> requests.setDrained(id, false));

@@ -54,13 +54,13 @@ final class ClusterDiagnosis {
 
   static ClusterDiagnosis of(Survey survey) {
     ClusterDiagnosis diagnosis = new ClusterDiagnosis();
-    List<GroupCondition> groups =
-        survey.groups().values().stream()
-            .map(reports -> new GroupCondition(survey, reports))
-            .toList();
+    List<GroupCondition> groups = GroupCondition.all(survey);
     survey.answers().stream()
         .filter(answer -> answer.host() == null)
         .forEach(answer -> diagnosis.reportUnreachable(answer, groups));
+    PlacementDiagnosis placement = new PlacementDiagnosis(survey, groups);
+    placement.findings.forEach(finding -> diagnosis.report(Rank.CAUSE, finding));
+    placement.notes.forEach(note -> diagnosis.report(Rank.NOTE, note));
     diagnosis.checkHosts(survey);
     groups.forEach(diagnosis::checkGroup);
     if (StatusTables.isPaused(survey)) {
@@ -302,6 +302,7 @@ final class ClusterDiagnosis {
             .toList();
     best.getMembersList().stream()
         .filter(member -> member.hasReplication() && !alreadyExplained.contains(member.getId()))
+        .filter(member -> !group.isClosed(member))
         .forEach(member -> checkReplication(id, member));
   }
 
@@ -432,6 +433,10 @@ final class ClusterDiagnosis {
           own.hasAutopilot() && group.best().hasAutopilot()
               ? "the leader's autopilot adds or retires it"
               : "add it with bowline admin add, or stop it";
+      if (GroupCondition.isRemoved(own)) {
+        remedy =
+            "it was removed, and cannot rejoin. See docs/operations/members.md#destroy-a-replica";
+      }
       Optional<String> lostData = group.describeLostData(seen);
       report(
           lostData.isPresent() ? Rank.CAUSE : Rank.ADVICE,

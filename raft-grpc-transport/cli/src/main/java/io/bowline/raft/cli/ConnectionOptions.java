@@ -6,8 +6,10 @@ import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.internal.net.HostPort;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -112,9 +114,19 @@ final class ConnectionOptions {
   }
 
   Survey survey(GrpcAdmin admin, String ofGroup) {
-    return only
-        ? Survey.only(admin, nodes(), ofGroup, STATUS_TIMEOUT)
-        : Survey.of(admin, nodes(), ofGroup, STATUS_TIMEOUT);
+    if (only) {
+      return Survey.only(admin, nodes(), ofGroup, STATUS_TIMEOUT);
+    }
+    Survey survey = Survey.of(admin, nodes(), ofGroup, STATUS_TIMEOUT);
+    if (ofGroup.isEmpty() || survey.hosts().isEmpty() || !survey.groups().isEmpty()) {
+      return survey;
+    }
+    // The given nodes do not run this group, but their other groups may lead to hosts that do.
+    Set<String> addresses = new LinkedHashSet<>(nodes());
+    Survey.of(admin, nodes(), "", STATUS_TIMEOUT).answers().stream()
+        .filter(answer -> answer.host() != null)
+        .forEach(answer -> addresses.add(answer.address()));
+    return Survey.of(admin, addresses, ofGroup, STATUS_TIMEOUT);
   }
 
   boolean isJson() {

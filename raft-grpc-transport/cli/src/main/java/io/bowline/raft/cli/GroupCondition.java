@@ -1,7 +1,9 @@
 package io.bowline.raft.cli;
 
 import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.ClosedReplicaView;
 import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
 import io.bowline.raft.model.Member;
 import java.util.List;
@@ -27,6 +29,32 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
   private static final Pattern CERTIFICATE_REJECTED =
       Pattern.compile("the certificate of .* is refused|rejected this side's certificate");
 
+  static List<GroupCondition> all(Survey survey) {
+    return survey.groups().values().stream()
+        .map(reports -> new GroupCondition(survey, reports))
+        .toList();
+  }
+
+  /** Returns the groups that autopilot keeps on every host. Older releases name none. */
+  static Set<String> rootGroups(Survey survey) {
+    return survey.hosts().stream()
+        .flatMap(host -> host.getInventory().getRootGroupsList().stream())
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns the host's replica of the group if it is stored but not open. */
+  static Optional<ClosedReplicaView> closedReplica(Survey survey, String node, String group) {
+    return survey.hosts().stream()
+        .filter(host -> host.getNode().equals(node))
+        .flatMap(host -> host.getInventory().getClosedList().stream())
+        .filter(replica -> replica.getGroup().equals(group))
+        .findFirst();
+  }
+
+  static boolean isRemoved(GroupView view) {
+    return view.getTrouble().endsWith(" was removed from its group");
+  }
+
   static boolean isHalted(GroupView view) {
     return HALTED.matcher(view.getTrouble()).lookingAt();
   }
@@ -45,12 +73,86 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     return reports.get(0).group();
   }
 
+  String id() {
+    return best().getGroup();
+  }
+
   boolean hasLeader() {
     return isLeading(best());
   }
 
   Optional<Survey.Seen> reportOf(String node) {
     return reports.stream().filter(seen -> seen.host().getNode().equals(node)).findFirst();
+  }
+
+  /** Returns the report of exactly this member, and not of another incarnation on its host. */
+  Optional<Survey.Seen> reportOf(MemberView member) {
+    return reports.stream().filter(seen -> matches(member, seen)).findFirst();
+  }
+
+  /** Returns the members that vote in either half of a joint membership. */
+  List<MemberView> voters() {
+    return voters(Member.Role::votes);
+  }
+
+  List<MemberView> voters(Predicate<Member.Role> votes) {
+    List<String> roles = Stream.of(Member.Role.values()).filter(votes).map(Enum::name).toList();
+    return best().getMembersList().stream()
+        .filter(member -> roles.contains(member.getRole()))
+        .toList();
+  }
+
+  /**
+   * Returns why the group cannot rely on a member. Both the member and its leader must report no
+   * trouble, because only the member notices a stuck state machine or a corrupt database, and only
+   * the leader notices a broken link or a lagging log.
+   */
+  Optional<String> problemOf(MemberView member) {
+    Survey.Seen own = reportOf(member).orElse(null);
+    if (own == null) {
+      return Optional.of(
+          hostAnswers(member) ? "its replica is lost or not open" : "it does not answer");
+    } else if (!own.group().getTrouble().isEmpty()) {
+      return Optional.of(own.group().getTrouble());
+    } else if (isDamaged(own.group())) {
+      return Optional.of("its database is corrupt");
+    } else if (hasLeader() && !member.getReplication().getAlive()) {
+      return Optional.of("it is not responding to its leader");
+    }
+    String trouble = member.getReplication().getTrouble();
+    boolean isOnlyDrained = own.host().getDrained() && trouble.contains("declines leadership");
+    return trouble.isEmpty() || isOnlyDrained ? Optional.empty() : Optional.of(trouble);
+  }
+
+  /** Returns whether the voters are changing, or differ from those that autopilot has chosen. */
+  boolean isMoving() {
+    Set<String> voters = voters().stream().map(MemberView::getId).collect(Collectors.toSet());
+    return voters().stream().anyMatch(voter -> !voter.getRole().equals("VOTER"))
+        || (best().hasAutopilot()
+            && !voters.equals(Set.copyOf(best().getAutopilot().getVotersList())));
+  }
+
+  /**
+   * Returns whether most voters' hosts answer and store no replica of the group. It was either
+   * destroyed on those hosts or lost with their disks. A host of an older release does not count,
+   * because it would not report a closed replica.
+   */
+  boolean isOrphaned() {
+    Set<String> withInventory =
+        survey.hosts().stream()
+            .filter(HostView::hasInventory)
+            .map(HostView::getNode)
+            .collect(Collectors.toSet());
+    long absent =
+        voters().stream()
+            .filter(voter -> withInventory.contains(voter.getId()))
+            .filter(voter -> reportOf(voter.getId()).isEmpty() && !isClosed(voter))
+            .count();
+    return hasLostMajority() && absent > voters().size() / 2;
+  }
+
+  boolean isClosed(MemberView member) {
+    return closedReplica(survey, member.getId(), id()).isPresent();
   }
 
   /** Chooses a remedy. The leader decides, because only it changes the membership. */
@@ -94,6 +196,9 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
               + bootstrapId
               + ": see docs/operations/founding.md");
     }
+    if (isRemoved(seen.group())) {
+      return Optional.empty(); // The host has returned with data that was replaced meanwhile.
+    }
     String id = seen.host().getNode();
     return best().getMembersList().stream()
         .filter(member -> member.getId().equals(id) && !isMember(seen))
@@ -114,8 +219,7 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
 
   /** Returns whether another node leads, and a majority of the voters serves without this node. */
   boolean servesWithout(String node) {
-    List<MemberView> voters =
-        best().getMembersList().stream().filter(one -> !one.getRole().equals("LEARNER")).toList();
+    List<MemberView> voters = voters();
     List<Survey.Seen> healthy =
         reports.stream()
             .filter(seen -> !seen.host().getNode().equals(node))
@@ -170,18 +274,14 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
   }
 
   private boolean lacksMajority(Predicate<Member.Role> votes) {
-    List<String> roles = Stream.of(Member.Role.values()).filter(votes).map(Enum::name).toList();
-    List<MemberView> voters =
-        best().getMembersList().stream()
-            .filter(member -> roles.contains(member.getRole()))
-            .toList();
+    List<MemberView> voters = voters(votes);
     long missing = voters.stream().filter(this::isMissing).count();
     return missing > 0 && voters.size() - missing <= voters.size() / 2;
   }
 
   /** A member that was not queried, as with {@code --only}, does not count as missing. */
   private boolean isMissing(MemberView member) {
-    if (reports.stream().anyMatch(seen -> matches(member, seen))) {
+    if (reportOf(member).isPresent()) {
       return false;
     }
     return hostAnswers(member)
@@ -215,8 +315,7 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
           + " docs/operations/no-leader.md";
     }
     String missing =
-        best().getMembersList().stream()
-            .filter(member -> !member.getRole().equals(Member.Role.LEARNER.name()))
+        voters().stream()
             .filter(this::isMissing)
             .map(
                 member ->
@@ -226,7 +325,19 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
                         + (hostAnswers(member) ? ", which runs without this replica" : ""))
             .collect(Collectors.joining(", "));
     String problem = "group " + best().getGroup() + " has no leader";
-    if (hasLostMajority()) {
+    List<String> closed = voters().stream().filter(this::isClosed).map(MemberView::getId).toList();
+    if (!closed.isEmpty()) {
+      return problem
+          + ", and its replica is stored but not open on "
+          + String.join(", ", closed)
+          + ": open it there before you consider a recovery";
+    } else if (isOrphaned()) {
+      return ("group %1$s is orphaned, because the hosts of most of its voters run without it"
+              + " (missing: %2$s). If you deleted the group, destroy each leftover, as in bowline"
+              + " admin destroy %3$s --group %1$s --confirm %4$s. If those hosts lost their data"
+              + " for good, use bowline recover instead: see docs/operations/recover.md")
+          .formatted(id(), missing, reports.get(0).host().getNode(), best().getFounding());
+    } else if (hasLostMajority()) {
       return problem
           + ", because no majority of its voters responds (missing: "
           + missing

@@ -5,6 +5,7 @@ import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminReply;
 import io.bowline.raft.grpc.proto.AdminRequest;
+import io.bowline.raft.grpc.proto.ClosedReplicaView;
 import io.bowline.raft.grpc.proto.HostProgress;
 import io.bowline.raft.grpc.proto.ReplaceHostRequest;
 import java.io.IOException;
@@ -89,6 +90,10 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
         new GroupCondition(survey, reports)
             .reportOf(id)
             .map(seen -> seen.group().getFounding())
+            .or(
+                () ->
+                    GroupCondition.closedReplica(survey, id, remote.group)
+                        .map(ClosedReplicaView::getBootstrapId))
             .orElse("");
     String bootstrapId = confirmed;
     if (bootstrapId == null && !reports.isEmpty()) {
@@ -139,7 +144,7 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
           id
               + " does not answer at "
               + address
-              + ": start it there with an empty directory and empty databases. If it is running, add an address that this"
+              + ": start it there, with any data that it still has. If it is running, add an address that this"
               + " machine can reach to --nodes");
     }
     ReplaceHostRequest.Builder body = ReplaceHostRequest.newBuilder().putAllPeers(members);

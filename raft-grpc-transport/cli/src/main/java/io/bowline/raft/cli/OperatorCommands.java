@@ -8,6 +8,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       StatusCommand.class,
       MembersCommand.class,
+      GroupsCommand.class,
       DoctorCommand.class,
       AdminCommand.class,
       BootstrapStateCommand.class,

@@ -43,8 +43,9 @@ final class RecoverCommand implements Callable<Integer> {
         RECOVERED. Writes that only the other members had are LOST, acknowledged or not.
         Old members and old clients are refused from now on. Never start a majority of the old
         members again: they would serve as a second group. Start this node with any database that
-        it has, and restart its clients. Once it serves, add others with empty directories and
-        empty databases.""";
+        it has, and restart its clients. Once it serves, remove the old replicas of the recovered
+        groups from the other hosts. Keep their host directories, which hold other groups: see
+        docs/operations/recover.md.""";
   private static final String AFTER_STOP_BEFORE =
       """
         RECOVERED. The plan above lists the dropped entries and whether any may have been acknowledged.

@@ -101,8 +101,8 @@ final class RestoreCommand implements Callable<Integer> {
           .add("tokens", describeTokens(done))
           .add(
               "next",
-              "move any old databases aside; start this node, and the others with empty"
-                  + " directories. Without autopilot, use resume here and join on the others,"
+              "move this group's old databases aside; start this node, and the others without"
+                  + " their old replicas of this group (see docs/operations/recover.md). Without autopilot, use resume here and join on the others,"
                   + " and add them to the group")
           .print(isJson());
       return RESTORED;

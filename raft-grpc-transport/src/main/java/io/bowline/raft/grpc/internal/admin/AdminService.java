@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.admin;
 
+import io.bowline.raft.HostInventory;
 import io.bowline.raft.RaftAdmin;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
@@ -17,6 +18,7 @@ import io.bowline.raft.grpc.proto.AdminReply;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
+import io.bowline.raft.grpc.proto.InventoryView;
 import io.bowline.raft.grpc.proto.Wish;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
@@ -33,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -134,21 +137,22 @@ public final class AdminService {
             allowsAllGroups && request.getGroup().isEmpty() ? null : GroupId.of(request.getGroup());
         String denialReason = denialReason(named);
         Map<GroupId, RaftNode<?, ?>> groups = served.groups();
-        groups
-            .keySet()
-            .removeIf(group -> named == null ? denialReason(group) != null : !group.equals(named));
+        Predicate<GroupId> isSelected =
+            group -> named == null ? denialReason(group) == null : group.equals(named);
+        boolean omitsGroups = groups.keySet().removeIf(isSelected.negate());
         if (denialReason != null) {
           context.warnings.warnUntrusted("refused an operator", denialReason);
           stream.finish(AdminCodec.refused("NOT_ALLOWED", denialReason));
         } else if (request.hasStatus()) {
-          sendStatus(groups);
+          HostInventory inventory = served.inventory();
+          omitsGroups |= !inventory.closed().stream().allMatch(one -> isSelected.test(one.group()));
+          sendStatus(
+              groups,
+              StatusCodec.toProto(inventory, isSelected)
+                  .setHidesGroups(named == null && omitsGroups));
         } else if (request.hasReplaceHost()) {
           logRequest(named);
-          HostOperationRunner.replace(
-              served,
-              request,
-              group -> named == null ? denialReason(group) == null : group.equals(named),
-              stream);
+          HostOperationRunner.replace(served, request, isSelected, stream);
         } else if (request.hasDrain() || request.hasPauseAutopilot()) {
           executeOnHost(named);
         } else if (request.hasDestroy()) {
@@ -305,7 +309,7 @@ public final class AdminService {
                   }));
     }
 
-    private void sendStatus(Map<GroupId, RaftNode<?, ?>> groups) {
+    private void sendStatus(Map<GroupId, RaftNode<?, ?>> groups, InventoryView.Builder inventory) {
       List<CompletableFuture<GroupView>> views = new ArrayList<>();
       groups.forEach(
           (group, node) -> {
@@ -319,7 +323,7 @@ public final class AdminService {
           CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
               .thenRun(
                   () -> {
-                    HostView.Builder view = hostView();
+                    HostView.Builder view = hostView().setInventory(inventory);
                     views.forEach(one -> view.addGroups(one.join()));
                     stream.finish(AdminReply.newBuilder().setStatus(view));
                   });

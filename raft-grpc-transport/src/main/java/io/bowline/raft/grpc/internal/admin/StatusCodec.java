@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.admin;
 
+import io.bowline.raft.HostInventory;
 import io.bowline.raft.MemberStatus;
 import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftConfig;
@@ -8,6 +9,7 @@ import io.bowline.raft.SnapshotStatus;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.AutopilotView;
 import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.InventoryView;
 import io.bowline.raft.grpc.proto.MemberView;
 import io.bowline.raft.grpc.proto.RefusedView;
 import io.bowline.raft.grpc.proto.ReplicationView;
@@ -23,6 +25,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.ScrubStatus;
 import io.bowline.raft.model.SnapshotWork;
 import java.lang.reflect.RecordComponent;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Converts a node's status to {@code admin.proto} messages. */
@@ -174,6 +177,23 @@ final class StatusCodec {
 
   static String orEmpty(@Nullable Object id) {
     return id == null ? "" : id.toString();
+  }
+
+  static InventoryView.Builder toProto(HostInventory inventory, Predicate<GroupId> isSelected) {
+    InventoryView.Builder view = InventoryView.newBuilder();
+    for (HostInventory.ClosedReplica replica : inventory.closed()) {
+      if (isSelected.test(replica.group())) {
+        view.addClosedBuilder()
+            .setGroup(replica.group().value())
+            .setBootstrapId(orEmpty(replica.bootstrapId().orElse(null)))
+            .setLastError(NetworkInputChecks.sanitize(replica.lastError().orElse("")));
+      }
+    }
+    inventory.rootGroups().stream()
+        .filter(isSelected)
+        .forEach(group -> view.addRootGroups(group.value()));
+    inventory.zones().forEach((node, zone) -> view.putZones(node.value(), zone));
+    return view;
   }
 
   static ScrubView toProto(ScrubStatus status) {
