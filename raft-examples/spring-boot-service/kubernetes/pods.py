@@ -223,6 +223,7 @@ def scale(count):
 def roll():
     hooks = ''
     for pod in reversed(pods):
+        tools('admin', 'can-stop', f'n{pod.ordinal}', '--wait')  # as rollout.sh does; Kubernetes itself would not wait
         hooks += (said := pod.delete())
         say(f'  preStop of {pod.name}: {said}')
         pod.start()

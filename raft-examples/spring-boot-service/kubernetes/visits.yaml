@@ -47,6 +47,7 @@ spec:
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   ordinals: { start: 1 }
   podManagementPolicy: Parallel # Bootstrap needs all members, and an election needs two.
+  updateStrategy: { type: OnDelete } # Update with rollout.sh. A RollingUpdate would stop a second voter while one is sick.
   selector: { matchLabels: { app: visits } }
   template:
     metadata: { labels: { app: visits } }
@@ -54,7 +55,7 @@ spec:
       terminationGracePeriodSeconds: 45
       securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       affinity:
-        podAntiAffinity:
+        podAntiAffinity: # Each pod needs its own machine.
           requiredDuringSchedulingIgnoredDuringExecution:
             - { topologyKey: kubernetes.io/hostname, labelSelector: { matchLabels: { app: visits } } }
       containers:
@@ -63,7 +64,9 @@ spec:
           imagePullPolicy: IfNotPresent
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ ALL ] } }
           # The first four options shorten the warm-up. The Dockerfile builds the cache.
+          # The next two keep the JVM from using machine code that was built for another CPU.
           command: [ java, -XX:AOTCache=/srv/visits.aot, -XX:MaxInlineLevel=6, -XX:FreqInlineSize=100, -XX:InlineSmallCode=1000,
+                     -XX:+UnlockDiagnosticVMOptions, -XX:-AOTAdapterCaching,
                      -XX:MaxRAMPercentage=60, -Djava.security.properties=/mnt/config/dns.properties, -jar, /srv/visits.jar ]
           env:
             - name: ORDINAL
@@ -106,3 +109,27 @@ spec:
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ ReadWriteOnce ], resources: { requests: { storage: 10Gi } } }
+---
+# Runs the CLI for rollout.sh. A member's own certificate cannot query the other members.
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: visits-admin }
+spec:
+  selector: { matchLabels: { app: visits-admin } }
+  template:
+    metadata: { labels: { app: visits-admin } }
+    spec:
+      terminationGracePeriodSeconds: 1
+      securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
+      containers:
+        - name: admin
+          image: bowline-visits:local
+          imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ ALL ] } }
+          command: [ sleep, infinity ]
+          env:
+            - { name: BOWLINE_NODES, value: "visits-1.visits-peers:4000,visits-2.visits-peers:4000,visits-3.visits-peers:4000" }
+            - { name: BOWLINE_TLS, value: /mnt/tls }
+          volumeMounts: [ { name: tls, mountPath: /mnt/tls, readOnly: true } ]
+      volumes:
+        - { name: tls, projected: { defaultMode: 288, sources: [ { secret: { name: visits-admin } } ] } }

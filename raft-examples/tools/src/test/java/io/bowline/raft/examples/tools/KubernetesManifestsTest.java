@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
@@ -62,6 +63,7 @@ class KubernetesManifestsTest {
                 ConfigMap.class,
                 Service.class,
                 PodDisruptionBudget.class,
+                Deployment.class,
                 StatefulSet.class)
             .filter(known -> known.getSimpleName().equals(((Map<?, ?>) document).get("kind")))
             .findFirst()
@@ -142,6 +144,17 @@ class KubernetesManifestsTest {
   }
 
   @Test
+  void onlyTheRolloutScriptReplacesMembers() throws IOException {
+    List<Object> all = read(text(VISITS));
+    Deployment admin = (Deployment) all.get(5);
+
+    assertThat(((StatefulSet) all.get(4)).getSpec().getUpdateStrategy().getType())
+        .isEqualTo("OnDelete");
+    assertThat(text(VISITS.replace("visits.yaml", "rollout.sh")))
+        .contains("deployment/" + admin.getMetadata().getName() + " ", "admin can-stop");
+  }
+
+  @Test
   void rejectsMisspelledField() throws IOException {
     assertThatThrownBy(() -> read(text(VISITS).replace("preStop", "beforeStop")))
         .hasMessageContaining("beforeStop");
@@ -191,7 +204,8 @@ class KubernetesManifestsTest {
   }
 
   private static PodSpec pod(String file) throws IOException {
-    List<Object> resources = read(text(file));
+    List<Object> resources =
+        read(text(file)).stream().filter(one -> !(one instanceof Deployment)).toList();
     Object last = resources.get(resources.size() - 1);
     return last instanceof Job job
         ? job.getSpec().getTemplate().getSpec()
