@@ -10,8 +10,11 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
+import io.bowline.raft.testkit.junit.SimCluster;
+import io.bowline.raft.testkit.junit.SimTest;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,6 +43,19 @@ class AccountsTest {
       client.submitAndWait(Accounts.DEPOSIT, new Accounts.Deposit("eu/ada", 5)).orElseThrow();
       return client.readAndWait(Accounts.SUM, "eu/").orElseThrow();
     }
+  }
+
+  @SimTest(upgrade = true, seeds = 2, nodes = 3, clients = 1, seconds = 5)
+  void survivesItsRelease(SimCluster cluster) {
+    var released =
+        ServiceUnderTest.of(Accounts.SERVICE::inMemory)
+            .recoveredBy(RocksStateMachine::afterCrash)
+            .asking(random -> Accounts.DEPOSIT.command(new Accounts.Deposit("ada", 5)));
+    cluster.run(
+        ServiceUnderTest.of(VERSION_2::inMemory)
+            .recoveredBy(RocksStateMachine::afterCrash)
+            .asking(random -> CLOSE.command("ada"))
+            .upgradedFrom(released));
   }
 
   @Test

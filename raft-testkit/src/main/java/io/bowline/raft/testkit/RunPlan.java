@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param layout how the nodes store their groups. With {@code null}, a user's service gets {@link
  *     StorageLayout#GROUP_DIRECTORY}, and for the built-in service the seed chooses both the layout
  *     and whether idle groups quiesce
+ * @param upgrade whether odd seeds deploy a user's service during the run; see {@link #withUpgrade}
  */
 public record RunPlan(
     long seed,
@@ -38,7 +39,8 @@ public record RunPlan(
     @Nullable FaultSchedule schedule,
     long maxOperations,
     @Nullable Duration length,
-    @Nullable StorageLayout layout) {
+    @Nullable StorageLayout layout,
+    boolean upgrade) {
 
   /** The maximum number of initial voters in a run. */
   public static final int MAX_NODES = ClusterSettings.MAX_NODES;
@@ -77,6 +79,19 @@ public record RunPlan(
     copy.addAll(areas);
     // An EnumSet has a fixed iteration order, which keeps runs deterministic.
     areas = Collections.unmodifiableSet(copy);
+  }
+
+  /** Creates a plan without an upgrade. */
+  public RunPlan(
+      long seed,
+      int nodes,
+      int clients,
+      Set<FaultArea> areas,
+      @Nullable FaultSchedule schedule,
+      long maxOperations,
+      @Nullable Duration length,
+      @Nullable StorageLayout layout) {
+    this(seed, nodes, clients, areas, schedule, maxOperations, length, layout, false);
   }
 
   /** Creates a plan that does not fix the storage layout. */
@@ -144,41 +159,63 @@ public record RunPlan(
    * @return the copy
    */
   public RunPlan withLayout(@Nullable StorageLayout other) {
-    return new RunPlan(seed, nodes, clients, areas, schedule, maxOperations, length, other);
+    return new RunPlan(
+        seed, nodes, clients, areas, schedule, maxOperations, length, other, upgrade);
+  }
+
+  /**
+   * Returns a copy that also tests the upgrade from {@link ServiceUnderTest#upgradedFrom}, or does
+   * not. With an odd seed, the nodes then start with the older version. They are upgraded and
+   * rolled back at random, and finally the application level is raised. Half of the commands come
+   * from the older version's generator. Such a run ignores the model; instead, both versions must
+   * give equal replies and have equal {@link io.bowline.raft.ComparableState#canonicalForm
+   * canonical forms} until the raise. A run with an even seed is unchanged.
+   */
+  public RunPlan withUpgrade(boolean enabled) {
+    return new RunPlan(
+        seed, nodes, clients, areas, schedule, maxOperations, length, layout, enabled);
+  }
+
+  /** Returns whether this run starts with the service's older version. */
+  boolean startsWithPreviousVersion() {
+    return upgrade && (seed & 1) == 1;
   }
 
   /** Returns a copy with the given seed. */
   public RunPlan withSeed(long other) {
-    return new RunPlan(other, nodes, clients, areas, schedule, maxOperations, length, layout);
+    return new RunPlan(
+        other, nodes, clients, areas, schedule, maxOperations, length, layout, upgrade);
   }
 
   /** Returns a copy with the given number of voters, 1 to 7, or 0 for a random number. */
   public RunPlan withNodes(int count) {
-    return new RunPlan(seed, count, clients, areas, schedule, maxOperations, length, layout);
+    return new RunPlan(
+        seed, count, clients, areas, schedule, maxOperations, length, layout, upgrade);
   }
 
   /** Returns a copy with the given number of clients, 1 to 16, or 0 for a random number. */
   public RunPlan withClients(int count) {
-    return new RunPlan(seed, nodes, count, areas, schedule, maxOperations, length, layout);
+    return new RunPlan(seed, nodes, count, areas, schedule, maxOperations, length, layout, upgrade);
   }
 
   /** Returns a copy that injects only faults of the given categories. */
   public RunPlan withAreas(Set<FaultArea> enabledAreas) {
-    return new RunPlan(seed, nodes, clients, enabledAreas, schedule, maxOperations, length, layout);
+    return new RunPlan(
+        seed, nodes, clients, enabledAreas, schedule, maxOperations, length, layout, upgrade);
   }
 
   /** Returns a copy that injects the given faults, or random faults if {@code null}. */
   public RunPlan withSchedule(@Nullable FaultSchedule faults) {
-    return new RunPlan(seed, nodes, clients, areas, faults, maxOperations, length, layout);
+    return new RunPlan(seed, nodes, clients, areas, faults, maxOperations, length, layout, upgrade);
   }
 
   /** Returns a copy with the given limit on client operations. */
   public RunPlan withMaxOperations(long limit) {
-    return new RunPlan(seed, nodes, clients, areas, schedule, limit, length, layout);
+    return new RunPlan(seed, nodes, clients, areas, schedule, limit, length, layout, upgrade);
   }
 
   /** Returns a copy with the given virtual duration, or a random duration if {@code null}. */
   public RunPlan withLength(@Nullable Duration time) {
-    return new RunPlan(seed, nodes, clients, areas, schedule, maxOperations, time, layout);
+    return new RunPlan(seed, nodes, clients, areas, schedule, maxOperations, time, layout, upgrade);
   }
 }

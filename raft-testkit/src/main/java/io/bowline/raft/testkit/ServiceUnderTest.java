@@ -293,7 +293,8 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   /**
    * Makes the nodes of a {@link SimulatedCluster} run an older version until {@link
    * SimulatedCluster#upgrade} replaces it. The client always runs this version. Runs with random
-   * faults ignore the older one.
+   * faults use the older one only with {@link RunPlan#withUpgrade} or {@code @SimTest(upgrade =
+   * true)}, and it then needs its own {@link #asking(Function) command generator}.
    *
    * <p>The versions may have different types. Their encoded replies must be equal, and so must the
    * values of their {@link #hashedBy} functions. Leader tasks run only on upgraded nodes.

@@ -21,6 +21,7 @@ import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.testkit.cluster.settings.HostSettings;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
 import io.bowline.raft.testkit.faults.Fault;
+import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.StorageLayout;
@@ -250,9 +251,37 @@ public final class SimulatedCluster {
           node
               + " already runs the current version. Give the service an older one with upgradedFrom, and upgrade each node once");
     }
-    cluster().crash(slot);
-    cluster().service().upgrade(slot);
-    cluster().restart(slot);
+    cluster().service().install(slot, false);
+    restart(node);
+  }
+
+  /**
+   * Restarts an upgraded node with the service's older version, on the data that it has.
+   *
+   * @throws IllegalStateException if the service has no older version, the node already runs it, or
+   *     the group's application level is too high for it
+   */
+  public void rollBack(NodeId node) {
+    int slot = cluster().slot(node);
+    Served<?, ?> older = cluster().service().application().previousVersion();
+    if (older == null || cluster().service().isOutdated(slot)) {
+      throw new IllegalStateException(
+          "cannot roll back "
+              + node
+              + ": give the service an older version with upgradedFrom, and upgrade the node first");
+    }
+    int level = membership().settings().applicationLevel();
+    if (level > older.applicationLevel()) {
+      throw new IllegalStateException(
+          "cannot roll back "
+              + node
+              + ": the group is at application level "
+              + level
+              + ", but the older version supports only "
+              + older.applicationLevel());
+    }
+    cluster().service().install(slot, true);
+    restart(node);
   }
 
   /** Injects a fault, which lasts until {@link #heal()}. */

@@ -17,6 +17,7 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.LeadershipTransferOperator;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
+import io.bowline.raft.testkit.cluster.UpgradeOperator;
 import io.bowline.raft.testkit.cluster.faultfree.FaultFreeChecks;
 import io.bowline.raft.testkit.cluster.healed.ConvergenceChecks;
 import io.bowline.raft.testkit.cluster.healed.HealingChecks;
@@ -132,6 +133,7 @@ public final class SimulatedRun {
 
   private SimulatedRun(
       RunPlan plan, RunObserver observer, Served<?, ?> served, @Nullable Appendable text) {
+    requireUpgradeIsPossible(plan, served);
     this.plan = plan;
     this.simulation = new Simulation(plan.seed(), text);
     simulation.observe(observer);
@@ -180,6 +182,9 @@ public final class SimulatedRun {
     if (usesDatabase) {
       cluster.service().useSimulatedDatabase();
     }
+    if (plan.startsWithPreviousVersion()) {
+      cluster.service().startRandomUpgrade();
+    }
     if (served instanceof Ledger) { // Their latency bounds assume the ledger's small commands.
       FaultFreeChecks.install(cluster, settings);
     }
@@ -190,6 +195,18 @@ public final class SimulatedRun {
         && given != null
         && given.strikes().stream().noneMatch(strike -> strike.fault().area() == FaultArea.DISK)) {
       cluster.nodes().forEach(node -> node.checks().requireFallbackSnapshot());
+    }
+  }
+
+  private static void requireUpgradeIsPossible(RunPlan plan, Served<?, ?> served) {
+    FaultSchedule given = plan.schedule();
+    if (plan.upgrade() && served.previousVersion() == null) {
+      throw new IllegalArgumentException(
+          "upgrade is set, but the service has no older version: call upgradedFrom(...)");
+    }
+    if (plan.upgrade() && given != null && Nemesis.needsGenerousSettings(given)) {
+      throw new IllegalArgumentException(
+          "upgrade is set, but the schedule has a LivenessFault, which allows no restarts or refused calls: test them separately");
     }
   }
 
@@ -294,6 +311,8 @@ public final class SimulatedRun {
     Duration length = length();
     // Start the fault injector first, because some faults delay the first start of a node.
     nemesis.begin(length);
+    UpgradeOperator upgrade =
+        plan.startsWithPreviousVersion() ? new UpgradeOperator(cluster, length) : null;
     simulation.run(cluster::start);
     simulation.run(length);
     nemesis.stop();
@@ -303,8 +322,13 @@ public final class SimulatedRun {
     } else if (settings.hosts().autopilot()) {
       cluster.heal();
       new ConvergenceChecks(cluster).awaitList();
+    } else if (upgrade != null && !upgrade.isFinished()) {
+      cluster.heal();
     } else {
       heal(simulation.random("ending"));
+    }
+    if (upgrade != null) {
+      upgrade.finish();
     }
     settle();
     finishWatches();
@@ -314,7 +338,7 @@ public final class SimulatedRun {
       checkEnd(application);
       SnapshotRoundTrip.check(cluster.service());
     }
-    if (simulation.random("black box").nextInt(HISTORY_CHECK_ONE_IN) == 0) {
+    if (upgrade == null && simulation.random("black box").nextInt(HISTORY_CHECK_ONE_IN) == 0) {
       cluster.service().checkHistory();
     }
     if (settings.hosts().autopilot()) { // Its hosts are never idle, because they send reports.

@@ -15,6 +15,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.testkit.campaign.PlanFile;
+import io.bowline.raft.testkit.simulation.RunObserver;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -24,6 +26,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Upgrades a user's service from application level 1 to 2. */
@@ -152,6 +155,60 @@ class UpgradeSimTest {
     assertThat(stock.write(new Add(1))).isEqualTo(3);
     cluster.letPass(Duration.ofSeconds(3));
     assertThat(mostApplied[0]).isEqualTo(1);
+  }
+
+  @Test
+  void nodeCanBeRolledBackUntilTheLevelIsRaised() {
+    SimulatedService<Add, Long> stock = cluster.serve(versionTwo());
+    NodeId node = cluster.leader();
+    assertThatThrownBy(() -> cluster.rollBack(node)).hasMessageContaining("upgrade the node first");
+    cluster.nodes().forEach(cluster::upgrade);
+    stock.write(new Add(1));
+    cluster.settle();
+
+    cluster.rollBack(node);
+    assertThat(stock.write(new Add(1))).isEqualTo(2);
+    cluster.settle();
+    assertThat(cluster.change(RAISE)).isInstanceOf(MembershipOutcome.Refused.class);
+
+    cluster.upgrade(node);
+    cluster.settle();
+    assertThat(cluster.change(RAISE)).isInstanceOf(MembershipOutcome.Done.class);
+    assertThatThrownBy(() -> cluster.rollBack(node)).hasMessageContaining("application level 2");
+  }
+
+  private ServiceUnderTest<Add, Long, Stock> versionTwo() {
+    return ServiceUnderTest.of(Stock::new, COMMANDS, Codec.int64())
+        .applicationLevel(2)
+        .legacyCommands(1, COMMANDS_V1)
+        .asking(random -> new Add(1 + random.nextInt(3)))
+        .upgradedFrom(versionOne);
+  }
+
+  @Test
+  void onlyOddSeedsWithTheOptionUpgradeAndIgnoreTheModel() {
+    var service = versionTwo().explainedBy(0L, (total, add) -> total, (total, add) -> -1L);
+    RunPlan plan = RunPlan.of(1).withNodes(3).withClients(1).withLength(Duration.ofSeconds(3));
+    Function<RunPlan, RunReport> run =
+        each -> new SimulatedRun(each, RunObserver.NONE, service).run();
+
+    assertThatThrownBy(() -> run.apply(plan.withUpgrade(true)))
+        .hasMessageContainingAll("upgradedFrom", "call asking");
+    versionOne.asking(random -> "+");
+
+    assertThat(run.apply(plan.withUpgrade(true)).failure()).isNull();
+    assertThat(run.apply(plan).failure()).hasMessageContaining("MODEL");
+    assertThat(run.apply(plan.withUpgrade(true).withSeed(2)).failure())
+        .hasMessageContaining("MODEL");
+  }
+
+  @Test
+  void upgradeOptionNeedsAnOlderVersionAndSurvivesInAPlanFile() {
+    RunPlan plan = RunPlan.of(1).withUpgrade(true);
+
+    assertThatThrownBy(() -> new SimulatedRun(plan, RunObserver.NONE, versionOne))
+        .hasMessageContaining("call upgradedFrom");
+    assertThat(PlanFile.parse(PlanFile.format(plan)).upgrade()).isTrue();
   }
 
   @Test

@@ -31,14 +31,15 @@ public final class PlanFile {
     Duration length = plan.length();
     return String.format(
             Locale.ROOT,
-            "# seed=0x%X nodes=%d clients=%d operations=%d%s%s%s%n",
+            "# seed=0x%X nodes=%d clients=%d operations=%d%s%s%s%s%n",
             plan.seed(),
             plan.nodes(),
             plan.clients(),
             plan.maxOperations(),
             length == null ? "" : " length=" + length,
             formatAreas(plan.areas()),
-            plan.layout() == null ? "" : " layout=" + plan.layout())
+            plan.layout() == null ? "" : " layout=" + plan.layout(),
+            plan.upgrade() ? " upgrade=true" : "")
         + (schedule == null ? "" : schedule.format());
   }
 
@@ -101,6 +102,13 @@ public final class PlanFile {
                     "choose from " + Arrays.toString(StorageLayout.values())));
   }
 
+  private static boolean parseBoolean(String value) {
+    if (!value.equals("true") && !value.equals("false")) {
+      throw new IllegalArgumentException("choose true or false");
+    }
+    return value.equals("true");
+  }
+
   private static RunPlan withField(RunPlan plan, String field, String line) {
     int at = field.indexOf('=');
     String name = at < 0 ? field : field.substring(0, at);
@@ -114,6 +122,7 @@ public final class PlanFile {
         case "length" -> plan.withLength(Units.parseDuration(value));
         case "areas" -> plan.withAreas(parseAreas(value));
         case "layout" -> plan.withLayout(parseLayout(value));
+        case "upgrade" -> plan.withUpgrade(parseBoolean(value));
         default ->
             throw new IllegalArgumentException("unknown field " + name + " in the plan header");
       };

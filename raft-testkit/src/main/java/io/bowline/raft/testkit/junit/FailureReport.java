@@ -121,6 +121,9 @@ final class FailureReport {
     if (plan.layout() == StorageLayout.HOST_DIRECTORY) {
       text.append(", layout = StorageLayout.HOST_DIRECTORY");
     }
+    if (plan.upgrade()) {
+      text.append(", upgrade = true");
+    }
     if (plan.maxOperations() < Long.MAX_VALUE) {
       text.append(", operations = ").append(plan.maxOperations());
     }

@@ -48,6 +48,14 @@ public @interface SimTest {
    */
   StorageLayout layout() default StorageLayout.GROUP_DIRECTORY;
 
+  /**
+   * Whether every second seed tests the upgrade from the service's {@code upgradedFrom} version, as
+   * {@link io.bowline.raft.testkit.RunPlan#withUpgrade} describes.
+   *
+   * @return false to run only the current version
+   */
+  boolean upgrade() default false;
+
   /** The categories from which random faults are chosen. An empty array disables random faults. */
   FaultArea[] faults() default {
     FaultArea.NETWORK,

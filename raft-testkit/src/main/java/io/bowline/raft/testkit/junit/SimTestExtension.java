@@ -60,6 +60,7 @@ final class SimTestExtension implements TestTemplateInvocationContextProvider {
             .withClients(test.clients())
             .withAreas(areas)
             .withLayout(test.layout())
+            .withUpgrade(test.upgrade())
             .withMaxOperations(test.operations());
     if (test.seconds() > 0) {
       plan = plan.withLength(Duration.ofSeconds(test.seconds()));

@@ -92,7 +92,8 @@ public interface Served<C, R> {
   }
 
   /**
-   * Returns the version that the nodes of a {@code SimulatedCluster} run until they are upgraded.
+   * Returns the version that the nodes run until they are upgraded, in a {@code SimulatedCluster}
+   * or a run that tests an upgrade.
    *
    * @return {@code null} (the default) if they start with this version
    */

@@ -3,16 +3,28 @@ package io.bowline.raft.testkit.checks.calls;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.simulation.Prng;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Generates random commands and queries for simulated clients. */
 public final class ClientRequestGenerator<C> {
   private final Served<C, ?> application;
+  private BiFunction<Prng, Long, C> commands;
   private boolean onlyCommands;
   private boolean onlyQueries;
 
   ClientRequestGenerator(Served<C, ?> application) {
     this.application = application;
+    this.commands = application::command;
+  }
+
+  /** Takes half of all further commands from another generator. */
+  void mixWith(BiFunction<Prng, Long, C> other) {
+    commands =
+        (random, serial) ->
+            random.nextBoolean()
+                ? other.apply(random, serial)
+                : application.command(random, serial);
   }
 
   /** Replaces all further queries with commands. */
@@ -30,7 +42,7 @@ public final class ClientRequestGenerator<C> {
     boolean asksQuery = (query || onlyQueries) && !onlyCommands;
     @Nullable C asked = asksQuery ? application.query(random) : null;
     return asked == null
-        ? new Request<>(application.command(random, serial), false)
+        ? new Request<>(commands.apply(random, serial), false)
         : new Request<>(asked, true);
   }
 }

@@ -4,7 +4,9 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.testkit.service.QueryWorkload;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Served;
 import java.lang.reflect.InvocationHandler;
@@ -30,14 +32,15 @@ import org.jspecify.annotations.Nullable;
  * @param <D> the older command type
  * @param <S> the older reply type
  */
-record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old) implements Served<C, R> {
+record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, CommandBytes<C> bytes)
+    implements Served<C, R> {
   @Override
   public Codec<C> commands() {
     return Codec.of(
         current.commands()::encode,
-        bytes -> {
-          D unused = old.commands().decode(bytes.duplicate()); // Throws as the old node would.
-          return current.commands().decode(bytes);
+        encoded -> {
+          D unused = old.commands().decode(encoded.duplicate()); // Throws as the old node would.
+          return current.commands().decode(encoded);
         });
   }
 
@@ -66,14 +69,14 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old) imple
     return convert(old.replica());
   }
 
-  private D toOld(C command) {
-    return old.commands().decode(ByteBuffer.wrap(current.commands().encode(command)));
+  private static <T, U> U transcode(T value, Codec<T> from, Codec<U> to) {
+    return to.decode(ByteBuffer.wrap(from.encode(value)));
   }
 
   private R toCurrent(S reply) {
-    byte[] bytes = old.replies().encode(reply);
-    R converted = current.replies().decode(ByteBuffer.wrap(bytes));
-    if (!Arrays.equals(bytes, current.replies().encode(converted))) {
+    byte[] encoded = old.replies().encode(reply);
+    R converted = current.replies().decode(ByteBuffer.wrap(encoded));
+    if (!Arrays.equals(encoded, current.replies().encode(converted))) {
       throw new IllegalStateException(
           "the two versions encode the reply "
               + reply
@@ -85,6 +88,26 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old) imple
 
   private Replica<C, R> convert(Replica<D, S> replica) {
     return proxy(replica, Replica.class);
+  }
+
+  /** Gives a handler the types with which the run's workload calls its query, if it does. */
+  private QueryType.Handler<?, ?> convert(QueryType.Handler<?, ?> handler) {
+    for (QueryWorkload<?, ?> workload : current.typedQueries()) {
+      if (workload.type().name().equals(handler.type().name())) {
+        return convert(handler, workload.type());
+      }
+    }
+    return handler;
+  }
+
+  private static <P, B, Q, A> QueryType.Handler<Q, A> convert(
+      QueryType.Handler<P, B> handler, QueryType<Q, A> type) {
+    return type.handledBy(
+        request -> {
+          P oldRequest = transcode(request, type.requests(), handler.type().requests());
+          B reply = handler.answerer().answer(oldRequest);
+          return transcode(reply, handler.type().replies(), type.replies());
+        });
   }
 
   /** A proxy keeps every optional interface of the target, which a node finds with instanceof. */
@@ -111,7 +134,8 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old) imple
       target.apply(new ConvertingBatch<>(this, (CommittedBatch<C, R>) arguments[0]));
       return null;
     } else if (method.getName().equals("query")) {
-      return toCurrent(target.query(toOld((C) arguments[0])));
+      return toCurrent(
+          target.query(transcode((C) arguments[0], current.commands(), old.commands())));
     }
     Object result;
     try {
@@ -124,8 +148,9 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old) imple
         : switch (method.getName()) {
           case "recoverAfterCrash" -> convert((Replica<D, S>) result);
           case "asTimedStateMachine" -> proxy((StateMachine<D, S>) result, TimedStateMachine.class);
-          case "tick" ->
-              current.commands().decode(ByteBuffer.wrap(old.commands().encode((D) result)));
+          case "tick" -> transcode((D) result, old.commands(), current.commands());
+          case "queryHandlers" ->
+              ((List<QueryType.Handler<?, ?>>) result).stream().map(this::convert).toList();
           default -> result;
         };
   }
@@ -155,7 +180,8 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old) imple
 
     @Override
     public D command() {
-      return versions.toOld(batch.command());
+      C unused = batch.command(); // Decodes the entry.
+      return versions.old.commands().decode(versions.bytes.lastDecoded());
     }
 
     @Override

@@ -64,10 +64,16 @@ public final class ServiceRunContext<C, R> {
   /** The nodes whose persistent state machine has started a restore, and no batch since. */
   private final Set<Integer> inRestore = new TreeSet<>();
 
-  /** The version of the nodes that are not upgraded yet, or null if all run the application. */
-  private @Nullable Served<C, R> previousVersion;
+  /** The application's older version, or null if it has none. */
+  private final @Nullable PreviousVersion<C, R, ?, ?> previousVersion;
 
+  private boolean startsWithPreviousVersion;
   private final Set<Integer> upgraded = new TreeSet<>();
+
+  /** The nodes whose entry in {@link #replicas} belongs to the older version. */
+  private final Set<Integer> outdatedReplicas = new TreeSet<>();
+
+  private @Nullable UpgradeChecks<C, R> upgradeChecks;
 
   private @Nullable Exception queryFailure;
   private int failedQueries;
@@ -81,7 +87,10 @@ public final class ServiceRunContext<C, R> {
     this.group = group;
     this.simulation = simulation;
     this.application = application;
-    this.commands = new SerialCodec<>(simulation, application.commands());
+    Served<?, ?> old = application.previousVersion();
+    CommandBytes<C> bytes = new CommandBytes<>(application.commands());
+    this.previousVersion = old == null ? null : new PreviousVersion<>(application, old, bytes);
+    this.commands = new SerialCodec<>(simulation, old == null ? application.commands() : bytes);
     this.referenceLog = new ReferenceLog<>(simulation, application);
     this.history = new CheckedCallHistory<>(this);
   }
@@ -148,7 +157,11 @@ public final class ServiceRunContext<C, R> {
         next = previous;
       }
     }
-    if (next == null) {
+    boolean isSwitched =
+        isOutdated(slot) ? outdatedReplicas.add(slot) : outdatedReplicas.remove(slot);
+    if (isSwitched && next instanceof DurableState database) {
+      next = switchVersion(slot, database);
+    } else if (next == null) {
       next = isOutdated(slot) ? version(slot).replica() : emptyReplica(slot);
     }
     replicas.put(slot, next);
@@ -160,12 +173,23 @@ public final class ServiceRunContext<C, R> {
    * starts.
    */
   public void startWithPreviousVersion() {
-    Served<?, ?> old = application.previousVersion();
-    previousVersion = old == null ? null : new PreviousVersion<>(application, old);
+    startsWithPreviousVersion = previousVersion != null;
+  }
+
+  /**
+   * Like {@link #startWithPreviousVersion}, but also adds older clients, and compares the versions
+   * with each other instead of with the model, which describes only one of them.
+   */
+  public void startRandomUpgrade() {
+    startWithPreviousVersion();
+    upgradeChecks = new UpgradeChecks<>(simulation, Objects.requireNonNull(previousVersion));
+    history.requestGenerator().mixWith(upgradeChecks::oldCommand);
+    history.typedQueries().allowDifferentAnswers();
+    referenceLog.ignoreModel();
   }
 
   public boolean isOutdated(int slot) {
-    return previousVersion != null && !upgraded.contains(slot);
+    return startsWithPreviousVersion && !upgraded.contains(slot);
   }
 
   /** Returns the version of the application that the node runs. */
@@ -173,15 +197,27 @@ public final class ServiceRunContext<C, R> {
     return isOutdated(slot) ? Objects.requireNonNull(previousVersion) : application;
   }
 
+  /** Chooses the version with which the node starts next. */
+  public void install(int slot, boolean outdated) {
+    if (outdated) {
+      upgraded.remove(slot);
+    } else {
+      upgraded.add(slot);
+    }
+  }
+
+  /** Returns the checks of a random upgrade, or null if the run has none. */
+  public @Nullable UpgradeChecks<C, R> upgradeChecks() {
+    return upgradeChecks;
+  }
+
   /**
-   * Installs the current version on a stopped node. The versions may have different classes, so a
-   * database moves between them as a snapshot and its records.
+   * Hands a database to the node's other version. The versions may have different classes, so it
+   * moves as a snapshot and its records.
    */
-  public void upgrade(int slot) {
-    Replica<C, R> old = replicas.containsKey(slot) ? replica(slot) : null;
-    upgraded.add(slot);
-    Replica<C, R> next = application.replica();
-    if (old instanceof DurableState from && next instanceof DurableState to) {
+  private Replica<C, R> switchVersion(int slot, DurableState from) {
+    Replica<C, R> next = version(slot).replica();
+    if (next instanceof DurableState to) {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       try (StateSnapshot snapshot = from.snapshot()) {
         snapshot.writeTo(bytes);
@@ -191,10 +227,14 @@ public final class ServiceRunContext<C, R> {
         }
         to.store(from.stored());
       } catch (Exception e) {
-        throw new IllegalStateException("the new version cannot read the old version's state", e);
+        throw new IllegalStateException(
+            isOutdated(slot)
+                ? "the old version cannot read the new version's state"
+                : "the new version cannot read the old version's state",
+            e);
       }
     }
-    replicas.put(slot, next);
+    return next;
   }
 
   private Replica<C, R> emptyReplica(int slot) {
@@ -230,6 +270,9 @@ public final class ServiceRunContext<C, R> {
     Boolean known = recoversAfterCrash;
     if (known == null) {
       known = usesSimulatedDatabase || application.replica().recoverAfterCrash() != null;
+      if (startsWithPreviousVersion) {
+        known &= Objects.requireNonNull(previousVersion).replica().recoverAfterCrash() != null;
+      }
       recoversAfterCrash = known;
     }
     return known;

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
@@ -13,10 +14,11 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -45,6 +47,7 @@ public final class TypedQueryChecks {
   private final SerialCodec<String> descriptions;
 
   private boolean ended;
+  private boolean answersMayDiffer;
 
   TypedQueryChecks(
       Simulation simulation, ReplyOrderChecks<?, ?> order, ReadModeGenerator readModes) {
@@ -52,6 +55,11 @@ public final class TypedQueryChecks {
     this.order = order;
     this.descriptions = new SerialCodec<>(simulation, Codec.utf8());
     this.readModes = readModes;
+  }
+
+  /** Accepts the direct answer of any replica, because two versions may answer differently. */
+  void allowDifferentAnswers() {
+    answersMayDiffer = true;
   }
 
   /** Chooses a read mode. Many accept any state, so that lagging replicas have open views too. */
@@ -171,7 +179,7 @@ public final class TypedQueryChecks {
     final @Nullable Duration maxWait;
 
     /** The encoded direct answers, by the index of the replica's last command. */
-    final TreeMap<Long, byte[]> answers = new TreeMap<>();
+    final TreeMap<Long, Set<Payload>> answers = new TreeMap<>();
 
     final long termBefore = simulation.marks().newestTerm;
     @Nullable CompletableFuture<Outcome<A>> future;
@@ -207,10 +215,15 @@ public final class TypedQueryChecks {
     }
 
     void recordAnswer(QueryType.Handler<?, ?> handler, long lastCommand) {
-      A answer = answers.containsKey(lastCommand) ? null : answerDirectly(handler, type, request);
+      boolean isKnown = answers.containsKey(lastCommand) && !answersMayDiffer;
+      A answer = isKnown ? null : answerDirectly(handler, type, request);
       if (answer != null) {
-        answers.put(lastCommand, type.replies().encode(answer));
+        answers.computeIfAbsent(lastCommand, any -> new LinkedHashSet<>()).add(encode(answer));
       }
+    }
+
+    private Payload encode(A reply) {
+      return Payload.of(type.replies().encode(reply));
     }
 
     boolean isReady(QueryType.Handler<?, ?> handler) {
@@ -251,10 +264,10 @@ public final class TypedQueryChecks {
 
     private void requireStateAtIndex(Outcome.Committed<A> done) {
       long lastCommand = Objects.requireNonNullElse(commands.floor(done.index()), 0L);
-      Map.Entry<Long, byte[]> expected = answers.floorEntry(done.index());
+      Map.Entry<Long, Set<Payload>> expected = answers.floorEntry(done.index());
       if (expected == null
           || expected.getKey() != lastCommand
-          || !Arrays.equals(expected.getValue(), type.replies().encode(done.reply()))) {
+          || !expected.getValue().contains(encode(done.reply()))) {
         throw simulation.failure(
             "READ_IS_STATE",
             record

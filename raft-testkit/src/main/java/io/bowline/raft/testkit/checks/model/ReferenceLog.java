@@ -38,7 +38,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
 
   private final Simulation simulation;
   private final Served<C, R> application;
-  private final @Nullable Oracle<?, C, R> oracle;
+  private @Nullable Oracle<?, C, R> oracle;
   private long[] entries = new long[1024];
   private long[] states = new long[1024];
   private long[] replies = new long[1024];
@@ -70,6 +70,11 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
   /** Declares that no command was applied up to {@code index}, where the run begins. */
   public void startAfter(long index) {
     baseIndex = index;
+  }
+
+  /** Checks no reply against the application's model. Call it before any command is applied. */
+  public void ignoreModel() {
+    oracle = null;
   }
 
   private int at(long index) {

@@ -10,6 +10,7 @@ import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
+import io.bowline.raft.testkit.checks.calls.UpgradeChecks;
 import io.bowline.raft.testkit.checks.model.ReferenceLog;
 import io.bowline.raft.testkit.proxy.StateMachineProxy;
 import io.bowline.raft.testkit.service.ForeignCode;
@@ -101,11 +102,17 @@ public class ObservedStateMachine<C, R> implements QueryableStateMachine<C, R> {
 
   @Override
   public void apply(CommittedBatch<C, R> batch) throws Exception {
+    long indexBefore = lastIndex;
     userCode.appliesFrom();
     try {
       replica.apply(new ObservedBatch(batch));
     } finally {
       userCode.appliesNoMore();
+    }
+    UpgradeChecks<C, R> upgrade = service.upgradeChecks();
+    if (upgrade != null && lastIndex > indexBefore) {
+      upgrade.onBatchApplied(
+          slot, service.isOutdated(slot), replica, lastIndex, batch.applicationLevel());
     }
     queries.onBatchApplied();
   }
@@ -259,6 +266,10 @@ public class ObservedStateMachine<C, R> implements QueryableStateMachine<C, R> {
       service.referenceLog().applied(slot, entry, applied, reply);
       checkInvariant();
       if (first) {
+        UpgradeChecks<C, R> upgrade = service.upgradeChecks();
+        if (upgrade != null) {
+          upgrade.onFirstApplied(batch);
+        }
         service.history().typedQueries().onCommand(index);
         firstApplied.accept(serial);
       }
