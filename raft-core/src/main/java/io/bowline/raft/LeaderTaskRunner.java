@@ -11,6 +11,7 @@ import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * them agree. No events are queued, so a slow task skips the terms that it missed. Each task has
  * its own runner, so neither a blocked listener nor another task can keep it from being closed.
  *
- * <p>Iterations run one at a time on the lifecycle pool, where no callback can delay them. Other
- * threads only set volatile fields and wake the runner.
+ * <p>Iterations run one at a time on the lifecycle pool, where no callback can delay them, unless
+ * the task is a {@link CallbackTask}. Other threads only set volatile fields and wake the runner.
  */
 final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Service {
   private static final long SECOND = 1_000_000_000L;
@@ -47,6 +48,14 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
     @Override
     public CompletableFuture<Outcome<R>> propose(C command) {
       return node.proposeInTerm(command, fencingToken, false);
+    }
+  }
+
+  /** Marks a task whose iterations run on the callback executor. */
+  record CallbackTask<C, R>(LeaderTask<C, R> task) implements LeaderTask<C, R> {
+    @Override
+    public AutoCloseable start(Leadership<C, R> leadership) throws Exception {
+      return task.start(leadership);
     }
   }
 
@@ -85,16 +94,19 @@ final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Servi
 
   LeaderTaskRunner(
       RaftNode<C, R> node, LeaderTask<C, R> task, int number, GuardedEnvironment environment) {
-    super(
-        step ->
-            environment
-                .executor(LIFECYCLE)
-                .execute(() -> environment.guard().call("a leader task", step)));
+    super(task instanceof CallbackTask ? node.runtime().callbacks() : lifecyclePool(environment));
     this.node = node;
     this.task = task;
     this.name = "#" + number;
     this.environment = environment;
     this.guard = node.runtime().guard();
+  }
+
+  private static Executor lifecyclePool(GuardedEnvironment environment) {
+    return step ->
+        environment
+            .executor(LIFECYCLE)
+            .execute(() -> environment.guard().call("a leader task", step));
   }
 
   /** Completes after the node has stopped and the last run has ended. */
