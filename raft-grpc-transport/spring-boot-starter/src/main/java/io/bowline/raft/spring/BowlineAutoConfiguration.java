@@ -35,6 +35,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -172,6 +173,7 @@ public final class BowlineAutoConfiguration {
       ObjectProvider<StateMachineFactory<?, ?>> typed,
       GroupHealth health,
       ListenerBeans listeners,
+      Environment environment,
       List<LeaderTask<?, ?>> leaderTasks,
       ObjectProvider<GroupCustomizer> customizers)
       throws RaftException, IOException {
@@ -192,7 +194,9 @@ public final class BowlineAutoConfiguration {
     settings.applyTo(group).directory(properties.path());
     leaderTasks.forEach(task -> group.whileLeader((LeaderTask<C, R>) task));
     customizers.orderedStream().forEach(customizer -> customizer.customize(group));
-    listeners.createEarlyListeners();
+    if (!Binder.get(environment).bind(SettingsBinder.DEFER_EVENTS, Boolean.class).orElse(false)) {
+      listeners.createEarlyListeners();
+    }
     group.listener(health.listenerForwardingTo(listeners));
     return switch (properties.start()) {
       case BOOTSTRAP -> group.bootstrap(properties.membership());

@@ -18,8 +18,9 @@ import org.springframework.core.annotation.AnnotationAwareOrderComparator;
  * one at a time and in order.
  *
  * <p>Early listeners are created before the node and receive events at once, because another bean
- * may wait for an event while it initializes. Late listeners depend on the node or the client. They
- * are looked up after all singletons exist, and their events wait until then. Thread-safe.
+ * may wait for an event while it initializes. Late listeners depend on the node or the client, and
+ * with {@code bowline.defer-events} all listeners are late. They are looked up after all singletons
+ * exist, and their events wait until then. Thread-safe.
  */
 final class ListenerBeans implements SmartInitializingSingleton {
   /** The newest events describe the node best, so the oldest are dropped beyond this number. */
@@ -39,6 +40,10 @@ final class ListenerBeans implements SmartInitializingSingleton {
 
   /** Creates the listeners that do not depend on the node. Called while the node is created. */
   void createEarlyListeners() {
+    SingletonRetainer.during(factory, this::findEarlyListeners);
+  }
+
+  private void findEarlyListeners() {
     try {
       early = allListeners();
       synchronized (waiting) {

@@ -22,6 +22,7 @@ import org.springframework.core.env.Environment;
 final class SettingsBinder {
   static final String UNIT_NEUTRAL_NAMES = "bowline.metrics.unit-neutral-names";
   static final String ADVERTISE = "bowline.advertise";
+  static final String DEFER_EVENTS = "bowline.defer-events";
 
   private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("bowline");
   private static final ConfigurationPropertyName MEMBERS = ROOT.append("members");
@@ -53,7 +54,8 @@ final class SettingsBinder {
   /** Lists the keys that the starter reads itself. */
   static List<String> starterKeys() {
     return Stream.concat(
-            keysOf("bowline", BowlineProperties.class), Stream.of(UNIT_NEUTRAL_NAMES, ADVERTISE))
+            keysOf("bowline", BowlineProperties.class),
+            Stream.of(UNIT_NEUTRAL_NAMES, ADVERTISE, DEFER_EVENTS))
         .toList();
   }
 

@@ -30,6 +30,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,12 +38,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.event.EventListener;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.SpringProperties;
@@ -535,6 +539,85 @@ class BowlineAutoConfigurationTest {
       LeaderWork work = context.getBean(LeaderWork.class);
       await().atMost(TIMEOUT).until(() -> work.reply.get() == 30);
       assertThat(context.getBean(Elections.class).won).hasValue(1);
+    }
+  }
+
+  /** Gets the client only after its constructor has run. */
+  static final class Outbox {
+    @Autowired RaftClient<Long, Long> client;
+  }
+
+  static final class Gateway implements RaftListener {
+    final AtomicLong leaderTerm = new AtomicLong();
+    @Autowired Outbox outbox;
+
+    @Override
+    public void leadershipGained(long term) {
+      leaderTerm.set(term);
+    }
+  }
+
+  /** The type that declares the listener does not reveal that it needs the client. */
+  static final class FieldInjection {
+    final List<String> constructed = new ArrayList<>();
+
+    @Bean
+    RaftListener gateway(Elections elections) {
+      constructed.add("gateway");
+      return new Gateway();
+    }
+
+    @Bean
+    Outbox outbox() {
+      constructed.add("outbox");
+      return new Outbox();
+    }
+  }
+
+  @Test
+  void beansThatGetTheClientThroughAFieldAreConstructedOnce() throws IOException {
+    try (ConfigurableApplicationContext context =
+        application("bowline.start=bootstrap", "bowline.timeout=1m")
+            .sources(EarlyUser.class, Elections.class, FieldInjection.class)
+            .run()) {
+      Gateway gateway = context.getBean("gateway", Gateway.class);
+
+      assertThat(context.getBean(FieldInjection.class).constructed)
+          .containsExactly("gateway", "outbox");
+      assertThat(gateway.outbox.client).isSameAs(context.getBean(RaftClient.class));
+      assertThat(context.getBeanFactory().getDependenciesForBean("gateway"))
+          .as("the beans that are closed after the listener")
+          .anyMatch(name -> name.endsWith("Elections"));
+      await().atMost(TIMEOUT).until(() -> gateway.leaderTerm.get() == 1);
+    }
+  }
+
+  /** Republishes an election as a Spring event, and receives that event. */
+  static final class ElectionEvents implements RaftListener {
+    record Elected(long term) {}
+
+    final AtomicLong receivedTerm = new AtomicLong();
+    @Autowired ApplicationEventPublisher publisher;
+
+    @Override
+    public void leadershipGained(long term) {
+      publisher.publishEvent(new Elected(term));
+    }
+
+    @EventListener
+    void onElected(Elected event) {
+      receivedTerm.set(event.term());
+    }
+  }
+
+  @Test
+  void deferredEventsReachEventListenerMethods() throws IOException {
+    try (ConfigurableApplicationContext context =
+        application("bowline.start=bootstrap", "bowline.timeout=1m", "bowline.defer-events=true")
+            .sources(EarlyUser.class, ElectionEvents.class)
+            .run()) {
+      ElectionEvents events = context.getBean(ElectionEvents.class);
+      await().atMost(TIMEOUT).until(() -> events.receivedTerm.get() == 1);
     }
   }
 
