@@ -36,9 +36,6 @@ final class CompletionDispatcher {
   /** How long a callback may delay later outcomes before another thread takes over. */
   static final long BLOCKED_CALLBACK_NANOS = 100_000_000;
 
-  /** The most blocked threads that are replaced while no outcome is late. */
-  private static final int MAX_REPLACED_THREADS = 8;
-
   /** The most threads that one client's callbacks can occupy. Beyond it, outcomes wait. */
   private static final int MAX_THREADS = 2_048;
 
@@ -200,7 +197,7 @@ final class CompletionDispatcher {
     Thread slow;
     synchronized (this) {
       slow = deliverer;
-      if (slow == null || queue.isEmpty() || extraTasks.size() >= MAX_REPLACED_THREADS) {
+      if (slow == null || queue.isEmpty() || extraTasks.size() >= MAX_THREADS) {
         // Start no replacement thread if no callback is running, no other outcome is waiting, or
         // the limit of blocked threads has been reached.
         return;

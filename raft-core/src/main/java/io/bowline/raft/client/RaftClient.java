@@ -395,6 +395,9 @@ public final class RaftClient<C, R> implements AutoCloseable {
    * receives their exceptions, or an {@code OutcomeException} for a final refusal, such as {@code
    * Closed} after {@link #close}.
    *
+   * <p>A subscriber that blocks keeps a thread, of which a client uses at most 2,048. Each time
+   * that it starts to block, it delays the client's other callbacks by 100 ms.
+   *
    * @param type a query from {@link QueryType#waitingOn}
    * @param first the first request of each subscriber; must not change afterwards
    * @param next returns the request that follows a reply, or null to complete the subscription

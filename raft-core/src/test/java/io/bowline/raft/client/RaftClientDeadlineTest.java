@@ -94,6 +94,33 @@ class RaftClientDeadlineTest {
   }
 
   @Test
+  void twelveBlockedCallbacksDoNotHoldALaterCallUntilItsDeadline() {
+    RaftClient<String, String> client =
+        open(builder -> builder.transport(node).timeout(Duration.ofHours(1)));
+    AtomicInteger blocked = new AtomicInteger();
+    Thread caller = Thread.currentThread();
+    while (blocked.get() < 12) {
+      CompletableFuture<Boolean> started = new CompletableFuture<>();
+      var unused =
+          client
+              .submit("x")
+              .thenRun(
+                  () -> {
+                    if (Thread.currentThread() == caller) {
+                      started.complete(false);
+                    } else {
+                      blocked.incrementAndGet();
+                      started.complete(true);
+                      released.join();
+                    }
+                  });
+      assertThat(started).succeedsWithin(PATIENCE);
+    }
+
+    assertThat(client.submit("later")).succeedsWithin(PATIENCE);
+  }
+
+  @Test
   void callsEndWhenTheExecutorIsDirectDropsTasksOrBlocks() {
     List<CompletableFuture<?>> calls = new ArrayList<>();
     for (Executor executor :
