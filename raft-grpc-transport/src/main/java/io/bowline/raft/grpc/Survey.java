@@ -54,7 +54,8 @@ public record Survey(List<Answer> answers) {
 
   /**
    * Queries the given nodes in parallel, then any other members that they list. Blocks for at most
-   * three times the timeout.
+   * three times the timeout. A discovered node counts as failed unless its cluster is that of a
+   * given node.
    *
    * <p>If no member responds at its own address, a given address may be a load balancer. This
    * method then connects to it repeatedly to find the other members. Their answers have addresses
@@ -83,10 +84,29 @@ public record Survey(List<Answer> answers) {
             .map(MemberView::getAddress)
             .distinct()
             .toList();
-    Survey survey = named.plus(only(admin, others, group, timeout).answers);
+    Survey survey =
+        named.plus(
+            only(admin, others, group, timeout).answers.stream()
+                .map(named::rejectOtherCluster)
+                .toList());
     return survey.reachesAMemberDirectly()
         ? survey
         : survey.searchBehind(admin, named.answers, group, timeout);
+  }
+
+  /** A member's address may have passed to another cluster, which may have the same groups. */
+  private Answer rejectOtherCluster(Answer found) {
+    HostView host = found.host();
+    if (host == null
+        || hosts().stream().anyMatch(own -> own.getCluster().equals(host.getCluster()))) {
+      return found;
+    }
+    String cluster = NetworkInputChecks.sanitize(host.getCluster());
+    return new Answer(
+        found.address(),
+        null,
+        "the node there belongs to cluster " + cluster + ": correct the address",
+        0);
   }
 
   private Survey plus(List<Answer> more) {
@@ -125,7 +145,8 @@ public record Survey(List<Answer> answers) {
         String connection = GrpcAdmin.withConnectionNumber(gateway.address(), number);
         // One unresponsive node must not use up the time for the others.
         long nanos = Math.min(deadline - System.nanoTime(), timeout.toNanos() / 2);
-        Answer answer = queryNode(admin, connection, group, Duration.ofNanos(nanos));
+        Answer answer =
+            rejectOtherCluster(queryNode(admin, connection, group, Duration.ofNanos(nanos)));
         HostView host = answer.host();
         if (host == null || survey.nodes().contains(host.getNode())) {
           admin.disconnect(connection);

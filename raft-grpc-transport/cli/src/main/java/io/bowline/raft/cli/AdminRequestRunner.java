@@ -90,6 +90,11 @@ final class AdminRequestRunner {
     limitsOnlyRetries = true;
   }
 
+  /** Whether the timeout has passed, and applies to the whole request. */
+  boolean isOverdue() {
+    return !limitsOnlyRetries && remainingTime().isNegative();
+  }
+
   /** Sets the progress message that is printed every second while the request runs. */
   void setProgress(String line) {
     progressMessage = line;
@@ -148,7 +153,7 @@ final class AdminRequestRunner {
     if (!remote.only
         && survey.groups().values().stream()
             .noneMatch(all -> GroupCondition.isLeading(all.get(0).group()))) {
-      survey = remote.survey(admin);
+      survey = remote.surveyOneCluster(admin);
     }
     Map<String, List<Survey.Seen>> groups = survey.groups();
     if (survey.hosts().isEmpty()) {

@@ -62,7 +62,7 @@ final class BackupDownload {
     try (FileChannel out = FileChannel.open(tempFile, StandardOpenOption.WRITE)) {
       GrpcAdmin.Receiver parts = reply -> append(runner, out, reply.getPart());
       AdminOutcome outcome = runner.run(group -> AdminRequest.newBuilder().setBackup(true), parts);
-      while (mayResume(outcome)) {
+      while (mayResume(outcome) && !runner.isOverdue()) {
         Thread.sleep(RETRY_MILLIS);
         AdminRequest.Builder rest =
             AdminRequest.newBuilder().setResumeBackup(head).setBackupOffset(out.position());

@@ -129,6 +129,21 @@ final class ConnectionOptions {
     return Survey.of(admin, addresses, ofGroup, STATUS_TIMEOUT);
   }
 
+  /** Like {@link #survey(GrpcAdmin)}, for a request that must not reach the wrong cluster. */
+  Survey surveyOneCluster(GrpcAdmin admin) {
+    Survey survey = survey(admin);
+    List<String> clusters =
+        survey.groups().values().stream()
+            .flatMap(List::stream)
+            .map(seen -> seen.host().getCluster())
+            .distinct()
+            .toList();
+    if (clusters.size() > 1) {
+      throw usageError("--nodes leads to the clusters " + clusters + ": name nodes of only one");
+    }
+    return survey;
+  }
+
   boolean isJson() {
     return output == Format.json;
   }

@@ -34,7 +34,7 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
       throw remote.usageError(
           "--group " + remote.group + ": omit it, because a drain covers the whole host");
     }
-    Survey survey = remote.survey(admin);
+    Survey survey = remote.surveyOneCluster(admin);
     if (survey.hosts().isEmpty()) {
       return AdminRequestRunner.noResponse(survey);
     }
@@ -50,7 +50,7 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
     if (!remote.group.isEmpty()) {
       throw remote.usageError("--group " + remote.group + ": omit it, because a pause covers all");
     }
-    Survey survey = remote.survey(admin);
+    Survey survey = remote.surveyOneCluster(admin);
     if (survey.hosts().isEmpty()) {
       return AdminRequestRunner.noResponse(survey);
     }
@@ -80,7 +80,7 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
     } else if (confirmed != null && !confirmed.matches("[0-9a-f]{32}")) {
       throw remote.usageError("--confirm " + confirmed + ": give a bootstrap ID of 32 hex digits");
     }
-    Survey survey = remote.survey(admin);
+    Survey survey = remote.surveyOneCluster(admin);
     Optional<String> target = respondingAddress(survey, id);
     if (target.isEmpty()) {
       return survey.hosts().isEmpty() ? AdminRequestRunner.noResponse(survey) : notReached(id);
@@ -117,7 +117,7 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
 
   /** Finds the emptied host, and gives it its peers' addresses. */
   AdminOutcome replace(String id) {
-    Survey survey = remote.survey(admin);
+    Survey survey = remote.surveyOneCluster(admin);
     if (survey.hosts().isEmpty()) {
       return AdminRequestRunner.noResponse(survey);
     }
