@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc;
 
+import io.bowline.raft.grpc.internal.admin.BackupDownloadCall;
 import io.bowline.raft.grpc.internal.admin.RestoreBackupUploader;
 import io.bowline.raft.grpc.internal.net.DependencyCheck;
 import io.bowline.raft.grpc.internal.net.HostPort;
@@ -43,6 +44,9 @@ public final class GrpcAdmin implements AutoCloseable {
           .setFullMethodName(
               MethodDescriptor.generateFullMethodName(RpcMethods.ADMIN, RpcMethods.ASK))
           .build();
+
+  private static final MethodDescriptor<AdminRequest, AdminReply> ASK_BIDI =
+      ASK.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
 
   /** Receives the intermediate replies of a call: events, progress reports and backup chunks. */
   @FunctionalInterface
@@ -114,7 +118,11 @@ public final class GrpcAdmin implements AutoCloseable {
         timeout,
         (channel, options) ->
             readFinalReply(
-                ClientCalls.blockingServerStreamingCall(channel, ASK, options, request), receiver));
+                request.hasBackup() || request.hasResumeBackup()
+                    ? ClientCalls.blockingServerStreamingCall(
+                        new BackupDownloadCall(channel.newCall(ASK_BIDI, options)), request)
+                    : ClientCalls.blockingServerStreamingCall(channel, ASK, options, request),
+                receiver));
   }
 
   /**
@@ -126,14 +134,11 @@ public final class GrpcAdmin implements AutoCloseable {
   public AdminReply restore(
       String address, AdminRequest request, Duration timeout, InputStream backup)
       throws IOException {
-    MethodDescriptor<AdminRequest, AdminReply> bidiMethod =
-        ASK.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
     return call(
         address,
         timeout,
         (channel, options) ->
-            new RestoreBackupUploader()
-                .send(channel.newCall(bidiMethod, options), request, backup));
+            new RestoreBackupUploader().send(channel.newCall(ASK_BIDI, options), request, backup));
   }
 
   @FunctionalInterface

@@ -13,7 +13,7 @@ public final class FrameRateLimiter {
   public static final int HEADERS = 1;
   static final int CONTINUATION = 9;
   private static final int RST_STREAM = 3;
-  private static final int PING = 6;
+  static final int PING = 6;
   private static final int WINDOW_UPDATE = 8;
 
   private static final int BUCKET_CAPACITY = 256;

@@ -56,7 +56,7 @@ public final class NettyAcceptor extends ChannelInboundHandlerAdapter {
             .pipeline()
             .addLast(inspector.newDecryptThrottle(), new SslHandler(engine, loops.handshakes));
       }
-      connection.pipeline().addLast(inspector);
+      connection.pipeline().addLast(inspector, new NettyProgressPinger());
     } catch (AccessControl.RejectedException | RuntimeException refused) {
       if (token != null) {
         admission.addressLimiter.release(token);

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class NettyFrameInspector extends ChannelDuplexHandler
     implements AcceptedConnection.SocketControl {
   private static final int PREFACE_BYTES = 24;
-  private static final int HEADER_BYTES = 9;
+  static final int HEADER_BYTES = 9;
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int LATE_FRAMES_PER_PAUSE = 32;
