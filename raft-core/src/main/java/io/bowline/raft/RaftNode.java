@@ -509,7 +509,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
   /**
    * Returns a client builder with this node's group, codecs, member addresses, tracer, command size
    * limit and transport credentials. With TLS, the client authenticates as this node. Timeouts are
-   * the client's defaults, or this node's if those are longer.
+   * the client's defaults, or this node's if those are longer. The client refuses a group of the
+   * same name with another cluster or bootstrap ID; see {@link RaftClientBuilder#forReplica}.
    *
    * @return a new builder, whose settings you may change
    */
@@ -522,10 +523,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
             .toList();
     RaftClientBuilder<C, R> builder =
         RaftClient.builder()
-            .group(group)
+            .forReplica(host.cluster(), group, addresses, runtime::bootstrapId)
             .commands(adapter.commands())
             .replies(adapter.replies())
-            .addresses(addresses)
             .maxCommandBytes(config.maxCommandBytes());
     if (config.proposalTimeout().compareTo(RaftClientBuilder.DEFAULT_TIMEOUT) > 0) {
       builder.timeout(config.proposalTimeout());

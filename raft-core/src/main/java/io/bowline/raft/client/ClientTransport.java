@@ -2,6 +2,7 @@ package io.bowline.raft.client;
 
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.ClusterId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +72,16 @@ public interface ClientTransport extends AutoCloseable {
       return List.of();
     }
 
+    /**
+     * Names the cluster that the node must belong to. A transport that learns of another cluster
+     * calls {@link #credentialsRejected} and closes the connection instead of opening it.
+     *
+     * @return the cluster ID, or null to accept any
+     */
+    default @Nullable ClusterId expectedCluster() {
+      return null;
+    }
+
     /** Called when the connection has opened. */
     void opened();
 
@@ -81,12 +92,18 @@ public interface ClientTransport extends AutoCloseable {
      */
     void replies(List<ClientReply> replies);
 
+    /**
+     * Called a few times a second while a large request or reply is crossing a slow link, so that
+     * the client does not take the node for unresponsive. Calling this is optional.
+     */
+    default void progressed() {}
+
     /** Called when the connection accepts requests again after {@code send} returned false. */
     void writable();
 
     /**
      * Called before {@link #closed} if the node rejected the client's certificate or token, or the
-     * client rejected the node's certificate.
+     * client rejected the node's certificate or cluster.
      *
      * @param reason the cause and the remedy
      */

@@ -221,7 +221,7 @@ final class ConnectionRouter {
   private void connect(NodeConnection link) {
     counters.connects.incrementAndGet();
     try {
-      link.connect(transport);
+      link.connect(transport, limits.cluster());
     } catch (Exception refused) { // an invalid address, possibly from a leader hint
       link.closed("cannot connect: " + refused);
     }

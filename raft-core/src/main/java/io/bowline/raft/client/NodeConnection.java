@@ -2,6 +2,7 @@ package io.bowline.raft.client;
 
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
@@ -110,6 +111,7 @@ final class NodeConnection implements ClientTransport.Listener {
 
   private final ClientLoop loop;
   private ClientTransport.@Nullable Connection connection;
+  private volatile @Nullable ClusterId expectedCluster;
 
   /** The requests that were sent before the dial, until the transport has them. Its own lock. */
   private final List<ClientRequest> firstRequests = new ArrayList<>(0);
@@ -129,7 +131,8 @@ final class NodeConnection implements ClientTransport.Listener {
     return Objects.requireNonNull(reportedId);
   }
 
-  void connect(ClientTransport transport) {
+  void connect(ClientTransport transport, @Nullable ClusterId cluster) {
+    expectedCluster = cluster;
     connection = transport.connect(address, this);
   }
 
@@ -268,6 +271,13 @@ final class NodeConnection implements ClientTransport.Listener {
     }
   }
 
+  /** Restarts the timeouts, because every request or reply may be waiting behind a slow message. */
+  void onProgress(long nowNanos, long timeoutNanos) {
+    silentSinceNanos = nowNanos;
+    aliveAtNanos = nowNanos;
+    nextResendNanos = nowNanos + (1 + extraTimeouts()) * timeoutNanos;
+  }
+
   /** Whether the node has answered a call or a probe within the timeout. */
   boolean isAlive(long nowNanos, long timeoutNanos) {
     return nowNanos - aliveAtNanos < timeoutNanos;
@@ -308,6 +318,16 @@ final class NodeConnection implements ClientTransport.Listener {
   @Override
   public void replies(List<ClientReply> replies) {
     loop.postReplies(all -> all.of(this).onReplies(this, replies));
+  }
+
+  @Override
+  public @Nullable ClusterId expectedCluster() {
+    return expectedCluster;
+  }
+
+  @Override
+  public void progressed() {
+    loop.post(all -> all.of(this).onProgress(this));
   }
 
   @Override

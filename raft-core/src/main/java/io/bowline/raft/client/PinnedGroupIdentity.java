@@ -6,13 +6,15 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a client from using a different group that has the same name. The client permanently
  * remembers ("pins") the bootstrap ID, the group's unique identity, from the first node that serves
  * a call (identity.md rule 20). A handshake is not enough, because a leftover replica of a
- * destroyed group still answers it.
+ * destroyed group still answers it. A node's own client also expects that node's ID, once the node
+ * has one.
  *
  * <p>Also tracks the nodes that reported a different or missing group since the last successful
  * request. Owned by the client loop.
@@ -23,15 +25,18 @@ final class PinnedGroupIdentity {
 
   private final Set<String> rejectedBy = new HashSet<>();
   private final AtomicReference<@Nullable FoundingId> bootstrapId;
+  private final Supplier<@Nullable FoundingId> expected;
   private @Nullable Refusal refusal;
   private boolean handshakeAccepted;
   private int rejections;
 
-  PinnedGroupIdentity() {
-    this(new AtomicReference<>());
+  PinnedGroupIdentity(Supplier<@Nullable FoundingId> expected) {
+    this(new AtomicReference<>(), expected);
   }
 
-  private PinnedGroupIdentity(AtomicReference<@Nullable FoundingId> bootstrapId) {
+  private PinnedGroupIdentity(
+      AtomicReference<@Nullable FoundingId> bootstrapId, Supplier<@Nullable FoundingId> expected) {
+    this.expected = expected;
     this.bootstrapId = bootstrapId;
   }
 
@@ -41,24 +46,33 @@ final class PinnedGroupIdentity {
    * different or missing group.
    */
   PinnedGroupIdentity sibling() {
-    return new PinnedGroupIdentity(bootstrapId);
+    return new PinnedGroupIdentity(bootstrapId, expected);
   }
 
+  /** Returns the pinned ID, or else the expected one, or null if any group is acceptable. */
   @Nullable FoundingId bootstrapId() {
-    return bootstrapId.get();
+    return isPinned() ? bootstrapId.get() : expected.get();
   }
 
-  /** Returns a refusal if a bootstrap ID other than the reported one is pinned, otherwise null. */
+  boolean isPinned() {
+    return bootstrapId.get() != null;
+  }
+
+  /**
+   * Returns a refusal unless the reported ID is acceptable. If a node joins another group than its
+   * client has pinned, no ID is, because the client's session belongs to the pinned group.
+   */
   @Nullable Refusal verify(FoundingId reported) {
-    FoundingId pinned = bootstrapId.get();
-    return pinned == null || pinned.equals(reported)
+    FoundingId own = expected.get();
+    FoundingId required = own == null || own.equals(reported) ? bootstrapId.get() : own;
+    return required == null || required.equals(reported)
         ? null
-        : new Refusal.OtherFounding(pinned, reported);
+        : new Refusal.OtherFounding(required, reported);
   }
 
-  /** Pins the ID of a group that has served a call. Returns false if another ID is pinned. */
+  /** Pins the ID of a group that has served a call. Returns false if it must not be used. */
   boolean tryPin(FoundingId served) {
-    if (bootstrapId.get() == null) {
+    if (!isPinned() && verify(served) == null) {
       bootstrapId.set(served);
     }
     return served.equals(bootstrapId.get());
@@ -66,7 +80,7 @@ final class PinnedGroupIdentity {
 
   /** Whether any node has confirmed that a group with the client's group name exists. */
   boolean hasSeenGroup() {
-    return handshakeAccepted || bootstrapId.get() != null;
+    return handshakeAccepted || isPinned();
   }
 
   void recordRejection(String address, Refusal because) {

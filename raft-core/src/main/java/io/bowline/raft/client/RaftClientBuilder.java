@@ -2,9 +2,11 @@ package io.bowline.raft.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.ConfigException;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.Reply;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +37,16 @@ public final class RaftClientBuilder<C, R> {
   private static final int MAX_IN_FLIGHT = 1 << 20;
   private static final int MAX_COMMAND_BYTES = 64 << 20;
 
+  /** The arguments of {@link #forReplica}. */
+  private record Replica(
+      ClusterId cluster,
+      GroupId group,
+      List<String> addresses,
+      Supplier<@Nullable FoundingId> bootstrapId) {}
+
   private @Nullable GroupId group;
+  private @Nullable ClusterId cluster;
+  private @Nullable Replica replica;
   private @Nullable Codec<?> commands;
   private @Nullable Codec<?> replies;
   private List<String> addresses = List.of();
@@ -65,6 +77,48 @@ public final class RaftClientBuilder<C, R> {
   public RaftClientBuilder<C, R> group(GroupId value) {
     group = value;
     return this;
+  }
+
+  /**
+   * Sets the cluster that the nodes must belong to. The client avoids a node of any other, and its
+   * calls end as {@code NotCommitted} if it finds only such nodes. Without this setting or TLS, the
+   * client uses the first group of its name that answers. The check adds a round trip to the
+   * client's first call.
+   *
+   * @param value the ID that the hosts were given
+   * @return this builder
+   */
+  public RaftClientBuilder<C, R> cluster(ClusterId value) {
+    cluster = requireNonNull(value, "cluster");
+    return this;
+  }
+
+  /**
+   * Sets the group and addresses to those of a replica, and expects its cluster and bootstrap ID.
+   * {@code RaftNode.clientBuilder} calls this method, so applications rarely need it.
+   *
+   * <p>If the builder is also given another {@link #group} or {@link #cluster}, it expects no
+   * bootstrap ID. If it is given another group and other {@link #addresses}, it does not expect the
+   * replica's cluster either.
+   *
+   * @param clusterId the replica's cluster
+   * @param groupId the replica's group
+   * @param members addresses as {@code host:port}
+   * @param bootstrapId returns null until the ID is known; must be thread-safe and must not block
+   * @return this builder
+   */
+  public RaftClientBuilder<C, R> forReplica(
+      ClusterId clusterId,
+      GroupId groupId,
+      List<String> members,
+      Supplier<@Nullable FoundingId> bootstrapId) {
+    replica =
+        new Replica(
+            requireNonNull(clusterId, "clusterId"),
+            requireNonNull(groupId, "groupId"),
+            List.copyOf(members),
+            requireNonNull(bootstrapId, "bootstrapId"));
+    return group(groupId).addresses(members);
   }
 
   /**
@@ -367,8 +421,20 @@ public final class RaftClientBuilder<C, R> {
   }
 
   private ClientLimits limits() {
+    ClusterId expectedCluster = cluster;
+    Supplier<@Nullable FoundingId> bootstrapId = () -> null;
+    if (replica != null && (cluster == null || cluster.equals(replica.cluster()))) {
+      if (replica.group().equals(group)) {
+        expectedCluster = replica.cluster();
+        bootstrapId = replica.bootstrapId();
+      } else if (replica.addresses().equals(addresses)) {
+        expectedCluster = replica.cluster();
+      }
+    }
     return new ClientLimits(
         requireNonNull(group),
+        expectedCluster,
+        bootstrapId,
         List.copyOf(new LinkedHashSet<>(addresses)),
         readFrom,
         configuredAddressesOnly,

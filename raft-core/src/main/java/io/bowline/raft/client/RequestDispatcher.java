@@ -184,11 +184,13 @@ final class RequestDispatcher {
 
   /**
    * Sends the handshake and the request for a session together, and returns whether it did. Only a
-   * new client may, because it accepts any group of this name. A node that refuses the handshake
-   * refuses the other request too.
+   * new client may. A node that refuses the handshake refuses the other request too.
    */
   private boolean sendFirstRequests(NodeConnection link) {
-    if (pinned.bootstrapId() != null || link.inFlight.next() > 1) {
+    // A node checks the bootstrap ID itself, but the cluster is checked when the connection opens.
+    boolean mayBeOtherCluster =
+        !link.open && limits.cluster() != null && pinned.bootstrapId() == null;
+    if (pinned.isPinned() || mayBeOtherCluster || link.inFlight.next() > 1) {
       return false;
     }
     sendHandshake(link);
@@ -229,6 +231,10 @@ final class RequestDispatcher {
 
   void onWritable(NodeConnection link) {
     router.onWritable(link);
+  }
+
+  void onProgress(NodeConnection link) {
+    link.onProgress(now, limits.attemptTimeoutNanos());
   }
 
   void onClosed(NodeConnection link, String reason) {

@@ -23,7 +23,7 @@ final class RequestDispatcherSelector {
       ClientCounters counters) {
     RandomGenerator random = environment.random();
     long now = environment.nanoTime();
-    PinnedGroupIdentity pinned = new PinnedGroupIdentity();
+    PinnedGroupIdentity pinned = new PinnedGroupIdentity(limits.bootstrapId());
     ConnectionRouter toLeader =
         new ConnectionRouter(limits, null, transport, loop, random, counters, now);
     this.leaderDispatcher =

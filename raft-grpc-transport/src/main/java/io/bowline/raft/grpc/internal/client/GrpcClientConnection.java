@@ -16,6 +16,7 @@ import io.bowline.raft.grpc.proto.ClientHello;
 import io.bowline.raft.grpc.proto.ServerHello;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Refusal;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -181,6 +182,11 @@ public final class GrpcClientConnection
     sharedChannel.recordReceived();
     ServerHello hello = received.hello();
     if (hello != null && !open) {
+      ClusterId expected = listener.expectedCluster();
+      if (expected != null && !expected.value().equals(hello.getCluster())) {
+        rejectCluster(hello.getCluster(), expected);
+        return;
+      }
       maxRequestBytes = hello.getMaxRequestBytes();
       open = true;
       context.channels().markReachable(sharedChannel);
@@ -199,6 +205,27 @@ public final class GrpcClientConnection
       } finally {
         sendBuffer.release();
       }
+    }
+  }
+
+  private void rejectCluster(String actual, ClusterId expected) {
+    String reason =
+        address
+            + " belongs to cluster "
+            + NetworkInputChecks.sanitize(actual)
+            + ", not "
+            + expected.value()
+            + ": correct the address";
+    retire(); // The next connection resolves the name again.
+    listener.credentialsRejected(reason);
+    lane.cancel(reason, null);
+  }
+
+  @Override
+  public void onProgress() {
+    sharedChannel.recordReceived();
+    if (open) {
+      listener.progressed();
     }
   }
 

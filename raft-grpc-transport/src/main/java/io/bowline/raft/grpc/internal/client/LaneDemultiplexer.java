@@ -74,7 +74,15 @@ final class LaneDemultiplexer {
     Lane lane = new Lane(0, stream.openFirstLane(), hello);
     lanes.put(0L, lane);
     lane.deliverFirstRequests(hello);
+    stream.setSlowMessageHandler(this::reportProgress);
     readNext();
+  }
+
+  /** Tells all lanes that a message is arriving. Older clients ignore a credit of 0. */
+  private void reportProgress() {
+    if (unsentControls == 0) {
+      sendControl(0, LaneControl.newBuilder().setCredit(0));
+    }
   }
 
   void onMessage(byte[] bytes) throws IOException {

@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc.internal.client;
 
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
+import io.bowline.raft.grpc.internal.net.SlowMessageTracer;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.grpc.internal.wire.ClientReplyCodec;
@@ -41,6 +42,9 @@ final class LaneMultiplexer {
     void onBatch(ClientReplyCodec.Received batch);
 
     void onReady();
+
+    /** Called while a message of any lane is crossing the link slowly, in either direction. */
+    void onProgress();
 
     /** Called once, after the last batch. */
     void onClose(Status status);
@@ -212,7 +216,12 @@ final class LaneMultiplexer {
 
   private final class OutboundStream extends ClientCall.Listener<byte[]> {
     private final ClientCall<OutgoingMessage, byte[]> call =
-        GrpcChannels.newStream(channel, RpcMethods.CLIENT, RpcMethods.REQUESTS);
+        GrpcChannels.newStream(
+            channel,
+            RpcMethods.CLIENT,
+            RpcMethods.REQUESTS,
+            GrpcChannels.OPTIONS.withStreamTracerFactory(
+                SlowMessageTracer.factory(this::onProgress)));
     private final LaneWriter writer =
         new LaneWriter(
             call::isReady,
@@ -322,13 +331,20 @@ final class LaneMultiplexer {
       }
     }
 
+    private void onProgress() {
+      lanes.values().forEach(lane -> lane.listener.onProgress());
+    }
+
     private void onFrame(LaneCodec.Received frame) throws IOException {
+      LaneControl control = frame.control();
+      if (control.hasCredit() && control.getCredit() == 0) {
+        onProgress();
+      }
       Lane lane = lanes.get(frame.lane());
       if (lane == null) {
         return;
       }
       EncodedBatch batch = frame.batch();
-      LaneControl control = frame.control();
       if (batch != null) {
         lane.onBatch(ClientReplyCodec.decode(batch));
       } else if (control.hasCredit()) {

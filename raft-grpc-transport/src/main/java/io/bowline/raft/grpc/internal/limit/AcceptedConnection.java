@@ -135,7 +135,7 @@ public final class AcceptedConnection {
     } else if (type == FrameRateLimiter.DATA) {
       AcceptedStream to = streams.get(stream);
       if (to != null) {
-        to.addReceived(length);
+        to.onDataFrame(length);
       }
     }
     bytesBeforeHello += helloReceived || type == FrameRateLimiter.HEADERS ? 0 : length;

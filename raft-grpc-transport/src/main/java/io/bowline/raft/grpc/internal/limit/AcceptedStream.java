@@ -1,7 +1,9 @@
 package io.bowline.raft.grpc.internal.limit;
 
 import io.bowline.raft.grpc.Caller;
+import io.bowline.raft.grpc.internal.net.SlowMessageTracer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One stream or lane of an {@link AcceptedConnection}: its authenticated caller and the received
@@ -21,6 +23,7 @@ public final class AcceptedStream {
   public final Caller caller;
   private final long openedNanos = System.nanoTime();
   private Consumer<String> closeHandler = reason -> {};
+  private @Nullable SlowMessageTracer slowMessages;
   private long received;
   private long retainedBytes;
   private boolean released;
@@ -55,6 +58,18 @@ public final class AcceptedStream {
   /** Sets the callback that closes the stream gracefully with a reason. */
   public void setCloseHandler(Consumer<String> handler) {
     closeHandler = handler;
+  }
+
+  /** Sets a callback that runs repeatedly while one message is arriving slowly. */
+  public void setSlowMessageHandler(Runnable handler) {
+    slowMessages = new SlowMessageTracer(handler);
+  }
+
+  void onDataFrame(int length) {
+    addReceived(length);
+    if (slowMessages != null) {
+      slowMessages.inboundWireSize(length);
+    }
   }
 
   void end(String reason) {
@@ -96,6 +111,9 @@ public final class AcceptedStream {
   void onDelivered(int length) {
     addReceived(-(length + PREFIX_BYTES));
     connection.account().recordProgress();
+    if (slowMessages != null) {
+      slowMessages.inboundMessageRead(0, length, length);
+    }
   }
 
   /**

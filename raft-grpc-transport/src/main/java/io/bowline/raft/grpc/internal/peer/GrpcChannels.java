@@ -92,9 +92,15 @@ public final class GrpcChannels {
    */
   public static ClientCall<OutgoingMessage, byte[]> newStream(
       Channel channel, String service, String rpc) {
+    return newStream(channel, service, rpc, OPTIONS);
+  }
+
+  /** Like {@link #newStream(Channel, String, String)}, with other options. */
+  public static ClientCall<OutgoingMessage, byte[]> newStream(
+      Channel channel, String service, String rpc, CallOptions options) {
     Context caller = Context.ROOT.attach();
     try {
-      return channel.newCall(RpcMethods.clientMethod(service, rpc), OPTIONS);
+      return channel.newCall(RpcMethods.clientMethod(service, rpc), options);
     } finally {
       Context.ROOT.detach(caller);
     }
