@@ -248,6 +248,23 @@ public final class GroupAdmin {
             environment.nanoTime()));
   }
 
+  /**
+   * Permanently deletes a placed group on every host that autopilot knows, which also covers a
+   * replica that is being moved. Repeat the call until it is done: a host that misses it keeps its
+   * replica, and a majority that misses it restores the others after 30 s.
+   *
+   * @param group the group ID
+   * @param bootstrapId the group's bootstrap ID
+   * @return the outcome for each host, as for {@link #destroy(GroupId, FoundingId, Collection)}
+   * @throws IllegalStateException if the host runs without autopilot
+   */
+  public CompletableFuture<GroupsOutcome<NodeId>> destroy(GroupId group, FoundingId bootstrapId) {
+    if (autopilot == null) {
+      throw new IllegalStateException("the host runs without autopilot: pass the hosts");
+    }
+    return destroy(group, bootstrapId, autopilot.knownHosts());
+  }
+
   private Map<NodeId, CompletableFuture<Reply>> sendToAll(
       Collection<NodeId> hosts, LongFunction<HostMessage.Request> requestFactory, long start) {
     Map<NodeId, CompletableFuture<Reply>> all = new TreeMap<>();

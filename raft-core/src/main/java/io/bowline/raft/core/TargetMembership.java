@@ -29,6 +29,7 @@ final class TargetMembership {
   private final List<Member> members;
   private final List<ProspectiveMember> unconnectedNodes = new ArrayList<>();
   private final List<ProspectiveMember> unresponsiveMembers = new ArrayList<>();
+  private final List<MemberChange.Move> moves = new ArrayList<>();
   private GroupSettings settings;
   private @Nullable Refused refused;
   private @Nullable Refused redundancyRefusal;
@@ -57,6 +58,10 @@ final class TargetMembership {
           refuse(Reason.INVALID, String.valueOf(e.getMessage()));
         }
       }
+    }
+    if (unconnectedNodes.isEmpty()) {
+      // Check only the result of all moves, so that members can swap their addresses.
+      moves.forEach(move -> requireFreeAddress(move.address(), move.id(), leavingMembers()));
     }
     if (unconnectedNodes.isEmpty() && members.stream().noneMatch(m -> m.role() == Role.VOTER)) {
       refuse(Reason.LAST_VOTER, "no voter would be left: add or promote another one first");
@@ -116,6 +121,7 @@ final class TargetMembership {
       replace(replace);
     } else if (change instanceof MemberChange.Move move) {
       change(move.id(), member -> moved(member, move.address()));
+      moves.add(move);
     } else if (change instanceof MemberChange.Describe as) {
       change(as.id(), member -> member.described(as.priority(), as.attributes()));
     } else if (change instanceof MemberChange.Settings to) {
@@ -176,8 +182,11 @@ final class TargetMembership {
     if (member.address().equals(address)) {
       markRedundant(Reason.UNCHANGED, "'" + member.id() + "' is already at " + address);
     }
-    requireFreeAddress(address, member.id());
     return member.at(address);
+  }
+
+  private List<Member> leavingMembers() {
+    return current.members().stream().filter(one -> membersWithId(one.id()).isEmpty()).toList();
   }
 
   private void remove(NodeId id, Role role, String otherwise) {
@@ -237,7 +246,7 @@ final class TargetMembership {
 
   /** Adds the replica that is connected under this ID, if it is eligible. */
   private void addNewReplica(NodeId id, String address, UnaryOperator<Member> configure) {
-    requireFreeAddress(address, id);
+    requireFreeAddress(address, id, current.members());
     if (current.members().size() + ++added > Membership.MAX_MEMBERS) {
       refuse(
           Reason.TOO_MANY,
@@ -271,9 +280,11 @@ final class TargetMembership {
   /**
    * Refuses the change if a member with another node ID has this address, even one that is about to
    * leave. A replica and its replacement under the same node ID may share an address.
+   *
+   * @param earlier the members of the current membership that count besides those of the target
    */
-  private void requireFreeAddress(String address, NodeId id) {
-    Stream.concat(current.members().stream(), members.stream())
+  private void requireFreeAddress(String address, NodeId id, List<Member> earlier) {
+    Stream.concat(earlier.stream(), members.stream())
         .filter(member -> member.address().equals(address) && !member.id().equals(id))
         .findFirst()
         .ifPresent(
@@ -341,7 +352,7 @@ final class TargetMembership {
     } else if (pendingReplacement != null
         && (connected == null
             || connected.incarnation().equals(pendingReplacement.incarnation()))) {
-      requireFreeAddress(address, id);
+      requireFreeAddress(address, id, current.members());
       members.add(pendingReplacement.at(address).as(old.role()));
     } else {
       added -= matching.size() - 1;

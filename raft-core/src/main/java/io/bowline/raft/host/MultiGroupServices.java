@@ -206,6 +206,7 @@ public final class MultiGroupServices implements HostMessageSender {
     } else if (message instanceof HostMessage.ProbeReply answer) {
       heartbeats.onProbeReply(from, answer);
     } else if (message instanceof HostMessage.HostReport
+        || message instanceof HostMessage.PlacementReport
         || message instanceof HostMessage.Invitation
         || message instanceof HostMessage.FindReplica) {
       Autopilot pilot = autopilot;
@@ -227,6 +228,10 @@ public final class MultiGroupServices implements HostMessageSender {
       groupRequests.onReply(from, answer);
     } else if (message instanceof HostMessage.Replacement replacement) {
       replacements.onMessage(from, replacement);
+      Autopilot pilot = autopilot;
+      if (pilot != null && pilot.hasAskedFor(replacement)) {
+        pilot.onMessage(from, replacement);
+      }
     } else if (message instanceof HostMessage.Hashes hashes) {
       OpenGroups.Replica replica = openGroups.replica(hashes.group());
       if (replica != null) {

@@ -70,7 +70,7 @@ public final class PacedGroupOpener {
     this.opening = opening;
     this.progress = progress;
     this.elections =
-        new StartupElectionTracker(this::hasLeader, this::reachesQuorum, environment.nanoTime());
+        new StartupElectionTracker(this::isSettled, this::reachesQuorum, environment.nanoTime());
     this.waiting = new ArrayDeque<>(groups);
     groups.forEach(group -> results.put(group, new CompletableFuture<>()));
   }
@@ -100,9 +100,15 @@ public final class PacedGroupOpener {
     }
   }
 
-  private boolean hasLeader(GroupId group) {
+  /** Whether the replica has a leader, or will hold no election because it cannot take part. */
+  private boolean isSettled(GroupId group) {
     Replica node = openGroups.replica(group);
-    return node != null && node.runtime().view().leader() != null;
+    if (node == null) {
+      return Objects.requireNonNull(results.get(group)).isDone();
+    }
+    return node.runtime().view().leader() != null
+        || node.runtime().removedAt().isPresent()
+        || node.runtime().lifecycle().isStopping();
   }
 
   private boolean reachesQuorum(GroupId group) {

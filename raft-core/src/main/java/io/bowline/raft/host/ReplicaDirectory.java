@@ -520,7 +520,8 @@ public final class ReplicaDirectory {
     }
   }
 
-  private @Nullable String reasonNotToDestroy(GroupId group, @Nullable FoundingId expected) {
+  /** Returns null if a request with this bootstrap ID may destroy the group. Does no I/O. */
+  @Nullable String reasonNotToDestroy(GroupId group, @Nullable FoundingId expected) {
     if (!holds(group)) {
       return isOpen(group)
           ? "the host's replica of group '" + group + "' is not stored in a host directory"

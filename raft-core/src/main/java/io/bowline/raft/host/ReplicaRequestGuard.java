@@ -32,6 +32,9 @@ public final class ReplicaRequestGuard {
   static final long NONCE_LIFETIME_NANOS = 2_000_000_000L;
   static final int MAX_GROUPS = 10_000;
 
+  /** Outlasts the leader of a destroyed group, and the reports that it has sent. */
+  private static final long DESTROY_SILENCE_NANOS = 30_000_000_000L;
+
   /** Whether another operation on the group has superseded a request. */
   public enum Verdict {
     UNCHANGED,
@@ -42,6 +45,9 @@ public final class ReplicaRequestGuard {
      */
     UNKNOWN
   }
+
+  /** Held from checking a request or a repair until its operation has been registered. */
+  final Object startLock = new Object();
 
   private final LongSupplier clock;
   private final long bootId;
@@ -57,6 +63,9 @@ public final class ReplicaRequestGuard {
    * whose replica was created or destroyed after it.
    */
   private long completeSince;
+
+  /** When this host accepted each recent request to destroy a group, oldest first. */
+  private final Map<GroupId, Long> destroyedAt = new LinkedHashMap<>();
 
   /**
    * Creates the guard of a host that has just started.
@@ -88,6 +97,26 @@ public final class ReplicaRequestGuard {
     if (changed == null || now - changed > age) {
       record(group, now - age);
     }
+  }
+
+  /** Records an accepted request to destroy the group, whether or not it found a replica. */
+  synchronized void recordDestroy(GroupId group) {
+    destroyedAt.remove(group);
+    long now = clock.getAsLong();
+    destroyedAt.put(group, now);
+    Iterator<Long> oldest = destroyedAt.values().iterator();
+    while (now - oldest.next() >= DESTROY_SILENCE_NANOS || destroyedAt.size() > MAX_GROUPS) {
+      oldest.remove();
+    }
+  }
+
+  /**
+   * Whether autopilot must ignore reports and invitations about the group. A follower may be
+   * destroyed before its leader, which then reports the replica as missing.
+   */
+  synchronized boolean wasJustDestroyed(GroupId group) {
+    Long at = destroyedAt.get(group);
+    return at != null && clock.getAsLong() - at < DESTROY_SILENCE_NANOS;
   }
 
   private void record(GroupId group, long instant) {

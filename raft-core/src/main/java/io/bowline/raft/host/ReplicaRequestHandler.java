@@ -91,7 +91,11 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
   private void handle(
       NodeId from, HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
     if (isAllowed(from, request)) {
-      var unused = start(request, guarded).thenAccept(message -> sender.send(from, message));
+      CompletableFuture<HostMessage> reply;
+      synchronized (guard.startLock) {
+        reply = start(request, guarded);
+      }
+      var unused = reply.thenAccept(message -> sender.send(from, message));
     }
   }
 
@@ -126,7 +130,7 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
    * Checks a create or destroy request, starts it if it is acceptable, and returns the future
    * reply. While an operation on the group is running, the sender is told so and retries.
    */
-  private synchronized CompletableFuture<HostMessage> start(
+  private CompletableFuture<HostMessage> start(
       HostMessage.Request request, HostMessage.@Nullable Guarded guarded) {
     GroupId group = request.group();
     ReplicaDirectory directory = directoryFor(directories, group);
@@ -167,6 +171,9 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
       }
     }
     if (request instanceof HostMessage.DestroyReplica destroy) {
+      if (directory.reasonNotToDestroy(group, destroy.bootstrapId()) == null) {
+        guard.recordDestroy(group);
+      }
       return directory
           .destroy(group, destroy.bootstrapId(), current)
           .thenApply(result -> answer(request, result));

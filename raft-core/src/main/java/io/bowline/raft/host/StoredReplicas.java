@@ -9,6 +9,8 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,44 @@ public record StoredReplicas(
         ? CompletableFuture.completedFuture(
             HostResult.failed("another operation on the group is in progress"))
         : directory.createReplica(group, null);
+  }
+
+  @Override
+  public CompletableFuture<HostResult> joinUnlessDestroyed(GroupId group) {
+    synchronized (guard.startLock) {
+      return wasJustDestroyed(group)
+          ? CompletableFuture.completedFuture(HostResult.stale("the group has just been destroyed"))
+          : join(group);
+    }
+  }
+
+  @Override
+  public boolean wasJustDestroyed(GroupId group) {
+    return guard.wasJustDestroyed(group);
+  }
+
+  @Override
+  public Set<GroupId> groups() {
+    Set<GroupId> groups = new TreeSet<>();
+    directories.forEach(directory -> groups.addAll(directory.groups()));
+    return groups;
+  }
+
+  @Override
+  public Set<GroupId> closedGroups() {
+    Set<GroupId> closed = groups();
+    closed.removeIf(
+        group -> {
+          Replica node = open.replica(group);
+          return node != null && !node.runtime().lifecycle().isStopping();
+        });
+    return closed;
+  }
+
+  @Override
+  public @Nullable String openError(GroupId group) {
+    ReplicaDirectory directory = ReplicaRequestHandler.directoryFor(directories, group);
+    return directory == null ? null : directory.openError(group);
   }
 
   @Override

@@ -150,6 +150,16 @@ class ReconfigurationPlannerTest {
   }
 
   @Test
+  void membersMaySwapTheirAddressesInOneChange() {
+    assertThat(refusal(new Move(N1, "x:1"), new Move(N2, "x:1"))).isEqualTo(Reason.ADDRESS_TAKEN);
+    assertThat(refusal(new Remove(N2), new Move(N1, "n2:1"))).isEqualTo(Reason.ADDRESS_TAKEN);
+
+    ReconfigurationPlanner swap = plan(new Move(N1, "n2:1"), new Move(N2, "n1:1"));
+    assertThat(swap.refused()).isNull();
+    assertThat(swap.isOneStep()).isTrue();
+  }
+
+  @Test
   void duplicateIdsAndAddressesAreRefused() {
     assertThat(plan(new AddVoter(N2, "n2:1")).isSatisfied()).isTrue();
     assertThat(refusal(new AddVoter(N2, "n2:2"))).isEqualTo(Reason.ID_TAKEN);

@@ -10,6 +10,7 @@ import io.bowline.raft.model.AutopilotStatus;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.Actor;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
@@ -36,8 +37,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>rereads the list of hosts;
+ *   <li>lets {@link OwedReplicas} replace lost replicas, and {@link HostReadiness} decide whether
+ *       the host is ready;
  *   <li>sends a {@link HostReport} to the hosts that are listed, report themselves, or are members
- *       of a root group;
+ *       of a root group, and lets {@link PlacementReporter} report on the placed groups;
  *   <li>lets each {@link GroupController} take a step in a group that this host leads;
  *   <li>lets {@link PlacedReplicas} create and destroy this host's replicas of placed groups.
  * </ol>
@@ -57,6 +60,7 @@ public final class Autopilot extends Actor {
   final NodeId self;
   final AutopilotSettings settings;
   final HostTracker hosts;
+  final PlacementReporter placementReports;
   final Map<GroupId, GroupController> groups = new ConcurrentSkipListMap<>();
   final HostMessageSender sender;
 
@@ -65,6 +69,8 @@ public final class Autopilot extends Actor {
   private final GuardedLogger log;
   private final ReplacementService replacements;
   private final PlacedReplicas placed;
+  private final OwedReplicas owed;
+  private final HostReadiness readiness;
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicInteger queuedMessages = new AtomicInteger();
 
@@ -108,6 +114,10 @@ public final class Autopilot extends Actor {
     this.hosts = new HostTracker(self, environment::nanoTime);
     this.replacements = replacements;
     this.placed = new PlacedReplicas(this, replacements, store);
+    this.owed = new OwedReplicas(this, store, placed, replacements);
+    long bootId = environment.random("placement reports").nextLong();
+    this.placementReports = new PlacementReporter(this, store, bootId, owed::onMissed);
+    this.readiness = new HostReadiness(this, store, owed, placementReports);
   }
 
   /** Starts the ticks, after the transport has started. */
@@ -141,7 +151,7 @@ public final class Autopilot extends Actor {
   public void manage(GroupId group, NodeRuntime runtime, boolean isRoot) {
     groups.put(group, new GroupController(this, group, runtime, isRoot));
     if (isRoot) {
-      runtime.setHostReplacing(placed.mayHaveLostReplicas());
+      runtime.setHostReplacing(!readiness.isReady());
       if (settings.bootstrap()) {
         Runnable unused = runtime.permitBootstrap();
       }
@@ -170,6 +180,12 @@ public final class Autopilot extends Actor {
     }
   }
 
+  /** Whether the message answers autopilot's query to a host of an older release. */
+  public boolean hasAskedFor(HostMessage message) {
+    return message instanceof HostMessage.MembershipReport answer
+        && answer.nonce().bootId() == placementReports.bootId;
+  }
+
   public void onMessage(NodeId from, HostMessage message) {
     if (queuedMessages.get() < MAX_QUEUED_MESSAGES) {
       queuedMessages.incrementAndGet();
@@ -178,6 +194,10 @@ public final class Autopilot extends Actor {
             queuedMessages.decrementAndGet();
             if (message instanceof HostReport report) {
               onReport(from, report);
+            } else if (message instanceof HostMessage.PlacementReport report) {
+              placementReports.onReport(from, report);
+            } else if (message instanceof HostMessage.MembershipReport answer) {
+              placementReports.onAnswer(from, answer);
             } else if (message instanceof HostMessage.Invitation invitation) {
               placed.onInvitation(invitation.group());
             } else if (message instanceof HostMessage.FindReplica request) {
@@ -198,7 +218,10 @@ public final class Autopilot extends Actor {
     readList();
     hosts.forgetSilentHosts();
     placed.tick();
+    owed.tick();
+    HostMessage.PlacementState state = readiness.update();
     sendReports();
+    placementReports.send(state);
     moves.clear();
     groups.values().stream().filter(GroupController::isMoving).forEach(g -> moves.add(g.group));
     groups.values().forEach(GroupController::check);
@@ -229,6 +252,25 @@ public final class Autopilot extends Actor {
 
   List<GroupController> roots() {
     return groups.values().stream().filter(group -> group.isRoot).toList();
+  }
+
+  boolean hasHealthyRoot() {
+    return roots().stream().anyMatch(GroupController::isHealthy);
+  }
+
+  /**
+   * Whether the report comes from a member of a root group, and not from an empty process that
+   * merely runs under a member's ID. A root replica either knows a leader or applies.
+   */
+  boolean isFromRootMember(NodeId from, HostReport report) {
+    return !report.leaders().isEmpty()
+        || roots().stream()
+            .anyMatch(
+                root -> {
+                  Applicant applicant = report.applicant(root.group);
+                  return applicant != null
+                      && root.runtime.membership().names(new Peer(from, applicant.incarnation()));
+                });
   }
 
   /** Returns this host, the listed hosts and the members of the root groups. Thread-safe. */

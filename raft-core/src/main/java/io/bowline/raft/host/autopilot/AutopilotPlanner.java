@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -58,7 +59,12 @@ final class AutopilotPlanner {
    * @param blockedBy why the step must not start yet, or null
    */
   record Step(
-      Action action, String description, List<MemberChange> changes, @Nullable String blockedBy) {}
+      Action action, String description, List<MemberChange> changes, @Nullable String blockedBy) {
+    /** Whether members take each other's addresses. */
+    boolean isSwap() {
+      return action == Action.MOVE && changes.size() > 1;
+    }
+  }
 
   /**
    * The leader's knowledge of the group and the hosts.
@@ -67,6 +73,8 @@ final class AutopilotPlanner {
    * @param problem gives the reason why a member is not able to serve, or null if it is
    * @param isLongSilent whether a member has been unreachable for the configured time
    * @param disagreement gives the reason why a host does not agree with the list, or null
+   * @param isFromRootMember whether a host's report comes from a process that has joined
+   * @param dropObstacle gives the reason why placed groups may still need a host, or null
    */
   record View(
       GroupId group,
@@ -76,7 +84,9 @@ final class AutopilotPlanner {
       Function<Member, @Nullable ServingProblem> problem,
       Predicate<Member> isLongSilent,
       Map<NodeId, HostReport> reports,
-      Function<NodeId, @Nullable String> disagreement) {}
+      Function<NodeId, @Nullable String> disagreement,
+      BiPredicate<NodeId, HostReport> isFromRootMember,
+      Function<NodeId, @Nullable String> dropObstacle) {}
 
   private final HostList list;
   private final View view;
@@ -101,7 +111,8 @@ final class AutopilotPlanner {
     view.membership().members().forEach(planner::planSuccessor);
     planner.target.forEach(planner::planInvitation);
     planner.planVoters();
-    view.membership().members().forEach(planner::planMember);
+    planner.planMoves();
+    view.membership().members().forEach(planner::planLearner);
     planner.planFeatureLevel();
     return planner.steps;
   }
@@ -233,26 +244,66 @@ final class AutopilotPlanner {
     return ids < membership.members().size() ? "a replacement is unfinished" : null;
   }
 
-  private void planMember(Member member) {
+  /** A host must confirm its new address, because a mistyped one would cut the member off. */
+  private void planMoves() {
+    List<MemberChange.Move> confirmed = new ArrayList<>();
+    for (Member member : membership.members()) {
+      NodeId id = member.id();
+      String listed = list.address(id);
+      HostReport report = view.reports().get(id);
+      if (member.equals(membership.member(id))
+          && report != null
+          && report.address().equals(listed)
+          && !member.address().equals(listed)) {
+        MemberChange.Move change = new MemberChange.Move(id, report.address());
+        String obstacle = "the process at " + listed + " has not joined as " + id;
+        if (view.isFromRootMember().test(id, report)) {
+          confirmed.add(change);
+          obstacle = null;
+        }
+        add(Action.MOVE, "move " + id + " to " + listed, change, obstacle);
+      }
+    }
+    planSwap(confirmed);
+  }
+
+  /**
+   * Members that take each other's addresses can move only together. The core refuses to move a
+   * majority at once, so this step is forced, and instead needs every voter to be able to serve.
+   */
+  private void planSwap(List<MemberChange.Move> confirmed) {
+    List<String> vacated = confirmed.stream().map(move -> membership.address(move.id())).toList();
+    List<MemberChange> swaps = new ArrayList<>();
+    confirmed.stream().filter(move -> vacated.contains(move.address())).forEach(swaps::add);
+    if (swaps.size() > 1) {
+      String obstacle =
+          membership.members().stream()
+              .filter(member -> member.role().votes())
+              .map(this::inability)
+              .filter(Objects::nonNull)
+              .findFirst()
+              .orElse(null);
+      steps.add(
+          new Step(
+              Action.MOVE, "swap the addresses of " + swaps.size() + " members", swaps, obstacle));
+    }
+  }
+
+  private void planLearner(Member member) {
     NodeId id = member.id();
-    String listed = list.address(id);
-    HostReport report = view.reports().get(id);
-    if (!member.equals(membership.member(id))) {
-      return;
-    }
-    // The host must confirm its new address, because a mistyped one would cut the member off.
-    if (report != null && report.address().equals(listed) && !member.address().equals(listed)) {
-      MemberChange change = new MemberChange.Move(id, report.address());
-      add(Action.MOVE, "move " + id + " to " + listed, change, null);
-    }
-    if (member.role() != Role.LEARNER || target.contains(id)) {
+    if (!member.equals(membership.member(id))
+        || member.role() != Role.LEARNER
+        || target.contains(id)) {
       return;
     }
     if (!view.isRoot()) {
       drop(id, "the learner " + id, disagreement());
-    } else if (listed == null && !isReachable(member)) {
-      String waiting = id + " has not been silent for long enough";
-      drop(id, "the learner " + id, view.isLongSilent().test(member) ? disagreement() : waiting);
+    } else if (list.address(id) == null && !isReachable(member)) {
+      String obstacle =
+          view.isLongSilent().test(member)
+              ? disagreement()
+              : id + " has not been silent for long enough";
+      drop(id, "the learner " + id, obstacle != null ? obstacle : view.dropObstacle().apply(id));
     }
   }
 

@@ -16,8 +16,11 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.AdminRequests;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -31,8 +34,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs autopilot for one replica. While the replica leads, this class takes the steps that {@link
- * AutopilotPlanner} returns, one at a time. Each is an ordinary membership change, which is never
- * forced, and is conditional on the membership from which it was planned.
+ * AutopilotPlanner} returns, one at a time. Each is an ordinary membership change, which is
+ * conditional on the membership from which it was planned. The steps take turns, so that one that
+ * keeps failing cannot starve the others.
  *
  * <p>Owned by {@link Autopilot}. Any thread may call {@link #status}.
  */
@@ -49,23 +53,40 @@ final class GroupController {
 
   private static final long INVITATION_BACKOFF_NANOS = 20_000_000_000L;
 
-  /** A step that has failed. It waits, so that it does not starve the other steps. */
-  private record Backoff(String reason, long untilNanos) {}
+  private static final long SAMPLE_LIFETIME_NANOS = 3_000_000_000L;
+
+  /**
+   * The latest attempt of a step that is still outstanding.
+   *
+   * @param number orders the attempts of all steps
+   * @param refusal the step's latest refusal, which its status shows until the step succeeds
+   */
+  private record Attempt(long number, @Nullable String refusal, long retryNanos) {}
+
+  /** The members that were not able to serve. A quiescent group's sample does not age. */
+  private record Sample(long quiescencePeriod, long atNanos, List<Peer> missed) {}
 
   private record Progress(@Nullable String nextStep, @Nullable String blockedBy) {}
 
   final GroupId group;
   final NodeRuntime runtime;
   final boolean isRoot;
+
+  /** Whether the replica had yet to bootstrap or join when it was opened. */
+  final boolean startedEmpty;
+
   private final Autopilot host;
   private final GuardedLogger log;
-  private final Map<String, Backoff> backoffs = new LinkedHashMap<>();
+  private final Map<String, Attempt> attempts = new LinkedHashMap<>();
   private final Map<Member, Long> silentSinceNanos = new LinkedHashMap<>();
 
   /** Whether a request for the core's status or a membership change is outstanding. */
   private boolean isBusy;
 
+  private long attemptCount;
   private long invitedUntilNanos;
+  private boolean isSampling;
+  private @Nullable Sample sample;
 
   /** The membership and list for which there was last nothing to do. Saves work in idle groups. */
   private List<Object> settledInputs = List.of();
@@ -77,6 +98,7 @@ final class GroupController {
     this.group = group;
     this.runtime = runtime;
     this.isRoot = isRoot;
+    this.startedEmpty = runtime.bootstrapId() == null;
     this.log = LOG.withContext(host.self, group);
     this.invitedUntilNanos = host.now();
     if (isRoot) {
@@ -123,11 +145,64 @@ final class GroupController {
     return runtime.view().role() == NodeRole.LEADER;
   }
 
+  boolean isHealthy() {
+    return runtime.observer().isReplicaHealthy();
+  }
+
+  /**
+   * Returns the members that were not able to serve a moment ago, if this replica leads a placed
+   * group. Also requests the sample for the next call.
+   */
+  List<Peer> missedMembers() {
+    if (isRoot || !leads()) {
+      return List.of();
+    }
+    long period = runtime.observer().quiescencePeriod();
+    if (sample != null && period != 0 && period == sample.quiescencePeriod()) {
+      return sample.missed();
+    } else if (!isSampling) {
+      isSampling = true;
+      runtime.statusOnRaftStage(
+          core -> {
+            Sample next =
+                new Sample(runtime.observer().quiescencePeriod(), host.now(), missed(core));
+            host.execute(
+                () -> {
+                  isSampling = false;
+                  sample = next;
+                });
+          });
+    }
+    return sample != null && host.now() - sample.atNanos() < SAMPLE_LIFETIME_NANOS
+        ? sample.missed()
+        : List.of();
+  }
+
+  /**
+   * Includes learners, because a lost one would block its move. Omits the successor of a lost
+   * voter, and members whose addition may yet be overwritten.
+   */
+  private static List<Peer> missed(CoreStatus core) {
+    List<Peer> missed = new ArrayList<>();
+    Membership committed = core.committed().membership();
+    for (Member member : committed.members()) {
+      ServingProblem problem = problem(core, member);
+      Peer peer = member.peer();
+      if (peer != null
+          && problem != null
+          && problem != ServingProblem.DECLINES_LEADERSHIP
+          && member.equals(committed.member(member.id()))) {
+        missed.add(peer);
+      }
+    }
+    return missed;
+  }
+
   /** Plans again, and takes the next step if there is one. Does not wake a quiescent group. */
   void check() {
     if (!leads()) {
       silentSinceNanos.clear();
-      backoffs.clear();
+      attempts.clear();
       settledInputs = List.of();
       describeWaiting();
       return;
@@ -142,6 +217,7 @@ final class GroupController {
     if (plan(membership, member -> ServingProblem.UNREACHABLE).isEmpty()) {
       settledInputs = inputs;
       silentSinceNanos.clear();
+      attempts.clear();
       publish(null, null);
     } else {
       isBusy = true;
@@ -185,7 +261,9 @@ final class GroupController {
             problem,
             member -> now - silentSinceNanos.getOrDefault(member, now) >= limit,
             host.hosts.reports(),
-            host.hosts::disagreement));
+            host.hosts::disagreement,
+            host::isFromRootMember,
+            id -> host.placementReports.dropObstacle(id, membership.members())));
   }
 
   private void onStatus(CoreStatus core) {
@@ -203,10 +281,14 @@ final class GroupController {
             .toList();
     silentSinceNanos.keySet().retainAll(silent);
     silent.forEach(member -> silentSinceNanos.putIfAbsent(member, host.now()));
-    backoffs.values().removeIf(backoff -> host.now() - backoff.untilNanos() >= 0);
 
     List<Step> steps = plan(membership, member -> problem(core, member));
-    Step next = steps.stream().filter(step -> obstacle(step) == null).findFirst().orElse(null);
+    attempts.keySet().retainAll(steps.stream().map(Step::description).toList());
+    Step next =
+        steps.stream()
+            .filter(step -> obstacle(step) == null)
+            .min(Comparator.comparingLong(step -> lastAttempt(step).number()))
+            .orElse(null);
     if (next != null) {
       start(next, core.membershipIndex());
     } else if (steps.isEmpty()) {
@@ -225,14 +307,18 @@ final class GroupController {
     return core.leaderProblem();
   }
 
+  private Attempt lastAttempt(Step step) {
+    return attempts.getOrDefault(step.description(), new Attempt(0, null, host.now()));
+  }
+
   private @Nullable String obstacle(Step step) {
-    Backoff backoff = backoffs.get(step.description());
+    Attempt last = lastAttempt(step);
     if (host.isPaused()) {
       return "autopilot is paused";
     } else if (step.blockedBy() != null) {
       return step.blockedBy();
-    } else if (backoff != null) {
-      return backoff.reason();
+    } else if (host.now() - last.retryNanos() < 0) {
+      return last.refusal();
     }
     return step.action() == Action.INVITE && !isMoving() && !host.mayStartMove()
         ? host.self + " is moving other groups first"
@@ -240,7 +326,10 @@ final class GroupController {
   }
 
   private void start(Step step, long membershipIndex) {
-    publish(step.description(), null);
+    // A retry that cleared the refusal would also reset the alert on blocked steps.
+    String refusal = lastAttempt(step).refusal();
+    publish(step.description(), refusal);
+    attempts.put(step.description(), new Attempt(++attemptCount, refusal, host.now()));
     log.info("autopilot is starting to " + step.description());
     if (step.action() == Action.INVITE) {
       NodeId invitee = ((MemberChange.AddLearner) step.changes().get(0)).id();
@@ -256,7 +345,7 @@ final class GroupController {
             new AdminRequests.MembershipRequest(
                 step.changes(),
                 OptionalLong.of(membershipIndex),
-                false,
+                step.isSwap(),
                 CHANGE_TIMEOUT_NANOS,
                 Long.MAX_VALUE,
                 catchUp -> {},
@@ -269,19 +358,20 @@ final class GroupController {
     if (outcome instanceof MembershipOutcome.Done done) {
       log.info("autopilot has finished: " + step.description(), "index", done.index());
       runtime.metrics().countAutopilotActions(tag(step.action()), 1);
+      attempts.remove(step.description());
       if (step.action() == Action.VOTERS) {
         invitedUntilNanos = host.now();
       }
       check();
-    } else if (outcome instanceof MembershipOutcome.Refused refused
-        && refused.reason() != MembershipOutcome.Reason.NOT_CAUGHT_UP) {
+    } else if (outcome instanceof MembershipOutcome.Refused refused) {
       log.info("autopilot cannot yet " + step.description() + ": " + refused.message());
-      backOff(step, refused.message(), BACKOFF_NANOS);
+      boolean needsTime = refused.reason() == MembershipOutcome.Reason.NOT_CAUGHT_UP;
+      backOff(step, refused.message(), needsTime ? 0 : BACKOFF_NANOS);
     }
   }
 
   private void backOff(Step step, String reason, long nanos) {
-    backoffs.put(step.description(), new Backoff(reason, host.now() + nanos));
+    attempts.put(step.description(), new Attempt(attemptCount, reason, host.now() + nanos));
   }
 
   private static String tag(Action action) {

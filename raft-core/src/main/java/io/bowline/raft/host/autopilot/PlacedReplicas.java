@@ -8,24 +8,23 @@ import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and destroys this host's replicas of placed groups.
  *
  * <ul>
- *   <li>It creates an empty replica when a leader invites this host, and when a peer's membership
- *       lists a replica that this host has lost.
+ *   <li>It creates an empty replica when a leader invites this host, and when {@link OwedReplicas}
+ *       needs the successor of a lost replica.
  *   <li>It destroys a replica when a leader proves that the replica was removed. It also destroys a
  *       replica that it created itself and that never joined, because that one holds no data.
  *   <li>It repeats either action if a failure, such as a full disk, leaves the replica stored but
@@ -34,9 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by {@link Autopilot}.
  */
-final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, ReplacementService.Placement {
+final class PlacedReplicas implements ReplacementService.Placement {
   private static final GuardedLogger LOG = GuardedLogger.of(PlacedReplicas.class);
-  private static final long SEARCH_INTERVAL_NANOS = 60_000_000_000L;
   private static final long POLL_NANOS = 10_000_000_000L;
   private static final int MAX_POLLS = 8;
 
@@ -50,7 +48,7 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
   private final ReplacementService replacements;
   private final ReplicaStore store;
   private final Map<GroupId, Incoming> incoming = new TreeMap<>();
-  private final Set<GroupId> beingCreated = new ConcurrentSkipListSet<>();
+  private final Set<GroupId> beingCreated = new TreeSet<>();
   private final Set<GroupId> rebuilt = new ConcurrentSkipListSet<>();
   private final Map<GroupId, Retry> retries = new TreeMap<>();
   private final Map<GroupId, MembershipPoll> polls = new TreeMap<>();
@@ -58,23 +56,10 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
   /** Since when each replica has known no leader, or when its last poll began. */
   private final Map<GroupId, Long> leaderlessSinceNanos = new TreeMap<>();
 
-  private boolean isSearching;
-  private long nextSearchNanos;
-  private volatile boolean hasReplacedAll;
-
   PlacedReplicas(Autopilot host, ReplacementService replacements, ReplicaStore store) {
     this.host = host;
     this.replacements = replacements;
     this.store = store;
-    this.nextSearchNanos = host.now();
-  }
-
-  /**
-   * Whether this process has yet to find that its placed groups have all their replicas here. Until
-   * then the host is not ready, so that an orchestrator stops no other host. Thread-safe.
-   */
-  boolean mayHaveLostReplicas() {
-    return store.exists() && !hasReplacedAll;
   }
 
   @Override
@@ -111,47 +96,37 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
     if (acceptsReplicas()
         && host.list().votersOf(group).contains(host.self)
         && store.incarnation(group) == null) {
-      var unused = join(group);
+      join(group, failure -> {});
     }
   }
 
-  @Override
-  public @Nullable Incarnation incarnation(GroupId group) {
-    return store.incarnation(group);
+  /** Creates an empty replica, or opens the one that an earlier attempt has stored. */
+  void join(GroupId group, Consumer<String> onFailure) {
+    join(group, store.incarnation(group) == null, onFailure);
   }
 
-  /** Also called by the {@link ReplicaReplacer}, on its own thread. */
-  @Override
-  public CompletableFuture<HostResult> join(GroupId group) {
-    return join(group, store.incarnation(group) == null);
-  }
-
-  private CompletableFuture<HostResult> join(GroupId group, boolean isNew) {
-    if (host.isPaused() || !beingCreated.add(group)) {
-      return CompletableFuture.completedFuture(
-          HostResult.failed("autopilot is paused, or is creating the replica"));
+  private void join(GroupId group, boolean isNew, Consumer<String> onFailure) {
+    if (!host.isPaused() && beingCreated.add(group)) {
+      var unused =
+          store
+              .joinUnlessDestroyed(group)
+              .thenAccept(result -> host.execute(() -> onCreated(group, isNew, result, onFailure)));
     }
-    CompletableFuture<HostResult> created = store.join(group);
-    var unused = created.thenAccept(result -> host.execute(() -> onCreated(group, isNew, result)));
-    return created;
   }
 
-  private void onCreated(GroupId group, boolean isNew, HostResult result) {
+  private void onCreated(
+      GroupId group, boolean isNew, HostResult result, Consumer<String> onFailure) {
     beingCreated.remove(group);
     Incarnation created = store.incarnation(group);
     report("create", group, result);
+    if (!result.isDone()) {
+      onFailure.accept("its successor did not open: " + result.text());
+    }
     if (isNew && result.isDone() && created != null) {
       incoming.put(group, new Incoming(created, host.now()));
       host.sendReports();
     } else if (isNew && created != null) {
-      retries.put(
-          group,
-          new Retry(
-              created,
-              host.now(),
-              () -> {
-                var unused = join(group, true);
-              }));
+      retries.put(group, new Retry(created, host.now(), () -> join(group, true, onFailure)));
     }
   }
 
@@ -160,8 +135,7 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
     GroupId group = request.group();
     if (!store.isResumed()) {
       return new HostMessage.InProgress(request.requestId(), "the host has not called resumeAll");
-    } else if (host.roots().stream()
-        .noneMatch(root -> root.runtime.observer().notServingReason() == null)) {
+    } else if (!host.hasHealthyRoot()) {
       // Only the root group knows the unlisted hosts, which may hold the group.
       return new HostMessage.InProgress(
           request.requestId(), "the host's root group does not serve");
@@ -181,12 +155,8 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
   }
 
   void tick() {
-    host.roots().forEach(root -> root.runtime.setHostReplacing(mayHaveLostReplicas()));
     if (!store.isResumed()) {
-      return; // an intact replica could still look lost
-    }
-    if (!isSearching && host.now() - nextSearchNanos >= 0 && !host.roots().isEmpty()) {
-      searchForLostReplicas();
+      return;
     }
     for (GroupId group : List.copyOf(rebuilt)) {
       // A group that moved away before or during the rebuild has left an empty successor here.
@@ -216,38 +186,12 @@ final class PlacedReplicas implements ReplicaReplacer.LocalReplicas, Replacement
     return true;
   }
 
-  private void searchForLostReplicas() {
-    isSearching = true;
-    nextSearchNanos = host.now() + SEARCH_INTERVAL_NANOS;
-    var unused =
-        replacements
-            .replacePlaced(host.addresses(), this, SEARCH_INTERVAL_NANOS)
-            .result()
-            .thenAccept(result -> host.execute(() -> onSearchEnded(result)));
-  }
-
-  private void onSearchEnded(HostReplacement result) {
-    isSearching = false;
-    // A group that has had no leader all this time is down already, or left over from a destroy.
-    Set<String> kinds = Set.copyOf(result.problems().values());
-    hasReplacedAll |= result.isDone() || kinds.equals(Set.of(ReplicaReplacer.NO_LEADER));
-    String problem =
-        result.problems().entrySet().stream()
-            .map(one -> "group " + one.getKey() + ": " + one.getValue())
-            .findFirst()
-            .orElse(null);
-    for (GroupController root : host.roots()) {
-      root.runtime.setHostReplacing(mayHaveLostReplicas());
-      root.runtime.guard().failures().update(Work.PLACEMENT, problem);
-    }
-  }
-
   private boolean hasArrivedOrIsAbandoned(GroupId group, Incoming replica) {
     GroupController open = host.groups.get(group);
     if (open == null || open.runtime.removedAt().isPresent()) {
       return true;
     } else if (open.runtime.bootstrapId() != null) {
-      return open.runtime.observer().notServingReason() == null;
+      return open.isHealthy();
     }
     boolean isAbandoned =
         host.now() - replica.createdNanos() >= host.settings.dropAfter().toNanos()

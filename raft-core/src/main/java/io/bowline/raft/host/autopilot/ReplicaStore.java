@@ -5,6 +5,7 @@ import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,21 @@ public interface ReplicaStore extends ReplicaReplacer.LocalReplicas {
 
   /** Whether it has one, and each has finished opening its stored groups. */
   boolean isResumed();
+
+  /** Returns the groups that the host directories store. */
+  Set<GroupId> groups();
+
+  /** Returns the stored groups whose replicas are not open, or have halted. */
+  Set<GroupId> closedGroups();
+
+  /** Returns why the latest attempt to open a closed replica failed, or null if none has. */
+  @Nullable String openError(GroupId group);
+
+  /** Whether the host has lately accepted a request to destroy the group, even if it had none. */
+  boolean wasJustDestroyed(GroupId group);
+
+  /** Like {@link #join}, but fails if the group {@link #wasJustDestroyed}. */
+  CompletableFuture<HostResult> joinUnlessDestroyed(GroupId group);
 
   /** Makes the host refuse requests to create the group that have already started. */
   void refuseEarlierRequests(GroupId group);

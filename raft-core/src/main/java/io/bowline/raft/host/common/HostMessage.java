@@ -8,6 +8,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.compare.HashReport;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -222,6 +223,42 @@ public sealed interface HostMessage {
 
   /** A replica that knows no leader, and asks to be made a member in case it is none. */
   record Applicant(GroupId group, Incarnation incarnation, @Nullable FoundingId bootstrapId) {}
+
+  /**
+   * The report on placed groups that a host under autopilot sends to each reporting host once a
+   * second. The receiver believes it only if {@code echo} is recent.
+   *
+   * @param echo the latest nonce that the sender has from the receiver, or null if it has none
+   * @param neededHosts the members of the sender's placed replicas; null if the sender cannot tell,
+   *     because a replica is closed or its root replica has not joined
+   * @param missed the receiver's replicas that are not able to serve, in groups that the sender
+   *     leads. If there are more than {@link #MAX_MISSED}, successive reports name them in turn
+   */
+  record PlacementReport(
+      Nonce nonce,
+      @Nullable Nonce echo,
+      PlacementState state,
+      @Nullable Set<NodeId> neededHosts,
+      List<MissedReplica> missed)
+      implements HostMessage {
+    public static final int MAX_MISSED = 128;
+  }
+
+  /** A host's progress toward readiness. */
+  enum PlacementState {
+    /** The host is starting, and a stored replica has not served yet. */
+    OPENING,
+    /** The host is starting, and waits only for the leaders' reports. */
+    STARTING,
+    /** A leader misses a replica that the host stores. */
+    OWING,
+    /** A leader misses a replica that the host has lost. */
+    OWING_LOST_REPLICA,
+    READY
+  }
+
+  /** The replica of a group that its leader's committed membership names on a host. */
+  record MissedReplica(GroupId group, Incarnation incarnation) {}
 
   /** A leader's request to create an empty replica of a placed group, which then applies. */
   record Invitation(GroupId group) implements HostMessage {}

@@ -1,5 +1,6 @@
 package io.bowline.raft.host.common;
 
+import io.bowline.raft.host.common.HostMessage.PlacementState;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
@@ -17,7 +18,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +62,8 @@ import org.jspecify.annotations.Nullable;
  *       (1) and optional bootstrap ID.
  *   <li>Invitation to create a replica: group.
  *   <li>Find a replica: request ID, digest, group.
+ *   <li>Placement report: nonce (16), flag (1) and optional echo (16), state (1), number of needed
+ *       hosts or -1 for all (2), the ID of each; per missed replica: group, incarnation (16).
  * </ol>
  *
  * <p>Older releases omit and ignore the fields after the error text of kind 8 and after the
@@ -66,6 +71,15 @@ import org.jspecify.annotations.Nullable;
  * or 7. Newer hosts ignore a plain request whose ID has the upper half {@code 0x47524431}.
  */
 public final class HostMessageCodec {
+  /** A state is sent as its index here. */
+  private static final List<PlacementState> PLACEMENT_STATES =
+      List.of(
+          PlacementState.OPENING,
+          PlacementState.STARTING,
+          PlacementState.OWING,
+          PlacementState.OWING_LOST_REPLICA,
+          PlacementState.READY);
+
   private HostMessageCodec() {}
 
   /** Encodes a message. */
@@ -119,12 +133,7 @@ public final class HostMessageCodec {
       }
     } else if (message instanceof HostMessage.Guarded guarded) {
       writeHeader(out, 9, guarded.ageNanos());
-      HostMessage.Nonce nonce = guarded.nonce();
-      out.writeBoolean(nonce != null);
-      if (nonce != null) {
-        out.writeLong(nonce.bootId());
-        out.writeLong(nonce.issuedNanos());
-      }
+      writeOptionalNonce(out, guarded.nonce());
       writeIncarnation(out, guarded.incarnation());
       write(out, guarded.request());
     } else if (message instanceof HostMessage.Challenge challenge) {
@@ -196,6 +205,9 @@ public final class HostMessageCodec {
     } else if (message instanceof HostMessage.FindReplica find) {
       writeHeader(out, 20, find.requestId(), find.digest());
       out.writeUTF(find.group().value());
+    } else if (message instanceof HostMessage.PlacementReport report) {
+      writeHeader(out, 21, report.nonce().bootId(), report.nonce().issuedNanos());
+      write(out, report);
     } else {
       throw new AssertionError("the codec has no encoding for the host message " + message);
     }
@@ -207,6 +219,15 @@ public final class HostMessageCodec {
     if (id != null) {
       out.writeLong(id.high());
       out.writeLong(id.low());
+    }
+  }
+
+  private static void writeOptionalNonce(DataOutputStream out, HostMessage.@Nullable Nonce nonce)
+      throws IOException {
+    out.writeBoolean(nonce != null);
+    if (nonce != null) {
+      out.writeLong(nonce.bootId());
+      out.writeLong(nonce.issuedNanos());
     }
   }
 
@@ -233,6 +254,22 @@ public final class HostMessageCodec {
     out.writeLong(move.term());
     out.writeUTF(move.from().value());
     out.writeUTF(move.to().value());
+  }
+
+  private static void write(DataOutputStream out, HostMessage.PlacementReport report)
+      throws IOException {
+    writeOptionalNonce(out, report.echo());
+    out.writeByte(PLACEMENT_STATES.indexOf(report.state()));
+    Set<NodeId> needed = report.neededHosts();
+    out.writeShort(needed == null ? -1 : needed.size());
+    for (NodeId host : needed == null ? Set.<NodeId>of() : needed) {
+      out.writeUTF(host.value());
+    }
+    for (HostMessage.MissedReplica missed : report.missed()) {
+      out.writeUTF(missed.group().value());
+      out.writeLong(missed.incarnation().high());
+      out.writeLong(missed.incarnation().low());
+    }
   }
 
   private static void write(DataOutputStream out, HashReport report) throws IOException {
@@ -318,8 +355,31 @@ public final class HostMessageCodec {
       case 18 -> hostReport(in);
       case 19 -> new HostMessage.Invitation(GroupId.of(in.readUTF()));
       case 20 -> findReplica(in);
+      case 21 -> placementReport(in);
       default -> null;
     };
+  }
+
+  private static HostMessage placementReport(DataInputStream in) throws IOException {
+    HostMessage.Nonce nonce = nonce(in);
+    HostMessage.Nonce echo = in.readBoolean() ? nonce(in) : null;
+    int state = in.readUnsignedByte();
+    if (state >= PLACEMENT_STATES.size()) {
+      throw new IOException("unknown placement state " + state);
+    }
+    int count = in.readShort();
+    Set<NodeId> needed = new TreeSet<>();
+    for (int i = 0; i < count; i++) {
+      needed.add(NodeId.of(in.readUTF()));
+    }
+    List<HostMessage.MissedReplica> missed = new ArrayList<>();
+    while (in.available() > 0 && missed.size() < HostMessage.PlacementReport.MAX_MISSED) {
+      missed.add(
+          new HostMessage.MissedReplica(
+              GroupId.of(in.readUTF()), new Incarnation(in.readLong(), in.readLong())));
+    }
+    return new HostMessage.PlacementReport(
+        nonce, echo, PLACEMENT_STATES.get(state), count < 0 ? null : needed, missed);
   }
 
   private static HostMessage findReplica(DataInputStream in) throws IOException {

@@ -102,7 +102,6 @@ public final class MembershipPoll {
   private final Map<NodeId, Set<GroupId>> reportedBy = new TreeMap<>();
   private final Set<NodeId> fullyReported = new TreeSet<>();
   private final Set<GroupId> placed = new TreeSet<>();
-  private boolean needsWholeAnswers;
   private long firstReportNanos;
 
   // Used only by tick.
@@ -279,15 +278,9 @@ public final class MembershipPoll {
     return placed.contains(group);
   }
 
-  /** Makes {@link #isComplete} wait for every peer that has begun to answer. */
-  synchronized void needsWholeAnswers() {
-    needsWholeAnswers = true;
-  }
-
   /** Whether every peer has reported all its groups, or one has and the others had time to. */
   public synchronized boolean isComplete() {
     return !fullyReported.isEmpty()
-        && (!needsWholeAnswers || fullyReported.containsAll(reportedBy.keySet()))
         && (fullyReported.containsAll(addresses.keySet())
             || environment.nanoTime() - firstReportNanos >= SILENT_PEER_NANOS);
   }

@@ -137,27 +137,6 @@ public final class ReplacementService {
     return replacer;
   }
 
-  /** Starts replacing the lost replicas of the groups that the peers report as placed. */
-  public ReplicaReplacer replacePlaced(
-      Map<NodeId, String> peers, ReplicaReplacer.LocalReplicas local, long timeoutNanos) {
-    MembershipPoll poll = newPoll(null, false);
-    poll.needsWholeAnswers();
-    peers.forEach(poll::addPeer);
-    ReplicaReplacer replacer =
-        new ReplicaReplacer(
-            self,
-            environment,
-            poll,
-            openGroups,
-            local,
-            null,
-            poll::isPlaced,
-            timeoutNanos,
-            now -> {});
-    start(poll, replacer::tick);
-    return replacer;
-  }
-
   public void setPlacement(Placement placement) {
     responder.placement = placement;
   }

@@ -38,8 +38,6 @@ public final class ReplicaReplacer {
   /** Limits the snapshots that peers send to this host at once. */
   public static final int MAX_CONCURRENT = 8;
 
-  public static final String NO_LEADER = "the group has no reachable leader";
-
   private static final GuardedLogger LOG = GuardedLogger.of(ReplicaReplacer.class);
   private static final long RESEND_NANOS = 1_000_000_000L;
   private static final long BACKOFF_NANOS = 5_000_000_000L;
@@ -215,7 +213,8 @@ public final class ReplicaReplacer {
     } else if (halted != null) {
       backOff(group, attempt, "this host's replica has halted: " + halted, now);
     } else if (leader == null || (successor == null && known != null)) {
-      attempt.problem = leader == null ? NO_LEADER : "the group is not open";
+      attempt.problem =
+          leader == null ? "the group has no reachable leader" : "the group is not open";
       active.remove(group);
     } else if (active.contains(group) || active.size() < MAX_CONCURRENT) {
       active.add(group);

@@ -22,9 +22,10 @@ public final class HealthState {
     APPLY_STUCK("a call of the state machine has not returned within an election timeout"),
     COMMIT_STALLED("the leader cannot replicate its entries to a quorum"),
     BEHIND("the node has not yet applied the entries that were committed when it started"),
-    REPLACING(
-        "a lost replica of this node is still a voter, or autopilot has not finished checking"
-            + " this host's replicas, which it starts after resumeAll");
+    REPLACING("a lost replica of this node is still a voter"),
+    PLACED_GROUPS(
+        "the host is starting, which needs resumeAll, or a placed group misses its replica on this"
+            + " host");
 
     private final String description;
 
@@ -136,7 +137,7 @@ public final class HealthState {
     replacing = active;
   }
 
-  /** Records whether the same may be true in one of the host's placed groups. */
+  /** Records whether a placed group may lack the vote of this node's host. */
   public void setHostReplacing(boolean active) {
     hostReplacing = active;
   }
@@ -180,7 +181,10 @@ public final class HealthState {
     if (!caughtUp) {
       return Problem.BEHIND;
     }
-    return replacing || hostReplacing ? Problem.REPLACING : null;
+    if (replacing) {
+      return Problem.REPLACING;
+    }
+    return hostReplacing ? Problem.PLACED_GROUPS : null;
   }
 
   /** The next time at which a stall could be detected, or {@link DeadlineTimer#NEVER}. */

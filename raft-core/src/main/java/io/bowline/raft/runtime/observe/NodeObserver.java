@@ -103,6 +103,12 @@ public final class NodeObserver {
     return current == null ? null : current.description();
   }
 
+  /** Whether the node would serve if its host's placed groups were ignored. */
+  public boolean isReplicaHealthy() {
+    HealthState.Problem current = problem;
+    return current == null || current == HealthState.Problem.PLACED_GROUPS;
+  }
+
   /** Commit latency, sampled once per replication round while this node leads. */
   public CommitTimes commitTimes() {
     return commitTimes;

@@ -153,7 +153,9 @@ class AutopilotPlannerTest {
               this::problem,
               member -> problem(member) == ServingProblem.UNREACHABLE,
               reports,
-              id -> id.equals(outdated) || !reports.containsKey(id) ? "disagrees" : null));
+              id -> id.equals(outdated) || !reports.containsKey(id) ? "disagrees" : null,
+              (id, report) -> true,
+              id -> null));
     }
 
     private @Nullable ServingProblem problem(Member member) {

@@ -19,6 +19,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -33,6 +34,13 @@ class HostMessageCodecTest {
       new HostMessage.Guarded(
           2, NONCE, new Incarnation(5, 6), new HostMessage.CreateReplica(1, GROUP, null));
   private static final HostMessage CHALLENGE = new HostMessage.Challenge(1, NONCE, null);
+  private static final HostMessage PLACEMENT =
+      new HostMessage.PlacementReport(
+          NONCE,
+          new HostMessage.Nonce(7, 8),
+          HostMessage.PlacementState.READY,
+          Set.of(N1),
+          List.of(new HostMessage.MissedReplica(GROUP, new Incarnation(5, 6))));
   private static final List<HostMessage> ALL =
       List.of(
           new HostMessage.Probe(1, -2, 3),
@@ -89,6 +97,9 @@ class HostMessageCodecTest {
               List.of(
                   new HostMessage.Applicant(GROUP, new Incarnation(5, 6), null),
                   new HostMessage.Applicant(GROUP, new Incarnation(5, 6), new FoundingId(1, 2)))),
+          new HostMessage.PlacementReport(
+              NONCE, null, HostMessage.PlacementState.OPENING, null, List.of()),
+          PLACEMENT,
           new HostMessage.Invitation(GROUP),
           new HostMessage.FindReplica(4, GROUP, 7),
           new HostMessage.Reply(2, HostResult.failed("no")));
@@ -132,6 +143,12 @@ class HostMessageCodecTest {
         .isEqualTo(
             "11000167%016x%016x%016x%016x%016x%08x01%016x%08x%016x%016x%016x%016x",
             1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12);
+  }
+
+  @Test
+  void placementReportMatchesDocumentedEncoding() {
+    assertThat(HexFormat.of().formatHex(bytes(PLACEMENT)))
+        .isEqualTo("15%016x%016x01%016x%016x04000100026e31000167%016x%016x", 3, 4, 7, 8, 5, 6);
   }
 
   @Test

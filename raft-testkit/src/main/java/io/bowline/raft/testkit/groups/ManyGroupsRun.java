@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.groups;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.Outcome;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.network.NetworkSettings;
@@ -13,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +38,9 @@ public final class ManyGroupsRun {
    * that the balancer observes before moving the same group again.
    */
   private static final long BALANCE_NANOS = 200 * SECOND;
+
+  /** Placement runs have random faults this many times as often as any one scenario. */
+  private static final int RANDOM_FAULT_SHARES = 3;
 
   private final Simulation simulation;
   private final MultiGroupCluster cluster;
@@ -79,7 +82,7 @@ public final class ManyGroupsRun {
     faults.heal();
     simulation.run(Duration.ofSeconds(8)); // Let pauses end and crashed hosts restart.
     cluster.balanceChecks.connectedSince = simulation.now();
-    await(
+    cluster.await(
         "GROUPS_SERVE",
         60 * SECOND,
         () -> operator.isBusy() ? "an operator request is still pending" : null);
@@ -98,18 +101,41 @@ public final class ManyGroupsRun {
   }
 
   /**
-   * Lets autopilot move the groups after each edit of the list of hosts, during random faults. In
-   * the end every group must be on its chosen hosts.
+   * Runs one of the {@link PlacementScenarios}, or lets autopilot move the groups during random
+   * faults. In the end every group must be on its chosen hosts, and every host must be ready.
    */
   public void runWithPlacement() {
+    PlacementScenarios.Kind[] kinds = PlacementScenarios.Kind.values();
+    int choice = simulation.random("kind of placement").nextInt(kinds.length + RANDOM_FAULT_SHARES);
+    runWithPlacement(choice < kinds.length ? kinds[choice] : null);
+  }
+
+  /** Runs the scenario, or random faults if it is null. */
+  void runWithPlacement(PlacementScenarios.@Nullable Kind scenario) {
     PlacementOperator placement = Objects.requireNonNull(cluster.placement);
     cluster.hosts.forEach(SimulatedHost::start);
     simulation.run(placement::bootstrap);
     ReferenceGroup root = cluster.group(MultiGroupCluster.ALL_HOSTS_GROUP);
-    await("PLACEMENT_CONVERGES", FAILOVER_NANOS, () -> placement.misplacement(root));
+    cluster.await("PLACEMENT_CONVERGES", FAILOVER_NANOS, () -> placement.misplacement(root));
     simulation.run(Duration.ofSeconds(1));
     simulation.run(placement::createAll);
     requireAllGroupsCommit();
+    PlacementScenarios scenarios = new PlacementScenarios(cluster, placement);
+    scenarios.awaitAllReady();
+    if (scenario == null) {
+      moveDuringFaults(placement);
+    } else {
+      scenarios.run(scenario);
+    }
+    cluster.await(
+        "PLACEMENT_CONVERGES", BALANCE_NANOS, () -> firstProblem(placement::misplacement));
+    scenarios.awaitAllReady();
+    requireAllGroupsCommit();
+    requireClientsFindAllGroups(
+        cluster.hosts.get(simulation.random("known host").nextInt(cluster.hosts.size())));
+  }
+
+  private void moveDuringFaults(PlacementOperator placement) {
     workload.begin();
     faults.begin();
     for (int edits = simulation.random("length").nextInt(1, 4); edits > 0; edits--) {
@@ -118,8 +144,16 @@ public final class ManyGroupsRun {
     faults.heal();
     workload.stop();
     simulation.run(Duration.ofSeconds(8));
-    await("PLACEMENT_CONVERGES", BALANCE_NANOS, () -> firstProblem(placement::misplacement));
-    requireAllGroupsCommit();
+  }
+
+  private void requireClientsFindAllGroups(SimulatedHost known) {
+    for (ReferenceGroup group : cluster.groups.values()) {
+      Outcome<Long> outcome = cluster.get("CLIENT_FINDS_GROUP", () -> cluster.submit(group, known));
+      cluster.require(
+          outcome instanceof Outcome.Committed,
+          "CLIENT_FINDS_GROUP",
+          "a client of " + group.id + " that knows only " + known.id + " got " + outcome);
+    }
   }
 
   /**
@@ -137,7 +171,7 @@ public final class ManyGroupsRun {
       if (second == 6) {
         cluster.network.onSend(
             (group, to, message) ->
-                require(
+                cluster.require(
                     to != hung.slot || !(message instanceof Message.TimeoutNow),
                     "SUCCESSOR_CAUGHT_UP",
                     "the leadership of " + group + " goes to a replica that lags far behind"));
@@ -185,7 +219,7 @@ public final class ManyGroupsRun {
       witness.start();
     }
     simulation.run(restored::openGroups);
-    await(
+    cluster.await(
         "HOST_COPY_FENCED",
         FAILOVER_NANOS,
         () ->
@@ -205,13 +239,13 @@ public final class ManyGroupsRun {
   /** Checks that each group commits another write and that all replicas catch up. */
   private void requireAllGroupsServe() {
     requireAllGroupsCommit();
-    await("GROUPS_CATCH_UP", 2 * FAILOVER_NANOS, () -> firstProblem(this::lagging));
+    cluster.await("GROUPS_CATCH_UP", 2 * FAILOVER_NANOS, () -> firstProblem(this::lagging));
   }
 
   private void requireAllGroupsCommit() {
     for (ReferenceGroup group : cluster.groups.values()) {
       long before = group.applied();
-      await(
+      cluster.await(
           "GROUPS_SERVE",
           FAILOVER_NANOS,
           () -> {
@@ -245,7 +279,7 @@ public final class ManyGroupsRun {
    * stay silent, and that the log shared by each host's groups stays bounded in size.
    */
   private void settle() {
-    await(
+    cluster.await(
         "BALANCER_ENDS",
         BALANCE_NANOS,
         () -> {
@@ -258,7 +292,7 @@ public final class ManyGroupsRun {
                           : group.id + " does not have exactly one leader")
               : uneven.id + " is still led by a host that leads too many groups";
         });
-    await(
+    cluster.await(
         "GROUPS_REST",
         4 * QUIESCE_NANOS,
         () ->
@@ -267,13 +301,13 @@ public final class ManyGroupsRun {
                 : "a group is still sending messages");
     long lastSent = cluster.lastMessageAt;
     simulation.runUntil(simulation.now() + QUIESCE_NANOS);
-    require(
+    cluster.require(
         cluster.lastMessageAt == lastSent, "GROUPS_REST", "a quiesced group woke without cause");
     for (SimulatedHost host : cluster.hosts) {
       SimulatedHost.Running running = host.running();
       if (running != null && running.directory != null) {
         HostDirectory directory = running.directory;
-        require(
+        cluster.require(
             directory.logBytes()
                 <= 2 * directory.liveBytes() + 3 * SimulatedMachine.STORAGE.segmentBytes(),
             "SHARED_LOG_BOUNDED",
@@ -286,7 +320,7 @@ public final class ManyGroupsRun {
                 + " are still needed");
       }
     }
-    await("REST_NEEDS_NO_TIMER", 12 * QUIESCE_NANOS, this::excessTimers);
+    cluster.await("REST_NEEDS_NO_TIMER", 12 * QUIESCE_NANOS, this::excessTimers);
   }
 
   /**
@@ -336,7 +370,7 @@ public final class ManyGroupsRun {
                 () ->
                     Objects.requireNonNull(cluster.hosts.get(slot).node(group.id))
                         .close(Duration.ZERO)));
-    await(
+    cluster.await(
         "REST_ENDS",
         FAILOVER_NANOS,
         () ->
@@ -361,7 +395,7 @@ public final class ManyGroupsRun {
         cluster.network.delay(other.slot, host.slot, true);
       }
     }
-    await(
+    cluster.await(
         "REST_ENDS",
         3 * SECOND / 2,
         () ->
@@ -370,7 +404,7 @@ public final class ManyGroupsRun {
                     cluster.leaders(group).contains(host.slot)
                         ? group.id + " still has a leader on the isolated host"
                         : null));
-    await(
+    cluster.await(
         "REST_ENDS",
         FAILOVER_NANOS,
         () ->
@@ -383,7 +417,7 @@ public final class ManyGroupsRun {
   private void kill(SimulatedHost host) {
     host.staysDown = true;
     host.powerCut(0);
-    await(
+    cluster.await(
         "REST_ENDS",
         FAILOVER_NANOS,
         () ->
@@ -395,7 +429,7 @@ public final class ManyGroupsRun {
     cluster.balanceChecks.connectedSince = Long.MAX_VALUE;
     host.staysDown = false;
     requireStartKeepsLeaders(host);
-    await("GROUPS_CATCH_UP", FAILOVER_NANOS, () -> firstProblem(this::lagging));
+    cluster.await("GROUPS_CATCH_UP", FAILOVER_NANOS, () -> firstProblem(this::lagging));
   }
 
   /**
@@ -408,7 +442,7 @@ public final class ManyGroupsRun {
     int moves = cluster.balanceChecks.count();
     host.start();
     simulation.runUntil(simulation.now() + 2 * SECOND);
-    require(
+    cluster.require(
         elections() - elections <= cluster.balanceChecks.count() - moves,
         "START_KEEPS_LEADERS",
         "starting " + Names.id(host.slot) + " deposed a healthy leader");
@@ -424,20 +458,5 @@ public final class ManyGroupsRun {
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
-  }
-
-  /** Polls every 100 ms until {@code problem} returns null, and fails the check on timeout. */
-  private void await(String check, long withinNanos, Supplier<@Nullable String> problem) {
-    long limit = simulation.now() + withinNanos;
-    for (String now = problem.get(); now != null; now = problem.get()) {
-      require(simulation.now() < limit, check, now + " after " + withinNanos / 1e9 + " s");
-      simulation.runUntil(simulation.now() + SECOND / 10);
-    }
-  }
-
-  private void require(boolean holds, String check, String what) {
-    if (!holds) {
-      throw simulation.failure(check, "multi-group simulation: " + what);
-    }
   }
 }

@@ -1,16 +1,26 @@
 package io.bowline.raft.testkit.groups;
 
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
+import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.SimulatedClock;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MultiGroupCluster {
   static final GroupId ALL_HOSTS_GROUP = GroupId.of("g0");
+  private static final long SECOND = 1_000_000_000L;
 
   final Simulation simulation;
   final SimulatedNetwork network;
@@ -44,7 +55,7 @@ final class MultiGroupCluster {
             simulation,
             new NetworkSettings(
                 random.nextBoolean(), 250_000, random.logUniform(250_000, 10_000_000), 16 << 20),
-            size);
+            isPlaced ? size + 1 : size); // clients use the last slot
     for (int slot = 0; slot < size; slot++) {
 
       hosts.add(new SimulatedHost(this, slot));
@@ -77,5 +88,52 @@ final class MultiGroupCluster {
 
   void after(long nanos, String what, Runnable action) {
     simulation.world(simulation.now() + nanos, -1, what, () -> simulation.run(action));
+  }
+
+  /** Submits a command through a new client that knows the address of only one host. */
+  CompletableFuture<Outcome<Long>> submit(ReferenceGroup group, SimulatedHost known) {
+    Life life = new Life(hosts.size(), 1);
+    Prng random = simulation.random("client of " + group.id);
+    SimulatedEnvironment environment =
+        new SimulatedEnvironment(
+            simulation,
+            life,
+            new SimulatedClock(0, 0),
+            SimulatedDisk.standalone(random).mount(),
+            random,
+            0,
+            0);
+    return RaftClient.builder()
+        .group(group.id)
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .addresses(List.of(Names.address(known.slot)))
+        .transport(network.clientTransport(life))
+        .environment(environment.forClient())
+        .open()
+        .submit("from a client");
+  }
+
+  /** Starts a call, and runs the simulation until it ends. */
+  <T> T get(String check, Supplier<CompletableFuture<T>> call) {
+    List<CompletableFuture<T>> started = new ArrayList<>();
+    simulation.run(() -> started.add(call.get()));
+    await(check, 60 * SECOND, () -> started.get(0).isDone() ? null : "a call has not ended");
+    return started.get(0).join();
+  }
+
+  /** Polls every 100 ms until {@code problem} returns null, and fails the check on timeout. */
+  void await(String check, long withinNanos, Supplier<@Nullable String> problem) {
+    long limit = simulation.now() + withinNanos;
+    for (String now = problem.get(); now != null; now = problem.get()) {
+      require(simulation.now() < limit, check, now + " after " + withinNanos / 1e9 + " s");
+      simulation.runUntil(simulation.now() + SECOND / 10);
+    }
+  }
+
+  void require(boolean holds, String check, String what) {
+    if (!holds) {
+      throw simulation.failure(check, "multi-group simulation: " + what);
+    }
   }
 }

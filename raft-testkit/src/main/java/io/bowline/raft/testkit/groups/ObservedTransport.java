@@ -35,8 +35,19 @@ record ObservedTransport(MultiGroupCluster cluster, int slot, Transport delegate
     cluster.balanceChecks.onHostMessageSent(slot, decoded);
     if (cluster.placement != null && decoded instanceof HostMessage.Invitation invitation) {
       cluster.placement.checks.onInvitation(slot, cluster.group(invitation.group()));
+    } else if (cluster.placement != null
+        && decoded instanceof HostMessage.MembershipReport report) {
+      cluster.placement.checks.reportedGroups.add(report.group());
     }
     return !cluster.stalled.drops(decoded) && delegate.sendHostMessage(to, payload);
+  }
+
+  @Override
+  public void health(GroupId group, boolean serving) {
+    SimulatedHost.Running running = cluster.hosts.get(slot).running();
+    if (running != null && group.equals(MultiGroupCluster.ALL_HOSTS_GROUP)) {
+      running.isReady = serving;
+    }
   }
 
   @Override

@@ -9,6 +9,8 @@ import io.bowline.raft.testkit.simulation.Names;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,9 @@ final class PlacementChecks {
 
   /** An invitation is unanswered while its group has the same membership and leader. */
   private record Invitation(long at, @Nullable Membership membership, int elections) {}
+
+  /** The groups whose memberships one host has sent to another. */
+  final Set<GroupId> reportedGroups = new TreeSet<>();
 
   private final MultiGroupCluster cluster;
   private final Map<Replica, Incarnation> joined = new HashMap<>();
@@ -55,6 +60,9 @@ final class PlacementChecks {
     Replica key = new Replica(host.slot, group.id);
     Identity stored = host.identity(group.id);
     Incarnation before = joined.remove(key);
+    if (group.isBeingRecreated) {
+      return;
+    }
     if (before != null && (stored == null || !stored.incarnation().equals(before))) {
       require(group.removed.contains(before), "DESTROYED_BY_PROOF", key, "was never removed");
       cluster.simulation.marks().hit(MultiGroupCoverage.REMOVED_REPLICA_DESTROYED);
@@ -68,6 +76,10 @@ final class PlacementChecks {
           key,
           "has a second bootstrap ID");
     }
+  }
+
+  void onWiped(int slot) {
+    joined.keySet().removeIf(replica -> replica.slot() == slot);
   }
 
   void onInvitation(int slot, ReferenceGroup group) {

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The operator of hosts whose groups autopilot places. The first group is the root group. */
@@ -34,6 +35,9 @@ final class PlacementOperator {
 
   private Set<NodeId> latest = new TreeSet<>(List.of(Names.id(0), Names.id(1), Names.id(2)));
 
+  /** Changes the text of every host's list. */
+  UnaryOperator<String> editText = text -> text;
+
   PlacementOperator(MultiGroupCluster cluster) {
     this.cluster = cluster;
     this.checks = new PlacementChecks(cluster);
@@ -42,7 +46,7 @@ final class PlacementOperator {
   }
 
   AutopilotConfig config(int slot) {
-    return AutopilotConfig.polling(() -> Names.hostList(lists.get(slot)))
+    return AutopilotConfig.polling(() -> editText.apply(Names.hostList(lists.get(slot))))
         .withVoters(VOTERS)
         .withDropAfter(Duration.ofSeconds(15));
   }
@@ -63,8 +67,8 @@ final class PlacementOperator {
     }
   }
 
-  /** Writes a list, which reaches the hosts one by one. Returns the time until the next edit. */
-  Duration editList() {
+  /** Writes a random list, which no host has yet. */
+  void chooseList() {
     Set<NodeId> hosts = new TreeSet<>();
     int count = random.nextInt(VOTERS, lists.size() + 1);
     if (random.nextBoolean()) { // Prefers hosts that hold no replicas.
@@ -76,9 +80,24 @@ final class PlacementOperator {
       hosts.add(Names.id(pickHost().slot));
     }
     latest = hosts;
+  }
+
+  void deliverList(SimulatedHost host) {
+    lists.set(host.slot, latest);
+  }
+
+  /** Gives every host a list of the given ones. */
+  void setList(List<SimulatedHost> hosts) {
+    latest = new TreeSet<>(hosts.stream().map(host -> host.id).toList());
+    cluster.hosts.forEach(this::deliverList);
+  }
+
+  /** Writes a list, which reaches the hosts one by one. Returns the time until the next edit. */
+  Duration editList() {
+    chooseList();
     for (SimulatedHost host : cluster.hosts) {
       long delay = random.logUniform(SECOND / 100, 5 * SECOND);
-      cluster.after(delay, "list arrives", () -> lists.set(host.slot, latest));
+      cluster.after(delay, "list arrives", () -> deliverList(host));
     }
     cluster.after(6 * SECOND, "create the groups again", this::createAll); // before any has moved
     return Duration.ofNanos(random.nextLong(10 * SECOND, 25 * SECOND));

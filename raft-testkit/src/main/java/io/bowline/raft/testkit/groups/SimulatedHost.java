@@ -13,6 +13,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.ProcessDisk;
@@ -50,6 +51,7 @@ final class SimulatedHost {
     final long failuresBefore;
     @Nullable RaftHost host;
     @Nullable HostDirectory directory;
+    boolean isReady;
 
     Running(SimulatedMachine.HostProcess process, long failuresBefore) {
       this.life = process.life();
@@ -84,10 +86,17 @@ final class SimulatedHost {
    */
   boolean isRestored;
 
+  /** The ID under which the next process starts. */
+  NodeId id;
+
+  /** Whether the {@code GroupFactory} throws, as after a bad release. */
+  boolean failsOpens;
+
   SimulatedHost(MultiGroupCluster cluster, int slot) {
     this.cluster = cluster;
     this.simulation = cluster.simulation;
     this.slot = slot;
+    this.id = Names.id(slot);
     this.machine = new SimulatedMachine(simulation, cluster.network, slot, 10_000_000);
     this.random = machine.random;
     this.disk = machine.disk;
@@ -101,6 +110,11 @@ final class SimulatedHost {
   /** Returns how long the host has been down, or 0 if it is running. */
   long downNanos() {
     return running == null ? simulation.now() - diedAt : 0;
+  }
+
+  /** Whether a readiness probe of the first group would succeed. */
+  boolean isReady() {
+    return running != null && running.isReady;
   }
 
   Map<GroupId, RaftNode<?, ?>> nodes() {
@@ -126,6 +140,7 @@ final class SimulatedHost {
     RaftHost.Builder builder =
         machine
             .hostBuilder(process, transport -> new ObservedTransport(cluster, slot, transport))
+            .node(id)
             .cacheBytes(random.nextBoolean() ? 0 : 1 << 20)
             .balanceLeaders();
     if (cluster.placement != null) {
@@ -136,7 +151,15 @@ final class SimulatedHost {
       RaftHost host = builder.open();
       fresh.host = host;
       fresh.directory =
-          host.directory(DIRECTORY, SimulatedMachine.STORAGE, (on, id) -> describe(fresh, on, id));
+          host.directory(
+              DIRECTORY,
+              SimulatedMachine.STORAGE,
+              (on, group) -> {
+                if (failsOpens) {
+                  throw new IllegalStateException("a setting is missing");
+                }
+                return describe(fresh, on, group);
+              });
       if (!isRestored) {
         openGroups();
       }
@@ -214,7 +237,7 @@ final class SimulatedHost {
         .forEach(
             (id, problem) -> {
               boolean isDestroyed = cluster.placement != null && identity(id) == null;
-              if (!cluster.group(id).isBeingRecreated && !isDestroyed) {
+              if (!cluster.group(id).isBeingRecreated && !isDestroyed && !failsOpens) {
                 onOpenFailed(life, problem);
               }
             });
@@ -315,6 +338,12 @@ final class SimulatedHost {
   void crash() {
     end();
     machine.crash();
+  }
+
+  /** Kills the process, and mounts an empty volume. */
+  void wipe() {
+    crash();
+    disk.replaceWith(SimulatedDisk.standalone(random.split("empty disk")));
   }
 
   void powerCut(double survival) {

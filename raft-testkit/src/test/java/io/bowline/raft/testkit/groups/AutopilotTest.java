@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
@@ -14,6 +15,7 @@ import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.time.Duration;
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -242,5 +244,34 @@ class AutopilotTest {
     cluster.start(4);
 
     cluster.awaitMembers("n1 n2 n3 (n4)");
+  }
+
+  @Test
+  void hostsThatSwapAddressesAreMovedTogether() {
+    cluster.form();
+    cluster.host(2).moveTo(Names.address(2));
+    cluster.host(3).moveTo(Names.address(1));
+    Arrays.fill(cluster.lists, listOf(1) + ",n2=" + Names.address(2) + ",n3=" + Names.address(1));
+
+    cluster.start(2, 3);
+    cluster.run(20);
+
+    assertThat(cluster.membership().members())
+        .extracting(Member::address)
+        .containsExactly(Names.address(0), Names.address(2), Names.address(1));
+  }
+
+  @Test
+  void refusedStepStaysBlockedWhileItIsRetried() {
+    cluster.form();
+    cluster.hosts.network.refuse(3, true);
+    cluster.start(4);
+    cluster.run(15);
+
+    for (int second = 0; second < 20; second++) {
+      cluster.run(1);
+      assertThat(cluster.plan().nextStep()).contains("add n4 as a learner");
+      assertThat(cluster.plan().blockedBy()).isPresent();
+    }
   }
 }

@@ -228,6 +228,7 @@ final class DamageCluster {
     private @Nullable RaftHost host;
     private @Nullable HostDirectory hostDirectory;
     private int boots;
+    private String address;
 
     private Machine(int slot) {
       this.slot = slot;
@@ -236,7 +237,15 @@ final class DamageCluster {
       disk =
           new SimulatedDisk(
               simulation.random("disk " + slot), timing.fsyncScheduler(simulation, slot));
-      network.listen(Names.address(slot), slot);
+      address = Names.address(slot);
+      network.listen(address, slot);
+    }
+
+    /** Stops the process, and takes over an address for the next one. */
+    void moveTo(String newAddress) {
+      crash();
+      address = newAddress;
+      network.listen(address, slot);
     }
 
     /** Starts a process and opens its groups. */
@@ -254,7 +263,7 @@ final class DamageCluster {
           RaftHost.builder()
               .cluster(Names.CLUSTER)
               .node(id)
-              .transport(transportWrapper.apply(network.transport(life, Names.address(slot))));
+              .transport(transportWrapper.apply(network.transport(life, address)));
       EnvironmentInjector.inject(
           builder,
           environmentWrapper.apply(

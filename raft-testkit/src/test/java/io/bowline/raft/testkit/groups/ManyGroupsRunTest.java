@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -34,7 +35,7 @@ class ManyGroupsRunTest {
       }
     }
     Simulation placed = new Simulation(1);
-    new ManyGroupsRun(placed, true).runWithPlacement();
+    new ManyGroupsRun(placed, true).runWithPlacement(null);
     seen.addAll(placed.marks().seen().keySet());
 
     assertThat(seen)
@@ -42,6 +43,15 @@ class ManyGroupsRunTest {
             trace != null
                 ? List.of()
                 : Stream.of(MultiGroupCoverage.values()).map(MultiGroupCoverage::text).toList());
+  }
+
+  @ParameterizedTest
+  @Tag("slow")
+  @EnumSource
+  void placementScenarioPassesAllChecks(PlacementScenarios.Kind scenario) {
+    ManyGroupsRun run = new ManyGroupsRun(new Simulation(2), true);
+
+    assertThatNoException().isThrownBy(() -> run.runWithPlacement(scenario));
   }
 
   @ParameterizedTest

@@ -266,7 +266,7 @@ class PlacementTest {
   }
 
   @Test
-  void leftoverOfADestroyedGroupIsReportedButDoesNotKeepAHostUnready() {
+  void leftoverOfADestroyedGroupNeitherSpreadsNorKeepsAHostUnready() {
     GroupId group = placed.get(0);
     assertThat(create(group).problems()).isEmpty();
     FoundingId id = cluster.leaderStatus(group).founding().founding();
@@ -277,8 +277,6 @@ class PlacementTest {
     cluster.start(1);
     cluster.awaitReady(1);
 
-    assertThat(cluster.status(1).service().failures())
-        .singleElement()
-        .satisfies(failure -> assertThat(failure.lastError()).contains(group.value()));
+    assertThat(cluster.host(1).runs(group)).isFalse();
   }
 }

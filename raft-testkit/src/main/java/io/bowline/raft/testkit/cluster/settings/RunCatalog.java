@@ -24,7 +24,7 @@ public final class RunCatalog {
   /** One group under autopilot, with random faults. */
   public static final String AUTOPILOT = "autopilot";
 
-  /** Many groups that autopilot places, with random faults. */
+  /** Many groups that autopilot places, with random faults or one long scenario. */
   public static final String PLACEMENT = "placement";
 
   /** Many groups with random faults. */
@@ -73,10 +73,10 @@ public final class RunCatalog {
       return CASE_NAMES.get(random.nextInt(CASE_NAMES.size()));
     } else if (share < 20) {
       return MULTI_GROUP.get(share % 16 % MULTI_GROUP.size());
-    } else if (share < 22) {
+    } else if (share < 28) {
       return PLACEMENT;
     }
-    return share < 36 ? AUTOPILOT : MAIN;
+    return share < 39 ? AUTOPILOT : MAIN;
   }
 
   public static boolean hasManyGroups(long seed) {

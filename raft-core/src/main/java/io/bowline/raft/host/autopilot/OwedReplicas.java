@@ -1,0 +1,228 @@
+package io.bowline.raft.host.autopilot;
+
+import io.bowline.raft.host.common.HostMessage.MissedReplica;
+import io.bowline.raft.host.rebuild.ReplacementService;
+import io.bowline.raft.host.rebuild.ReplicaReplacer;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.HostReplacement;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.storage.common.LostReplica;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the placed groups to which this host owes a replica, and gets the lost ones replaced.
+ *
+ * <p>Only a leader's report creates a debt, so a destroyed or leaderless group causes no work. The
+ * report names an incarnation, and there are two cases:
+ *
+ * <ul>
+ *   <li>The host stores that incarnation, but it has not served since this process started. The
+ *       debt ends when it serves, or soon after the leader stops naming it. A replica that lags or
+ *       halts later owes nothing, because overload would otherwise make all hosts unready.
+ *   <li>The incarnation is <em>lost</em>. The debt outlasts the leader's silence, because the group
+ *       may be leaderless for lack of this very replica. It ends when the replacement commits, the
+ *       group is destroyed on this host, or no leader has named it for {@code dropAfter}.
+ * </ul>
+ *
+ * <p>Owned by {@link Autopilot}.
+ */
+final class OwedReplicas {
+  private static final long NAMED_NANOS = 10_000_000_000L;
+  private static final long ATTEMPT_NANOS = 15_000_000_000L;
+  private static final int MAX_DEBTS = 100_000;
+
+  private static final class Debt {
+    final GroupId group;
+    final Incarnation incarnation;
+    long namedNanos;
+
+    /** When the latest attempt ended, or when the debt arose. Attempts start in this order. */
+    long queuedNanos;
+
+    /** Why the latest attempt did not replace the lost replica. */
+    String problem = "the replacement has not finished";
+
+    Debt(MissedReplica missed, long nowNanos) {
+      group = missed.group();
+      incarnation = missed.incarnation();
+      queuedNanos = nowNanos;
+    }
+  }
+
+  private final Autopilot host;
+  private final ReplicaStore store;
+  private final PlacedReplicas placed;
+  private final ReplacementService replacements;
+  private final Map<GroupId, Debt> debts = new TreeMap<>();
+  private final Map<GroupId, ReplicaReplacer> attempts = new TreeMap<>();
+
+  /** The stored replicas that have served in this process, or that it has created. */
+  private final Map<GroupId, Incarnation> served = new TreeMap<>();
+
+  OwedReplicas(
+      Autopilot host, ReplicaStore store, PlacedReplicas placed, ReplacementService replacements) {
+    this.host = host;
+    this.store = store;
+    this.placed = placed;
+    this.replacements = replacements;
+  }
+
+  void onMissed(MissedReplica missed) {
+    if (!store.exists() || debts.size() >= MAX_DEBTS) {
+      return;
+    }
+    Debt debt = debts.get(missed.group());
+    if (debt == null || !debt.incarnation.equals(missed.incarnation())) {
+      debt = new Debt(missed, host.now());
+    }
+    debt.namedNanos = host.now();
+    if (!isSettled(debt)) {
+      debts.put(debt.group, debt);
+    }
+  }
+
+  void tick() {
+    served.keySet().retainAll(store.groups());
+    for (GroupController replica : host.groups.values()) {
+      // A new replica counts as having served, or every create would make readiness flap.
+      if (!replica.isRoot && (replica.startedEmpty || replica.isHealthy())) {
+        served.put(replica.group, replica.runtime.observer().incarnation());
+      }
+    }
+    debts.values().removeIf(this::isSettled);
+    attempts.forEach(
+        (group, attempt) -> {
+          if (host.isPaused() || !debts.containsKey(group)) {
+            attempt.stop();
+          }
+        });
+    startAttempts();
+  }
+
+  private boolean isSettled(Debt debt) {
+    GroupController open = host.groups.get(debt.group);
+    if (store.wasJustDestroyed(debt.group) || (open != null && open.isHealthy())) {
+      return true; // a successor is not healthy while its lost predecessor votes
+    } else if (isLost(debt)) {
+      return !isNamed(debt) && host.now() - debt.namedNanos >= host.settings.dropAfter().toNanos();
+    }
+    return !isNamed(debt) || debt.incarnation.equals(served.get(debt.group));
+  }
+
+  private boolean isLost(Debt debt) {
+    return !debt.incarnation.equals(store.incarnation(debt.group));
+  }
+
+  private boolean isNamed(Debt debt) {
+    return host.now() - debt.namedNanos < NAMED_NANOS;
+  }
+
+  // ---- replacing lost replicas
+
+  private void startAttempts() {
+    long now = host.now();
+    debts.values().stream()
+        .sorted(
+            Comparator.comparing((Debt debt) -> now - debt.namedNanos >= NAMED_NANOS)
+                .thenComparingLong(debt -> debt.queuedNanos - now))
+        .filter(debt -> !attempts.containsKey(debt.group) && mayReplace(debt))
+        .limit(ReplicaReplacer.MAX_CONCURRENT - attempts.size())
+        .toList()
+        .forEach(this::startAttempt);
+  }
+
+  /**
+   * An intact replica looks lost until its directory is open. Neither agreement nor a place in the
+   * list is needed, because a rollout that delivers a new list waits for this host.
+   */
+  private boolean mayReplace(Debt debt) {
+    return store.isResumed() && !host.isPaused() && isLost(debt);
+  }
+
+  private void startAttempt(Debt debt) {
+    if (isNamed(debt) && !host.groups.containsKey(debt.group)) {
+      placed.join(debt.group, failure -> debt.problem = failure);
+    }
+    ReplicaReplacer attempt =
+        replacements.replace(
+            List.of(new LostReplica(debt.group, debt.incarnation)),
+            any -> true,
+            host.addresses(),
+            store,
+            ATTEMPT_NANOS,
+            progress -> {});
+    attempts.put(debt.group, attempt);
+    var unused = attempt.result().thenAccept(end -> host.execute(() -> onAttemptEnded(debt, end)));
+  }
+
+  private void onAttemptEnded(Debt debt, HostReplacement result) {
+    attempts.remove(debt.group);
+    debt.queuedNanos = host.now();
+    if (result.isDone()) {
+      debts.remove(debt.group, debt);
+    }
+    GroupController successor = host.groups.get(debt.group);
+    if (successor != null) {
+      debt.problem = result.problems().getOrDefault(debt.group, debt.problem);
+      if (!debt.equals(debts.get(debt.group))) {
+        successor.runtime.guard().failures().clear(Work.REPLACEMENT);
+      } else if (successor.runtime.view().leader() != null && mayReplace(debt)) {
+        startAttempt(debt); // the successor keeps its turn while it receives the data
+      }
+    }
+    startAttempts();
+  }
+
+  // ---- for readiness
+
+  boolean owesAny() {
+    return !debts.isEmpty();
+  }
+
+  boolean hasLostReplica() {
+    return debts.values().stream().anyMatch(this::isLost);
+  }
+
+  /** Whether every stored replica of a placed group has served or been removed. */
+  boolean haveAllServed() {
+    Set<GroupId> waiting = new TreeSet<>(store.closedGroups());
+    for (GroupController replica : host.groups.values()) {
+      if (!replica.isRoot && replica.runtime.removedAt().isEmpty()) {
+        waiting.add(replica.group);
+      }
+    }
+    return served.keySet().containsAll(waiting);
+  }
+
+  /** Describes the debts for an operator, or returns null if there are none. */
+  @Nullable String describe() {
+    return debts.values().stream()
+        .min(Comparator.comparing(debt -> !attempts.containsKey(debt.group)))
+        .map(
+            debt ->
+                "group "
+                    + debt.group
+                    + (debts.size() > 1 ? " (1 of " + debts.size() + ")" : "")
+                    + " misses this host's replica: "
+                    + reason(debt))
+        .orElse(null);
+  }
+
+  private String reason(Debt debt) {
+    GroupController open = host.groups.get(debt.group);
+    if (isLost(debt)) {
+      return "it is lost, and " + (host.isPaused() ? "autopilot is paused" : debt.problem);
+    }
+    return open == null
+        ? Objects.requireNonNullElse(store.openError(debt.group), "it is not open")
+        : Objects.requireNonNullElse(open.runtime.observer().notServingReason(), "it is starting");
+  }
+}

@@ -1,0 +1,235 @@
+package io.bowline.raft.host.autopilot;
+
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostMessage.MembershipReport;
+import io.bowline.raft.host.common.HostMessage.MissedReplica;
+import io.bowline.raft.host.common.HostMessage.Nonce;
+import io.bowline.raft.host.common.HostMessage.PlacementReport;
+import io.bowline.raft.host.common.HostMessage.PlacementState;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.NodeId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Exchanges {@link PlacementReport}s with the other hosts, and answers questions from the current
+ * ones. A report is current if it echoes a recent nonce of this process, so a delayed report cannot
+ * revive a destroyed group.
+ *
+ * <p>A host of an older release sends no such report. This class asks that host for its memberships
+ * instead, and treats every placed group that it leads as missing this host's replica.
+ *
+ * <p>Owned by {@link Autopilot}.
+ */
+final class PlacementReporter {
+  private static final long LIFETIME_NANOS = 5_000_000_000L;
+  private static final long READY_QUERY_INTERVAL_NANOS = 60_000_000_000L;
+
+  /** The exchange with one host. */
+  private static final class Exchange {
+    /** The host's latest nonce, or null if it has sent none. */
+    @Nullable Nonce nonce;
+
+    long nonceReceivedNanos;
+
+    /** The latest current report, which {@link #current} expires. */
+    @Nullable PlacementReport report;
+
+    /** The latest query to a host of an older release, and the groups in its answer so far. */
+    @Nullable Nonce query;
+
+    final Set<GroupId> answered = new TreeSet<>();
+    boolean hasAnsweredInFull;
+  }
+
+  private final Autopilot host;
+  private final ReplicaStore store;
+  private final Consumer<MissedReplica> onMissed;
+
+  /** Identifies this process in its nonces. */
+  final long bootId;
+
+  /** Has an entry only for the hosts that {@link HostTracker} tracks, which bounds it. */
+  private final Map<NodeId, Exchange> exchanges = new TreeMap<>();
+
+  /** The known hosts whose last current report, however old, showed no placed replica. */
+  private final Set<NodeId> emptyHosts = new TreeSet<>();
+
+  private int reportsSent;
+
+  PlacementReporter(
+      Autopilot host, ReplicaStore store, long bootId, Consumer<MissedReplica> onMissed) {
+    this.host = host;
+    this.store = store;
+    this.bootId = bootId;
+    this.onMissed = onMissed;
+  }
+
+  /** Sends a report to each reporting host, including this one. */
+  void send(PlacementState state) {
+    exchanges.keySet().retainAll(host.hosts.reports().keySet());
+    emptyHosts.retainAll(host.knownHosts());
+    Map<NodeId, List<MissedReplica>> missed = new TreeMap<>();
+    for (GroupController group : host.groups.values()) {
+      group
+          .missedMembers()
+          .forEach(
+              peer ->
+                  missed
+                      .computeIfAbsent(peer.id(), any -> new ArrayList<>())
+                      .add(new MissedReplica(group.group, peer.incarnation())));
+    }
+    Set<NodeId> needed = neededHosts();
+    Nonce nonce = new Nonce(bootId, host.now());
+    reportsSent++;
+    for (NodeId to : host.hosts.reports().keySet()) {
+      Exchange exchange = exchanges.computeIfAbsent(to, this::newExchange);
+      List<MissedReplica> share = nextShare(missed.getOrDefault(to, List.of()));
+      if (to.equals(host.self)) {
+        onReport(to, new PlacementReport(nonce, nonce, state, needed, share));
+      } else {
+        host.sender.send(to, new PlacementReport(nonce, exchange.nonce, state, needed, share));
+        queryIfOlderRelease(to, exchange, nonce, state);
+      }
+    }
+  }
+
+  /** Gives a host that has just appeared the time to send its first report. */
+  private Exchange newExchange(NodeId unused) {
+    Exchange exchange = new Exchange();
+    exchange.nonceReceivedNanos = host.now();
+    return exchange;
+  }
+
+  private List<MissedReplica> nextShare(List<MissedReplica> all) {
+    if (all.size() <= PlacementReport.MAX_MISSED) {
+      return all;
+    }
+    Collections.rotate(
+        all, Math.floorMod(-(long) reportsSent * PlacementReport.MAX_MISSED, all.size()));
+    return List.copyOf(all.subList(0, PlacementReport.MAX_MISSED));
+  }
+
+  /** Returns the members of this host's placed replicas, or null if they could be any hosts. */
+  private @Nullable Set<NodeId> neededHosts() {
+    if (host.roots().stream().allMatch(root -> root.runtime.bootstrapId() == null)
+        || !store.closedGroups().isEmpty()) {
+      return null;
+    }
+    Set<NodeId> needed = new TreeSet<>();
+    for (GroupController replica : host.groups.values()) {
+      if (!replica.isRoot) {
+        needed.add(host.self);
+        replica.runtime.membership().members().forEach(member -> needed.add(member.id()));
+      }
+    }
+    return needed;
+  }
+
+  void onReport(NodeId from, PlacementReport report) {
+    if (!host.hosts.reports().containsKey(from)) {
+      return;
+    }
+    Exchange exchange = exchanges.computeIfAbsent(from, this::newExchange);
+    exchange.nonce = report.nonce();
+    exchange.nonceReceivedNanos = host.now();
+    exchange.hasAnsweredInFull = false;
+    if (isRecent(report.echo())) {
+      exchange.report = report;
+      if (report.neededHosts() != null && report.neededHosts().isEmpty()) {
+        emptyHosts.add(from);
+      } else {
+        emptyHosts.remove(from);
+      }
+      report.missed().forEach(onMissed);
+    }
+  }
+
+  private boolean isRecent(@Nullable Nonce own) {
+    return own != null && own.bootId() == bootId && host.now() - own.issuedNanos() < LIFETIME_NANOS;
+  }
+
+  private @Nullable PlacementReport current(NodeId id) {
+    Exchange exchange = exchanges.get(id);
+    PlacementReport report = exchange == null ? null : exchange.report;
+    return report != null && isRecent(report.echo()) ? report : null;
+  }
+
+  /** Returns a host's state, or null if it has not reported. An older release counts as ready. */
+  @Nullable PlacementState stateOf(NodeId id) {
+    PlacementReport report = current(id);
+    if (report != null) {
+      return report.state();
+    }
+    Exchange exchange = exchanges.get(id);
+    return exchange != null && exchange.hasAnsweredInFull ? PlacementState.READY : null;
+  }
+
+  /**
+   * Returns why a silent host must stay in the root group, or null if no placed group needs it.
+   * Only that membership makes {@code GroupAdmin.create} wait for the host.
+   */
+  @Nullable String dropObstacle(NodeId silent, List<Member> rootMembers) {
+    if (!store.exists() || emptyHosts.contains(silent)) {
+      return null;
+    }
+    for (Member other : rootMembers) {
+      PlacementReport report = current(other.id());
+      Set<NodeId> needed = report == null ? null : report.neededHosts();
+      if (!other.id().equals(silent) && (needed == null || needed.contains(silent))) {
+        return silent
+            + " may hold replicas of placed groups, because "
+            + other.id()
+            + (needed == null
+                ? " is silent, runs an older release or has closed replicas"
+                : " shares a group with it")
+            + ". If "
+            + silent
+            + " is gone for good, run bowline admin remove-learner. After that, create can form a"
+            + " second group with the ID of a group that only removed hosts hold";
+      }
+    }
+    return null;
+  }
+
+  // ---- hosts of an older release
+
+  private void queryIfOlderRelease(
+      NodeId to, Exchange exchange, Nonce nonce, PlacementState state) {
+    if (!store.isResumed() || host.now() - exchange.nonceReceivedNanos < LIFETIME_NANOS / 2) {
+      return;
+    }
+    long interval = state == PlacementState.READY ? READY_QUERY_INTERVAL_NANOS : LIFETIME_NANOS;
+    if (exchange.query == null || host.now() - exchange.query.issuedNanos() >= interval) {
+      exchange.query = nonce;
+      exchange.answered.clear();
+      host.sender.send(to, new HostMessage.MembershipQuery(nonce, false, null));
+    }
+  }
+
+  void onAnswer(NodeId from, MembershipReport answer) {
+    Exchange exchange = exchanges.get(from);
+    if (exchange == null || !answer.nonce().equals(exchange.query) || !isRecent(answer.nonce())) {
+      return;
+    }
+    emptyHosts.remove(from); // after a rollback, the host would not report its new replicas
+    // The count is 0 while the host is still opening its groups.
+    if (exchange.answered.size() < answer.groupCount() && exchange.answered.add(answer.group())) {
+      exchange.hasAnsweredInFull |= exchange.answered.size() == answer.groupCount();
+    }
+    Member own = answer.membership().member(host.self);
+    Incarnation incarnation = own == null ? null : own.incarnation();
+    if (answer.isLeader() && answer.isPlaced() && incarnation != null) {
+      onMissed.accept(new MissedReplica(answer.group(), incarnation));
+    }
+  }
+}

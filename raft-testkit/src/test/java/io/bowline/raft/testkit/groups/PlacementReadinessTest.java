@@ -1,0 +1,299 @@
+package io.bowline.raft.testkit.groups;
+
+import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.host.common.HostMessageCodec;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Peer;
+import io.bowline.raft.testkit.groups.DamageCluster.Layout;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.transport.Transport;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests how the leaders' reports make a host repair its placed replicas, and when it is ready. */
+class PlacementReadinessTest {
+  private AutopilotCluster cluster;
+  private List<GroupId> placed;
+
+  /** Selects the groups whose state machine a host, numbered from 1, cannot create. */
+  private BiPredicate<Integer, GroupId> failsToOpen = (host, group) -> false;
+
+  private boolean dropsReports;
+  private final List<Runnable> replaysOfReports = new ArrayList<>();
+
+  private void form(int groups) {
+    cluster = new AutopilotCluster(Layout.HOST_DIRECTORY, groups + 1);
+    placed = cluster.hosts.groups.keySet().stream().skip(1).toList();
+    cluster.settings = config -> config.withVoters(3).withDropAfter(Duration.ofSeconds(40));
+    cluster.hosts.transportWrapper = this::interceptReports;
+    cluster.hosts.stateMachines =
+        (group, slot) -> {
+          if (!group.id.equals(GROUP) && failsToOpen.test(slot + 1, group.id)) {
+            throw new IllegalStateException("no licence");
+          }
+          return new HashingStateMachine(group, slot);
+        };
+    cluster.form();
+    placed.forEach(this::create);
+    IntStream.rangeClosed(1, 3).forEach(cluster::awaitReady);
+  }
+
+  private Transport interceptReports(Transport inner) {
+    return (Transport)
+        Proxy.newProxyInstance(
+            Transport.class.getClassLoader(),
+            new Class<?>[] {Transport.class},
+            (proxy, method, args) -> {
+              if (method.getName().equals("sendHostMessage")
+                  && HostMessageCodec.decode((Payload) args[1])
+                      instanceof HostMessage.PlacementReport report) {
+                if (dropsReports) {
+                  return true;
+                } else if (!report.missed().isEmpty()) {
+                  replaysOfReports.add(
+                      () -> inner.sendHostMessage((NodeId) args[0], (Payload) args[1]));
+                }
+              }
+              return method.invoke(inner, args);
+            });
+  }
+
+  private GroupAdmin admin() {
+    return GroupAdmin.of(cluster.host(1).host(), Duration.ofSeconds(5));
+  }
+
+  private void create(GroupId group) {
+    assertThat(cluster.hosts.get(() -> admin().create(group)).problems()).isEmpty();
+    cluster.hosts.write(group, "first");
+  }
+
+  private boolean isReady(int host) {
+    return cluster.status(host).service().trouble().isEmpty();
+  }
+
+  private List<String> failures(int host) {
+    return cluster.status(host).service().failures().stream()
+        .map(failure -> failure.work() + ": " + failure.lastError())
+        .toList();
+  }
+
+  private void assertVotesInAllGroups(int host) {
+    for (GroupId group : placed) {
+      var incarnation = cluster.hosts.get(cluster.host(host).node(group)::status).incarnation();
+      assertThat(cluster.leaderStatus(group).membership().member(Names.id(host - 1)).peer())
+          .isEqualTo(new Peer(Names.id(host - 1), incarnation));
+    }
+  }
+
+  @Test
+  void replicaThatFailsToOpenIsReportedAndNotReplaced() {
+    form(2);
+    var before = cluster.leaderStatus(placed.get(0)).membership();
+    failsToOpen = (host, group) -> group.equals(placed.get(0));
+
+    cluster.start(3);
+    cluster.run(20);
+
+    assertThat(isReady(3)).isFalse();
+    assertThat(failures(3)).singleElement().asString().contains("placement", "g1", "no licence");
+    assertThat(cluster.leaderStatus(placed.get(0)).membership()).isEqualTo(before);
+  }
+
+  @Test
+  void failedOpenOfALeaderlessGroupIsReportedButLeavesTheHostsReady() {
+    form(1);
+    failsToOpen = (host, group) -> true;
+
+    cluster.start(1, 2, 3);
+    cluster.run(20);
+
+    assertThat(List.of(1, 2, 3)).allMatch(this::isReady);
+    assertThat(failures(3)).singleElement().asString().contains("placement", "g1", "no licence");
+  }
+
+  @Test
+  void firstHostIsReadyIfEveryHostOwesAReplica() {
+    form(3);
+    failsToOpen = (host, group) -> group.equals(placed.get(host - 1));
+
+    cluster.start(1, 2, 3);
+    cluster.run(20);
+
+    assertThat(IntStream.rangeClosed(1, 3).filter(this::isReady)).containsExactly(1);
+  }
+
+  @Test
+  void restartedHostIsReadyOnlyAfterItsPlacedReplicaHasCaughtUp() {
+    form(1);
+    GroupId group = placed.get(0);
+    cluster.host(3).crash();
+    for (int i = 0; i < 30; i++) {
+      cluster.hosts.write(group, "x".repeat(15_000));
+    }
+    long committed = cluster.leaderStatus(group).commitIndex();
+    cluster.hosts.network.limitBandwidth(0, 2, 20_000);
+    cluster.hosts.network.limitBandwidth(1, 2, 20_000);
+
+    cluster.start(3);
+    cluster.awaitReady(3);
+
+    assertThat(cluster.hosts.get(cluster.host(3).node(group)::status).lastApplied())
+        .isGreaterThanOrEqualTo(committed);
+  }
+
+  @Test
+  void replicaThatStopsAfterItHasServedLeavesItsHostReady() {
+    form(1);
+
+    cluster.hosts.get(cluster.host(3).node(placed.get(0))::closeAsync);
+    cluster.run(15);
+
+    assertThat(isReady(3)).isTrue();
+  }
+
+  @Test
+  void pausedHostReplacesNothingAndSaysWhy() {
+    form(1);
+    cluster.host(1).host().setAutopilotPaused(true);
+    cluster.wipe(3);
+    cluster.start(3);
+    cluster.run(15);
+    assertThat(cluster.host(3).runs(placed.get(0))).isFalse();
+    assertThat(failures(3)).singleElement().asString().contains("g1", "paused");
+
+    cluster.host(1).host().setAutopilotPaused(false);
+    cluster.awaitReady(3);
+
+    assertVotesInAllGroups(3);
+    assertThat(failures(3)).isEmpty();
+  }
+
+  @Test
+  void lostReplicaKeepsItsHostUnreadyUntilTheGroupHasBeenLeaderlessForDropAfter() {
+    form(1);
+    failsToOpen = (host, group) -> true;
+    cluster.wipe(3);
+    cluster.start(3);
+    cluster.run(10);
+
+    cluster.hosts.get(cluster.host(2).node(placed.get(0))::closeAsync);
+    cluster.run(30);
+    assertThat(isReady(3)).isFalse();
+
+    cluster.run(20);
+    assertThat(isReady(3)).isTrue();
+  }
+
+  @Test
+  void emptiedHostReplacesItsReplicasAlthoughTheLeadersSendNoReports() {
+    form(3);
+    dropsReports = true; // as older releases do
+
+    cluster.wipe(3);
+    cluster.start(3);
+    cluster.awaitReady(3);
+
+    assertVotesInAllGroups(3);
+  }
+
+  @Test
+  void learnerThatIsLostDuringAMoveIsReplaced() {
+    form(1);
+    GroupId group = placed.get(0);
+    cluster.start(4);
+    cluster.list(1, 2, 4);
+    cluster.hosts.await(
+        "n4 is added", () -> cluster.leaderStatus(group).membership().members().size() == 4);
+    cluster.wipe(4);
+
+    cluster.start(4);
+
+    cluster.hosts.await("the move ends", () -> !cluster.host(3).runs(group));
+    assertVotesInAllGroups(4);
+  }
+
+  @Test
+  void delayedReportDoesNotReviveADestroyedGroup() {
+    form(1);
+    GroupId group = placed.get(0);
+    int follower = cluster.hosts.leader(group).slot == 2 ? 2 : 3;
+    cluster.hosts.get(cluster.host(follower).node(group)::closeAsync);
+    cluster.run(8);
+    FoundingId bootstrapId = cluster.leaderStatus(group).founding().founding();
+    assertThat(cluster.hosts.get(() -> admin().destroy(group, bootstrapId)).problems()).isEmpty();
+    cluster.run(35);
+
+    assertThat(replaysOfReports).isNotEmpty();
+    cluster.hosts.simulation.run(() -> replaysOfReports.forEach(Runnable::run));
+    cluster.run(3);
+
+    assertThat(cluster.hosts.machines).noneMatch(machine -> machine.runs(group));
+  }
+
+  @Test
+  void silentHostIsDroppedOnlyOnceNoGroupNeedsIt() {
+    form(1);
+    failsToOpen = (host, group) -> host == 4;
+    cluster.start(4, 5);
+    cluster.awaitMembers("n1 n2 n3 (n4) (n5)");
+    cluster.run(3);
+    cluster.host(3).crash();
+    cluster.host(5).crash();
+    cluster.list(1, 2, 4);
+    cluster.run(60);
+    assertThat(cluster.members()).isEqualTo("n1 n2 (n3) n4");
+    assertThat(cluster.plan().blockedBy().orElseThrow()).contains("n3 may hold", "remove-learner");
+
+    failsToOpen = (host, group) -> false;
+
+    cluster.awaitMembers("n1 n2 n4");
+  }
+
+  /** Each leader has more groups to name than one report holds. */
+  @Test
+  @Tag("slow")
+  void emptiedHostReplacesHundredsOfReplicas() {
+    form(270);
+    cluster.wipe(3);
+    cluster.run(5);
+
+    cluster.start(3);
+    cluster.awaitReady(3);
+
+    assertVotesInAllGroups(3);
+  }
+
+  @Test
+  @Tag("slow")
+  void removedReplicasDoNotSlowTheOpeningOfOthers() {
+    form(40);
+    cluster.start(4);
+    cluster.host(3).crash();
+    cluster.list(1, 2, 4);
+    for (GroupId group : placed) {
+      cluster.hosts.await(
+          group + " has moved",
+          () -> cluster.leaderStatus(group).membership().member(Names.id(2)) == null);
+    }
+    cluster.host(1).host().setAutopilotPaused(true); // keeps the removed replicas open
+
+    cluster.start(3);
+    cluster.run(3);
+
+    assertThat(placed)
+        .allMatch(group -> cluster.host(3).runs(group) || cluster.destroyed.contains(group));
+  }
+}
