@@ -93,6 +93,7 @@ public final class GroupBuilder<C, R> {
   private RaftListener listener = new RaftListener() {};
   private SnapshotConfig snapshots = SnapshotConfig.defaults();
   private int applicationLevel = 1;
+  private int oldestApplicationLevel = 1;
   private final NavigableMap<Integer, Codec<?>> legacyCommands = new TreeMap<>();
   private @Nullable BiPredicate<Submitter, ? super C> admission;
   private boolean quietStart;
@@ -204,14 +205,31 @@ public final class GroupBuilder<C, R> {
 
   /**
    * Declares the highest application level (version of commands and behavior) that the codecs and
-   * state machine support. They must also support every lower level. See
-   * docs/guide/state-machine.md.
+   * state machine support. They must also support every lower level, down to {@link
+   * #oldestApplicationLevel}. See docs/guide/state-machine.md.
    *
    * @param level at least 1; by default 1. It is raised to the highest level of a typed command
    * @return this builder
    */
   public GroupBuilder<C, R> applicationLevel(int level) {
     applicationLevel = level;
+    return this;
+  }
+
+  /**
+   * Declares the lowest application level at which the state machine can still apply commands. Set
+   * it in the release that deletes the guards and handlers of lower levels, and deploy that release
+   * only after the group has been raised to this level.
+   *
+   * <p>The node then never applies a command of a lower level. A voter does not open if its stored
+   * state is older, and halts if it meets such a command. A new replica of a {@link Snapshottable}
+   * starts from a fresh snapshot, and waits for as long as the leader cannot provide one.
+   *
+   * @param level from 1 to {@link #applicationLevel}; by default 1
+   * @return this builder
+   */
+  public GroupBuilder<C, R> oldestApplicationLevel(int level) {
+    oldestApplicationLevel = level;
     return this;
   }
 
@@ -532,6 +550,11 @@ public final class GroupBuilder<C, R> {
       types.forEach(type -> applicationLevel = Math.max(applicationLevel, type.level()));
     }
     problems.given("commands", commands, "set the command codec");
+    problems.unless(
+        oldestApplicationLevel >= 1 && oldestApplicationLevel <= Math.max(1, applicationLevel),
+        "oldestApplicationLevel=%d with applicationLevel=%d: pass a level from 1 to applicationLevel",
+        oldestApplicationLevel,
+        applicationLevel);
     for (int level : legacyCommands.keySet()) {
       problems.unless(
           level >= 1 && level < applicationLevel,
@@ -697,13 +720,19 @@ public final class GroupBuilder<C, R> {
             Objects.requireNonNull(typedQueries));
     ListenerAdapter events = new ListenerAdapter(listener, environment);
     boolean usesSharedLog = SharedLog.isShared(storage);
+    boolean sendsFreshSnapshots =
+        opened.snapshots() != null
+            && (stateMachine instanceof DurableState
+                || (stateMachine instanceof Snapshottable && oldestApplicationLevel > 1));
     NodeSetup setup =
         new NodeSetup(
             group,
             InternalConfigFactory.toCoreConfig(
                 config,
                 opened.identity(),
-                host.services.quiesceAfterNanos(config.electionTimeout(), usesSharedLog)),
+                host.services.quiesceAfterNanos(config.electionTimeout(), usesSharedLog),
+                sendsFreshSnapshots,
+                oldestApplicationLevel),
             InternalConfigFactory.toRuntimeConfig(config, snapshots),
             opened,
             host.transport(),
@@ -720,6 +749,7 @@ public final class GroupBuilder<C, R> {
             host.services.receiveBudget,
             host.services.requestBudget,
             host.services.load,
+            host.services.syncLimiter,
             host.services.sharedResources(config.electionTimeout(), usesSharedLog));
 
     BlockedCallDetector.Call call = environment.guard().watch("loading the stored state");

@@ -14,7 +14,12 @@ final class InternalConfigFactory {
 
   private InternalConfigFactory() {}
 
-  static CoreConfig toCoreConfig(RaftConfig config, Identity identity, long quiesceAfterNanos) {
+  static CoreConfig toCoreConfig(
+      RaftConfig config,
+      Identity identity,
+      long quiesceAfterNanos,
+      boolean sendsFreshSnapshots,
+      int oldestApplicationLevel) {
     return new CoreConfig(
         identity.node(),
         identity.incarnation(),
@@ -27,7 +32,9 @@ final class InternalConfigFactory {
         config.maxWaitingReads(),
         config.preVote(),
         config.checkQuorum(),
-        quiesceAfterNanos);
+        quiesceAfterNanos,
+        sendsFreshSnapshots,
+        oldestApplicationLevel);
   }
 
   static RuntimeConfig toRuntimeConfig(RaftConfig config, SnapshotConfig snapshots) {

@@ -12,6 +12,9 @@ import java.util.concurrent.Callable;
  * the compacted entries: if it is lost, the node needs the leader's snapshot. Other groups take
  * full snapshots as usual.
  *
+ * <p>The node also syncs 5 to 50 seconds after a command, and after a raise of the application
+ * level, so that a restart replays few commands. The databases of a host take turns at these syncs.
+ *
  * <p>At every feature level, the node also syncs after each {@link #restore}, and then stores the
  * applied position with {@link #store}. So {@code restore} may bypass the database's log, and a
  * finished restore is not repeated after a restart.
@@ -23,8 +26,9 @@ public interface SyncableState extends DurableState {
    * {@link #snapshot()}, and should return quickly.
    *
    * <p>The task runs at most once, usually on another thread, and may block. Later batches are
-   * applied while it runs; it need not cover them. A task may be dropped without being run, so it
-   * must not hold resources. If it throws, nothing is compacted and the node halts, because a
+   * applied while it runs; it need not cover them. Tasks never overlap each other, but one may run
+   * while an earlier {@link #snapshot()} is being written. A task may be dropped without being run,
+   * so it must not hold resources. If it throws, nothing is compacted and the node halts, because a
    * database may lose writes after a failed fsync even if the next one succeeds. The exception is
    * {@link io.bowline.raft.disk.StorageException#full}, which states that no write was lost: the
    * node then syncs again later.

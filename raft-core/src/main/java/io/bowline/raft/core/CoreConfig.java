@@ -19,6 +19,10 @@ import io.bowline.raft.model.NodeId;
  * @param preVote whether elections start with a pre-vote (thesis §9.6)
  * @param checkQuorum whether a leader steps down when it loses contact with a quorum (thesis §6.2)
  * @param restAfterNanos idle time after which the group quiesces; 0 disables quiescence
+ * @param sendsFreshSnapshots whether a new learner gets a recent snapshot instead of the group's
+ *     history (protocol.md rule 43)
+ * @param oldestApplicationLevel the lowest application level at which the state machine can apply
+ *     commands (protocol.md rule 44)
  */
 public record CoreConfig(
     NodeId self,
@@ -32,8 +36,15 @@ public record CoreConfig(
     int maxWaitingReads,
     boolean preVote,
     boolean checkQuorum,
-    long restAfterNanos) {
+    long restAfterNanos,
+    boolean sendsFreshSnapshots,
+    int oldestApplicationLevel) {
   private static final long LONG_HEARTBEAT_NANOS = 1_000_000_000;
+
+  /** Returns whether the state machine can still apply every command in the group's history. */
+  boolean canReplayHistory() {
+    return oldestApplicationLevel <= 1;
+  }
 
   /**
    * Returns whether this node may quiesce, that is, stop heartbeats and election timers while the

@@ -63,6 +63,7 @@ public sealed interface Effect {
    * takes a new one if necessary. It responds with {@link Input.ChunkSent}.
    *
    * @param isProbe whether to send the chunk without its bytes, only to learn the follower's offset
+   * @param floor the floor that a new learner has yet to reach, or 0 (protocol.md rule 43)
    */
   record SendSnapshot(
       Peer to,
@@ -71,7 +72,8 @@ public sealed interface Effect {
       @Nullable SnapshotId id,
       long offset,
       long atLeast,
-      boolean isProbe)
+      boolean isProbe,
+      long floor)
       implements Effect {}
 
   /**
@@ -159,6 +161,12 @@ public sealed interface Effect {
    * index {@code acknowledged} (durability.md rule P2).
    */
   record EntriesLost(Peer peer, long acknowledged, long lastIndex) implements Effect {}
+
+  /**
+   * Reports that a new learner gets the log or an older snapshot after all, because a fresh
+   * snapshot could not be written or transferred (protocol.md rule 43).
+   */
+  record FloorDropped(Peer peer) implements Effect {}
 
   /**
    * Reports why this replica is unhealthy, or that it has recovered if the reason is null

@@ -277,11 +277,27 @@ final class Follower implements Role {
             state.leaseGrant.grant(beat.leaseNanos()),
             state.willingness.reportInHeartbeatReply()));
     if (state.wantsSnapshot()) {
-      state.sendAfterTermAndVote(
-          sender,
-          new Message.StateLostReply(
-              state.self(), state.term(), beat.replication(), state.log.terms().before().index()));
+      requestSnapshot(sender, beat.replication());
     }
+  }
+
+  /**
+   * Asks for a snapshot that the local log reaches. A state machine that has dropped old
+   * application levels also needs one from after their end, and none exists before the group has
+   * been raised (protocol.md rule 44).
+   */
+  private void requestSnapshot(Peer sender, int replication) {
+    long atLeast = state.log.terms().before().index();
+    if (!state.config.canReplayHistory() && !state.members.isCommittedMembershipLost()) {
+      EntryBatch.MembershipAt latest = state.members.committed();
+      if (latest.membership().settings().applicationLevel()
+          < state.config.oldestApplicationLevel()) {
+        return;
+      }
+      atLeast = Math.max(atLeast, latest.id().index());
+    }
+    state.sendAfterTermAndVote(
+        sender, new Message.StateLostReply(state.self(), state.term(), replication, atLeast));
   }
 
   /**

@@ -30,7 +30,7 @@ final class FollowerProgress {
      * unacknowledged data.
      */
     REPLICATE,
-    /** Sends a snapshot, because the follower's next entry has been compacted. */
+    /** Sends a snapshot, because the follower's next entry is compacted or below its floor. */
     SNAPSHOT;
 
     /** Returns the name used in status reports, which do not distinguish the two probe states. */
@@ -143,6 +143,15 @@ final class FollowerProgress {
   /** The progress of a snapshot transfer. A follower can request one in any {@link #state}. */
   private final SnapshotSendState snapshot = new SnapshotSendState();
 
+  /**
+   * The index up to which a new learner must get a snapshot instead of entries, or 0 (protocol.md
+   * rule 43). It never rises once it is set, because a moving floor might never be reached.
+   */
+  private long floor;
+
+  /** Whether the floor was set in this term, even if it has been dropped since. */
+  private boolean wasFloorSet;
+
   /** The leader's last index when the current replication stream started. */
   private long streamStartIndex;
 
@@ -246,6 +255,23 @@ final class FollowerProgress {
     return matchIndex;
   }
 
+  // ---- the floor
+
+  /** Returns the floor if the follower's next entry is at or below it, and otherwise 0. */
+  long floor() {
+    return nextIndex <= floor ? floor : 0;
+  }
+
+  /** Sets the floor, unless that has happened before. */
+  void setFloorOnce(long index) {
+    floor = wasFloorSet ? floor : index;
+    wasFloorSet = true;
+  }
+
+  void lowerFloorTo(long index) {
+    floor = Math.min(floor, index);
+  }
+
   // ---- sending
 
   /** Returns whether flow control allows another AppendEntries message now. */
@@ -327,8 +353,8 @@ final class FollowerProgress {
   }
 
   /**
-   * Suspends log replication until the follower has a snapshot, because its next entry was
-   * compacted.
+   * Suspends log replication until the follower has a snapshot, because its next entry is compacted
+   * or below its floor.
    */
   void becomeSnapshot() {
     state = State.SNAPSHOT;

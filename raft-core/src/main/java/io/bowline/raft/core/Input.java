@@ -197,7 +197,7 @@ public sealed interface Input {
    */
   record DatabaseDamaged(boolean damaged, boolean wantsSnapshot) implements Input {}
 
-  /** Reports that a snapshot for a peer could not be written (protocol.md rule 18). */
+  /** Reports that a snapshot for a peer could not be written or read (protocol.md rule 18). */
   record PeerSnapshotFailed() implements Input {}
 
   /** Reports whether the host is drained, so that the replica should avoid leading. */

@@ -267,6 +267,12 @@ final class Leader implements Role {
     }
   }
 
+  /** Drops optional snapshots first, because they are no reason to give way. */
+  void onPeerSnapshotFailed() {
+    replicator.onPeerSnapshotFailed();
+    transfers.onPeerSnapshotFailed();
+  }
+
   @Override
   public void onSendFailed(Input.SendFailed failed) {
     FollowerProgress peer = replicator.peer(failed.to());

@@ -145,7 +145,7 @@ public final class RaftCore {
       state.setDatabaseDamage(in);
     } else if (input instanceof Input.PeerSnapshotFailed) {
       if (role instanceof Leader leader) {
-        leader.transfers.onPeerSnapshotFailed();
+        leader.onPeerSnapshotFailed();
       }
     } else if (input instanceof Input.Connected in) {
       state.connections.connected(in.peer(), state.now());

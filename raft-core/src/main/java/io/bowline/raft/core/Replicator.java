@@ -58,6 +58,10 @@ final class Replicator {
       Peer peer = members.get(i).peer();
       if (peer != null && i != ownSlot) {
         FollowerProgress known = peer(peer);
+        if (known != null && members.get(i).role().votes()) {
+          // After a forced promotion, no further entry may be able to commit without this voter.
+          known.lowerFloorTo(state.commitIndex());
+        }
         next[i] =
             known == null
                 ? new FollowerProgress(peer, streamId, state.log.lastIndex() + 1, state.now())
@@ -166,7 +170,7 @@ final class Replicator {
   }
 
   void sendTo(FollowerProgress peer) {
-    if (peer.nextIndex() <= state.log.terms().before().index()) {
+    if (peer.nextIndex() <= lastUnsendableIndex(peer)) {
       peer.becomeSnapshot();
     }
     if (peer.needsSnapshot(state.now())) {
@@ -177,16 +181,22 @@ final class Replicator {
     }
   }
 
+  /** Returns the index up to which the follower can only get a snapshot. */
+  private long lastUnsendableIndex(FollowerProgress peer) {
+    return Math.max(state.log.terms().before().index(), peer.floor());
+  }
+
   /**
-   * Sends the next snapshot chunk (§7). The snapshot must cover all entries that the leader has
-   * compacted. If the follower has lost its state machine's data, it must also cover all entries
-   * that the follower has compacted.
+   * Sends the next snapshot chunk (§7). The snapshot must reach the follower's floor, and cover all
+   * entries that the leader has compacted. If the follower has lost its state machine's data, it
+   * must also cover all entries that the follower has compacted.
    */
   private void sendSnapshotChunk(FollowerProgress peer) {
     SnapshotSendState snapshot = peer.snapshot();
     long limit = Math.min(peer.window().bytes(), state.config.maxInflightBytes());
-    if (snapshot.maySend(state.now(), limit)) {
-      long compactedIndex = state.log.terms().before().index();
+    // A snapshot that is taken before the floor is applied would be a wasted copy.
+    if (snapshot.maySend(state.now(), limit) && state.applied() >= peer.floor()) {
+      long atLeast = lastUnsendableIndex(peer);
       state.emit(
           new Effect.SendSnapshot(
               peer.peer(),
@@ -195,9 +205,10 @@ final class Replicator {
               snapshot.id(),
               snapshot.nextOffset(),
               snapshot.isRequestedByFollower(state.now())
-                  ? Math.max(snapshot.requiredIndex(), compactedIndex)
-                  : compactedIndex,
-              snapshot.isProbeDue()));
+                  ? Math.max(snapshot.requiredIndex(), atLeast)
+                  : atLeast,
+              snapshot.isProbeDue(),
+              peer.floor()));
       snapshot.onSendRequested();
     }
   }
@@ -312,7 +323,37 @@ final class Replicator {
       state.emit(new Effect.EntriesLost(peer.peer(), lostUpTo, reply.lastIndex()));
     }
     if (peer.acceptRejection(reply.matchIndex())) {
+      if (reply.lastIndex() == 0 && state.config.sendsFreshSnapshots() && isLearner(peer)) {
+        // Today's code may apply old commands differently than the other replicas once did, so a
+        // new replica gets their result instead (protocol.md rule 43).
+        peer.setFloorOnce(state.log.lastIndex());
+      }
       probeBelow(peer, reply.runs());
+    }
+  }
+
+  private boolean isLearner(FollowerProgress peer) {
+    Member member = state.members.effective().member(peer.peer());
+    return member != null && !member.role().votes();
+  }
+
+  /** Drops the floors of the learners that wait for a snapshot that this leader cannot provide. */
+  void onPeerSnapshotFailed() {
+    for (FollowerProgress peer : slots) {
+      if (peer != null && !peer.snapshot().isServed()) {
+        dropFloorIfOptional(peer);
+      }
+    }
+  }
+
+  /** Probes the learner again, so that a failing snapshot blocks no repair that the log allows. */
+  private void dropFloorIfOptional(FollowerProgress peer) {
+    if (peer.state() == FollowerProgress.State.SNAPSHOT
+        && peer.floor() > 0
+        && state.config.canReplayHistory()) {
+      peer.lowerFloorTo(0);
+      peer.probeFrom(state.log.lastIndex() + 1, FollowerProgress.State.PROBE);
+      state.emit(new Effect.FloorDropped(peer.peer()));
     }
   }
 
@@ -343,6 +384,9 @@ final class Replicator {
       onWindowStalled(peer);
     }
     peer.snapshot().onFollowerAlive(peer.lastContact(), state.now(), timeout);
+    if (peer.snapshot().keepsFailing()) {
+      dropFloorIfOptional(peer);
+    }
     sendTo(peer);
   }
 

@@ -25,6 +25,9 @@ final class SnapshotSendState {
     SENT
   }
 
+  private static final int MAX_RESTARTS = 3;
+  private static final long MAX_STALL_NANOS = 30_000_000_000L;
+
   private @Nullable SnapshotId id;
 
   /** The bytes of snapshot {@link #id} that the follower has stored. */
@@ -70,6 +73,17 @@ final class SnapshotSendState {
 
   private long retryAt = Long.MIN_VALUE;
 
+  /** Whether the latest request for a chunk was served, which shows that a snapshot exists. */
+  private boolean isServed;
+
+  /** How often the follower has discarded bytes that it had stored. */
+  private int restarts;
+
+  /** How long the follower has answered heartbeats without storing any of the missing bytes. */
+  private long stalledNanos;
+
+  private long aliveAt;
+
   /**
    * The lowest last index that the snapshot may have, as requested by a follower that has lost its
    * state machine's data.
@@ -98,6 +112,15 @@ final class SnapshotSendState {
 
   long storedBytes() {
     return storedBytes;
+  }
+
+  boolean isServed() {
+    return isServed;
+  }
+
+  /** Returns whether the transfer gets nowhere although the follower is reachable. */
+  boolean keepsFailing() {
+    return restarts >= MAX_RESTARTS || stalledNanos >= MAX_STALL_NANOS;
   }
 
   // ---- snapshots requested by the follower
@@ -140,6 +163,7 @@ final class SnapshotSendState {
   void onSent(SnapshotId snapshotId, long chunkBytes, long snapshotBytes, long now) {
     lastSentId = snapshotId;
     size = snapshotBytes;
+    isServed = true;
     sendRequested = false;
     if (!snapshotId.equals(id)) {
       rewind(now); // only the follower's reply tells where this snapshot continues
@@ -153,6 +177,7 @@ final class SnapshotSendState {
   }
 
   void onSendFailed(long retryAtNanos) {
+    isServed = false;
     sendRequested = false;
     isUnreachable = true;
     retryAt = retryAtNanos;
@@ -176,6 +201,8 @@ final class SnapshotSendState {
       }
       return;
     }
+    restarts += continues && upTo < offset ? 1 : 0;
+    stalledNanos = 0;
     storedBytes += continues ? Math.max(0, upTo - offset) : upTo;
     nextOffset = continues && upTo > offset ? Math.max(nextOffset, upTo) : upTo;
     id = snapshotId;
@@ -194,6 +221,9 @@ final class SnapshotSendState {
    */
   void onFollowerAlive(long heartbeatSentAt, long now, long baseTimeout) {
     isUnreachable = false;
+    // Neither the follower's downtime nor its verification of a complete snapshot is a stall.
+    stalledNanos += isServed && offset < size ? Math.min(now - aliveAt, baseTimeout) : 0;
+    aliveAt = now;
     if (awaitingReply && backoff.hasExpired(heartbeatSentAt - waitingSince, baseTimeout)) {
       backoff.onTimeout();
       waitingSince = now;

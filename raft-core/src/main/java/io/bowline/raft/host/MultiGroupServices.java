@@ -16,6 +16,7 @@ import io.bowline.raft.runtime.HostLoad;
 import io.bowline.raft.runtime.HostResources;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.ReceiveBudget;
+import io.bowline.raft.runtime.apply.SyncLimiter;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.log.CacheBudget;
@@ -56,6 +57,7 @@ public final class MultiGroupServices implements HostMessageSender {
   public final ReceiveBudget receiveBudget;
   public final PendingRequestBudget requestBudget;
   public final HostLoad load = new HostLoad(ConcurrentHashMap.newKeySet(), new AtomicLong());
+  public final SyncLimiter syncLimiter;
   public final ReplicaRequestSender groupRequests;
   public final ReplicaRequestGuard requestGuard;
   public final ReplacementService replacements;
@@ -93,6 +95,7 @@ public final class MultiGroupServices implements HostMessageSender {
     this.resources = new HostResources(heartbeats, new CacheBudget(cacheBytes));
     this.receiveBudget = new ReceiveBudget(Math.max(cacheBytes, MIN_RECEIVE_BYTES));
     this.requestBudget = new PendingRequestBudget(Math.max(cacheBytes, MIN_REQUEST_BYTES));
+    this.syncLimiter = new SyncLimiter(environment);
     this.groupRequests = new ReplicaRequestSender(environment, this::sendRequest, openGroups);
     this.locator = new GroupLocator(environment, groupRequests);
     this.requestGuard =

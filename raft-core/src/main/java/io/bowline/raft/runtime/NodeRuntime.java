@@ -167,7 +167,11 @@ public final class NodeRuntime {
     PendingProposals pending = new PendingProposals();
     this.admission = new AdmissionControl(config, setup.requestBudget(), environment::nanoTime);
     this.mailbox = newMailbox(tail);
-    this.levels = new CompatibilityLevels(setup.applicationLevel(), setup.neighbourLevel());
+    this.levels =
+        new CompatibilityLevels(
+            setup.core().oldestApplicationLevel(),
+            setup.applicationLevel(),
+            setup.neighbourLevel());
     this.peers =
         new PeerAddresses(group, self, transport, environment.guard(), initial, setup.hints());
     this.snapshotThrottle =
@@ -274,6 +278,7 @@ public final class NodeRuntime {
         initial,
         levels,
         snapshotThrottle,
+        setup.syncLimiter(),
         snapshots,
         new DatabaseDamage(
             setup.applier().durable() != null,
@@ -300,6 +305,7 @@ public final class NodeRuntime {
         new ApplyMonitor(metrics, environment, setup.tracer() != null),
         this::onApplied,
         this::onStateLost,
+        () -> ReplicatedState.isVoter(peers.membership(), storage),
         this::halt);
   }
 

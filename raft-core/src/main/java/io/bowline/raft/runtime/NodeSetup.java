@@ -7,6 +7,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Tracer;
 import io.bowline.raft.runtime.apply.Applier;
+import io.bowline.raft.runtime.apply.SyncLimiter;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.observe.NodeEventListener;
@@ -49,6 +50,7 @@ public record NodeSetup(
     ReceiveBudget receiveBudget,
     PendingRequestBudget requestBudget,
     HostLoad hostLoad,
+    SyncLimiter syncLimiter,
     @Nullable HostResources hostResources) {
 
   /** The ways in which a replica without a bootstrap record takes part in forming its group. */

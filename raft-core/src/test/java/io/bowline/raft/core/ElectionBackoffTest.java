@@ -60,7 +60,9 @@ class ElectionBackoffTest {
             100,
             true,
             true,
-            quiesceAfterNanos);
+            quiesceAfterNanos,
+            false,
+            1);
     return new RaftCore(config, Ballot.NONE, LogShape.EMPTY, Membership.of(members), LONGEST);
   }
 

@@ -85,7 +85,20 @@ class LeaseAfterRestartTest {
   private static CoreState restart(@Nullable SnapshotMeta snapshot) {
     CoreConfig config =
         new CoreConfig(
-            SELF.id(), SELF.incarnation(), SECOND / 10, SECOND, 1, 1, 1, 1, 1, true, true, 0);
+            SELF.id(),
+            SELF.incarnation(),
+            SECOND / 10,
+            SECOND,
+            1,
+            1,
+            1,
+            1,
+            1,
+            true,
+            true,
+            0,
+            false,
+            1);
     LogShape log = new LogShape(COMPACTED, List.of(), List.of(), 0);
     CoreState state =
         new CoreState(config, new Ballot(1, null), log, membership(0), snapshot, new Random(1));

@@ -28,7 +28,9 @@ class SendWindowTest {
           1,
           true,
           true,
-          0);
+          0,
+          false,
+          1);
 
   /** A message in flight. A size of 0 marks a heartbeat. */
   private record Sent(long at, long bytes, long answeredAt) {}

@@ -89,7 +89,20 @@ final class TestNode {
 
   static CoreConfig config(NodeId id, Incarnation incarnation) {
     return new CoreConfig(
-        id, incarnation, 100_000_000, 1_000_000_000, 4_000, 4, 1_000, 20_000, 100, true, true, 0);
+        id,
+        incarnation,
+        100_000_000,
+        1_000_000_000,
+        4_000,
+        4,
+        1_000,
+        20_000,
+        100,
+        true,
+        true,
+        0,
+        false,
+        1);
   }
 
   Peer peer() {

@@ -38,6 +38,8 @@ class CoalescedHeartbeatsTest {
             1,
             true,
             true,
+            1,
+            false,
             1);
     return heartbeats.register(
         GroupId.of(group),

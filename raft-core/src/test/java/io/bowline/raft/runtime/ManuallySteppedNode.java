@@ -20,6 +20,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.apply.CountingApplier;
+import io.bowline.raft.runtime.apply.SyncLimiter;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
@@ -128,7 +129,9 @@ public final class ManuallySteppedNode {
             5_000,
             true,
             true,
-            0);
+            0,
+            false,
+            1);
     GuardedEnvironment guarded =
         new GuardedEnvironment(environment, StorageFixture.GROUP, StorageFixture.NODE);
     this.setup =
@@ -151,6 +154,7 @@ public final class ManuallySteppedNode {
             new ReceiveBudget(1 << 20),
             new PendingRequestBudget(1 << 20),
             new HostLoad(new HashSet<>(), new AtomicLong()),
+            new SyncLimiter(environment),
             null);
     this.runtime = new NodeRuntime(setup);
   }

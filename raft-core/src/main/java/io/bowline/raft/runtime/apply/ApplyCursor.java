@@ -378,6 +378,11 @@ final class ApplyCursor implements Applier.Commands {
     }
   }
 
+  /** Whether the state machine has been given a command. */
+  boolean hasCommands() {
+    return commands > 0;
+  }
+
   /** The index of the entry that was being applied when the state machine threw. */
   long failedAt() {
     return commands == 0 ? firstIndex : entries.index();

@@ -5,6 +5,7 @@ import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotMeta;
@@ -30,6 +31,7 @@ import io.bowline.raft.runtime.request.WatchRegistry;
 import io.bowline.raft.storage.RaftStorage;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -64,6 +66,7 @@ public final class ApplyPipeline extends Actor {
    */
   private final Consumer<Boolean> onStateLost;
 
+  private final BooleanSupplier isVoter;
   private final HaltHandler node;
   private final WaitingReads reads;
   private final DatabaseSpaceMonitor space;
@@ -88,6 +91,9 @@ public final class ApplyPipeline extends Actor {
   /** The end of the last batch that failed on corruption. Confined to the apply stage. */
   private long corruptBatchEnd;
 
+  /** The last command that is too old to apply, or 0. Confined to the apply stage. */
+  private long tooOldIndex;
+
   /** Set while applying pauses, because a log file could not be opened for lack of descriptors. */
   private volatile boolean awaitsReadRetry;
 
@@ -107,6 +113,7 @@ public final class ApplyPipeline extends Actor {
       ApplyMonitor monitor,
       Runnable onApplied,
       Consumer<Boolean> onStateLost,
+      BooleanSupplier isVoter,
       HaltHandler node) {
     super(state.executor());
     this.state = state;
@@ -127,6 +134,7 @@ public final class ApplyPipeline extends Actor {
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
     this.onApplied = onApplied;
     this.onStateLost = onStateLost;
+    this.isVoter = isVoter;
     this.node = node;
     Applier.Durable database = state.database();
     this.space = new DatabaseSpaceMonitor(database, environment, this::wake);
@@ -358,6 +366,7 @@ public final class ApplyPipeline extends Actor {
             || lastApplied < target
             || reads.hasWork()
             || state.isSnapshotRequested()
+            || state.isSyncDue()
             || state.isScanRequested()
             || state.mayStartHealing());
   }
@@ -418,6 +427,7 @@ public final class ApplyPipeline extends Actor {
       long needed = Math.max(target, state.initialCompactedIndex());
       isLost =
           state.isRestoreIncomplete()
+              || lastApplied < tooOldIndex
               || (lastApplied < needed && isMissingFromLog(lastApplied + 1));
     } catch (Exception | Error e) {
       repeats = !stopped && state.isRestoreIncomplete() && state.damage().shortage(e) != null;
@@ -500,6 +510,7 @@ public final class ApplyPipeline extends Actor {
     }
     reads.answer(lastApplied < replayIndex ? -1 : lastApplied);
     state.snapshotIfDue();
+    state.syncIfDue();
     state.scanIfRequested();
   }
 
@@ -511,7 +522,8 @@ public final class ApplyPipeline extends Actor {
       if (next == null && !state.requestRestore(this::wake)) {
         throw new StorageException("the entry is in neither the log nor a snapshot");
       }
-      return next == null ? null : supportedPrefix(next);
+      EntryBatch applicable = next == null ? null : prefixWithoutOldCommands(next);
+      return applicable == null ? null : supportedPrefix(applicable);
     } catch (StorageException e) {
       if (e.retryable()) {
         retryReadLater(e);
@@ -526,6 +538,42 @@ public final class ApplyPipeline extends Actor {
               + "; see docs/operations/damaged-log.md",
           e);
       return null;
+    }
+  }
+
+  /**
+   * Returns the entries before the first command of a level that the state machine has dropped, or
+   * null if the batch starts with such a command (protocol.md rule 44).
+   */
+  private @Nullable EntryBatch prefixWithoutOldCommands(EntryBatch batch) {
+    if (!levels.isTooOld(state.settings())) {
+      return batch;
+    }
+    for (EntryBatch.Cursor entry = batch.cursor(); entry.next(); ) {
+      if (entry.type() == EntryType.MEMBERSHIP) { // it may raise the level
+        return batch.range(batch.firstIndex(), entry.index());
+      } else if (entry.type() == EntryType.COMMAND || entry.type() == EntryType.SESSION_COMMAND) {
+        if (entry.index() > batch.firstIndex()) {
+          return batch.range(batch.firstIndex(), entry.index() - 1);
+        }
+        awaitSnapshotOrHalt(entry.index());
+        return null;
+      }
+    }
+    return batch;
+  }
+
+  /** A voter halts, because voters that all waited for a snapshot would never elect a leader. */
+  private void awaitSnapshotOrHalt(long index) {
+    String reason = levels.describeTooOld(state.settings(), "the command at index " + index);
+    if (isVoter.getAsBoolean() || !state.requestRestore(this::wake)) {
+      stop();
+      node.halt(reason + levels.remedyForTooOld(), null);
+    } else if (index != tooOldIndex) {
+      tooOldIndex = index;
+      environment
+          .log(ApplyPipeline.class)
+          .warn(null, reason + ": this learner needs a snapshot from after the level was raised");
     }
   }
 
@@ -589,13 +637,14 @@ public final class ApplyPipeline extends Actor {
       return false;
     }
     monitor.onBatchApplied(batch, cursor, proposals, environment.nanoTime());
+    boolean raisesLevel = state.settings().applicationLevel() > levels.application();
     levels.update(state.settings());
     cursor.completeProposals();
     pending.onApplied(batch.last(), outcomes);
     lastApplied = batch.lastIndex();
     delayEstimator.onApplied(batch.count(), lastApplied, environment.nanoTime());
     tail.setAppliedIndex(lastApplied);
-    state.onApplied(batch);
+    state.onApplied(batch, cursor.hasCommands(), raisesLevel);
     cursor.publishMetrics(metrics);
     publishMetrics();
     if (batchListener != null) {

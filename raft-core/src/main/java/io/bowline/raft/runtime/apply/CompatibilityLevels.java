@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Written by the apply stage and readable from any thread.
  */
 public final class CompatibilityLevels {
+  private final int oldestApplicationLevel;
   private final int supportedApplicationLevel;
   private final IntSupplier neighbourLevel;
   private volatile int feature = 1;
@@ -26,10 +27,12 @@ public final class CompatibilityLevels {
 
   /** Creates the levels of a group that has its own directory. */
   public CompatibilityLevels(int supportedApplicationLevel) {
-    this(supportedApplicationLevel, () -> Integer.MAX_VALUE);
+    this(1, supportedApplicationLevel, () -> Integer.MAX_VALUE);
   }
 
-  public CompatibilityLevels(int supportedApplicationLevel, IntSupplier neighbourLevel) {
+  public CompatibilityLevels(
+      int oldestApplicationLevel, int supportedApplicationLevel, IntSupplier neighbourLevel) {
+    this.oldestApplicationLevel = oldestApplicationLevel;
     this.supportedApplicationLevel = supportedApplicationLevel;
     this.neighbourLevel = neighbourLevel;
   }
@@ -88,6 +91,28 @@ public final class CompatibilityLevels {
           + ": start a newer version; see docs/operations/upgrade.md";
     }
     return null;
+  }
+
+  /** Whether the user's code can no longer apply commands under these settings. */
+  boolean isTooOld(GroupSettings settings) {
+    return settings.applicationLevel() < oldestApplicationLevel;
+  }
+
+  /** Describes a state or a command whose settings are {@linkplain #isTooOld too old}. */
+  String describeTooOld(GroupSettings settings, String subject) {
+    return subject
+        + " is at application level "
+        + settings.applicationLevel()
+        + ", but oldestApplicationLevel="
+        + oldestApplicationLevel;
+  }
+
+  /** The end of a message that starts with {@link #describeTooOld}. */
+  String remedyForTooOld() {
+    return ": start the previous version of the application, raise the group to level "
+        + oldestApplicationLevel
+        + " if it is lower, and let this node run for a minute. If the other members already run"
+        + " this version, you can replace this replica instead";
   }
 
   /** Throws if the membership entry requires newer software than this node runs. */

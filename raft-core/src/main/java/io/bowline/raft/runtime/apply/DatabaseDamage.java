@@ -5,6 +5,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.List;
 import java.util.function.Supplier;
@@ -75,6 +76,27 @@ public final class DatabaseDamage {
   @Nullable StorageException shortage(Throwable thrown) {
     StorageException error = storageError(thrown);
     return error != null && error.retryable() ? error : null;
+  }
+
+  /**
+   * Returns the shortage that failed a sync without losing writes, or null. Only {@link
+   * StorageException#full} has no cause. An I/O error could be a failed fsync.
+   */
+  @Nullable StorageException syncShortage(Throwable thrown) {
+    StorageException error = shortage(thrown);
+    return error != null && error.getCause() == null ? error : null;
+  }
+
+  /**
+   * Heals or halts, because a later sync could succeed without the lost writes (durability.md rule
+   * D-e). Returns a description of the failure.
+   */
+  String onSyncFailed(Throwable thrown, HaltHandler halt) {
+    String reason = "the state machine failed to sync its database: " + thrown;
+    if (!tryHeal(thrown)) {
+      halt.halt(reason + ApplyFailureMessages.databaseRemedy(this, thrown), thrown);
+    }
+    return reason;
   }
 
   boolean isCorruption(Throwable thrown) {

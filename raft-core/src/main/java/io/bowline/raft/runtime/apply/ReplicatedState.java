@@ -8,7 +8,9 @@ import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotOutcome.NotTaken;
@@ -25,9 +27,11 @@ import io.bowline.raft.runtime.observe.SnapshotProgress;
 import io.bowline.raft.runtime.request.CompletionBatch;
 import io.bowline.raft.runtime.request.Proposal;
 import io.bowline.raft.runtime.session.SessionTable;
+import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.InputStream;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -67,7 +71,7 @@ public final class ReplicatedState {
   private final @Nullable DurableStateRecords stored;
   private final ReplyHashes replyHashes = new ReplyHashes();
   private final StateHasher stateHasher;
-  private final Applier.@Nullable Syncable syncable;
+  private final @Nullable DatabaseSyncer syncer;
   private final Applier.@Nullable Durable durable;
   private final DatabaseDamage damage;
 
@@ -104,6 +108,7 @@ public final class ReplicatedState {
       Membership initial,
       CompatibilityLevels levels,
       SnapshotThrottle throttle,
+      SyncLimiter syncLimiter,
       SnapshotProgress progress,
       DatabaseDamage damage,
       NodeMetrics metrics,
@@ -116,7 +121,9 @@ public final class ReplicatedState {
     this.sessionCount = sessionCount;
     this.stateHasher = new StateHasher(applier, environment, throttle, damage);
     this.damage = damage;
-    this.syncable = applier.syncable();
+    Applier.Syncable syncable = applier.syncable();
+    this.syncer =
+        syncable == null ? null : new DatabaseSyncer(syncable, syncLimiter, environment, damage);
     this.durable = applier.durable();
     this.stored = durable == null ? null : loadRecords(durable, storage, initial, damage);
     this.sessions = stored == null ? new SessionTable(initial.settings()) : stored.sessions();
@@ -137,7 +144,7 @@ public final class ReplicatedState {
           new SnapshotCreator(
               files,
               source,
-              syncable,
+              syncer,
               storage,
               levels,
               environment,
@@ -246,12 +253,20 @@ public final class ReplicatedState {
   }
 
   /** Records that the batch has been fully applied. */
-  void onApplied(EntryBatch batch) {
+  void onApplied(EntryBatch batch, boolean hasCommands, boolean raisesLevel) {
     setTime(batch.lastTime());
     replyHashes.onBatchApplied();
     stateHasher.onApplied(batch.lastIndex());
     if (snapshotCreator != null) {
       snapshotCreator.onApplied(batch);
+    }
+    if (syncer != null && hasCommands) { // other entries would make an idle group sync for ever
+      syncer.onCommandsApplied();
+    }
+    if (raisesLevel && syncer != null) {
+      syncer.onLevelRaised();
+    } else if (raisesLevel && snapshotCreator != null) {
+      snapshotCreator.onLevelRaised();
     }
   }
 
@@ -308,6 +323,9 @@ public final class ReplicatedState {
             || restoreIncomplete)) {
       prerequisite = Prerequisite.RESTORE;
     }
+    if (syncer != null) {
+      syncer.start(wake, halt);
+    }
     if (snapshotCreator != null) {
       snapshotCreator.start(bootstrap, wake, halt, /* isFirstState= */ persistedPrefix == null);
     }
@@ -341,10 +359,34 @@ public final class ReplicatedState {
     Founding bootstrap = storage.identity().founding();
     if (latest != null) {
       levels.requireSupported(latest.membership());
+      requireRecentLevel(latest, storage);
     } else if (bootstrap.isComplete() && bootstrap.record() != null) {
       levels.requireSupported(new MembershipAt(EntryId.ZERO, bootstrap.record()));
     }
     return latest;
+  }
+
+  /**
+   * Stops a rollout of code that has dropped the stored state's level at its first host. A learner
+   * may start, because it will ask for a snapshot (protocol.md rule 44).
+   */
+  private void requireRecentLevel(SnapshotMeta stored, RaftStorage storage)
+      throws StorageException {
+    GroupSettings settings = stored.membership().membership().settings();
+    List<MembershipAt> logged = storage.log().memberships();
+    MembershipAt newest = logged.isEmpty() ? stored.membership() : logged.get(logged.size() - 1);
+    if (levels.isTooOld(settings) && isVoter(newest.membership(), storage)) {
+      throw new StorageException(
+          levels.describeTooOld(settings, "the state stored at index " + stored.last().index())
+              + levels.remedyForTooOld());
+    }
+  }
+
+  /** Whether the replica in this storage votes. A predecessor with its node ID does not count. */
+  public static boolean isVoter(Membership membership, RaftStorage storage) {
+    Identity identity = storage.identity();
+    Member self = membership.member(new Peer(identity.node(), identity.incarnation()));
+    return self != null && self.role().votes();
   }
 
   /** The settings of the last applied membership. */
@@ -456,11 +498,11 @@ public final class ReplicatedState {
     sessionCount.accept(sessions.size());
     if (stored != null) {
       try {
-        if (syncable == null) {
+        if (syncer == null) {
           stored.markIncomplete();
           stored.onRestored(restored.meta(), sessions);
         } else {
-          syncable.beginSync().call();
+          syncer.syncRestored();
           stored.storeRestored(restored.meta(), sessions);
         }
       } finally {
@@ -602,6 +644,18 @@ public final class ReplicatedState {
     }
   }
 
+  /** Thread-safe. */
+  boolean isSyncDue() {
+    return syncer != null && syncer.isDue();
+  }
+
+  /** Starts a periodic sync of the database if one is due. Called between batches. */
+  void syncIfDue() {
+    if (syncer != null) {
+      syncer.syncIfDue();
+    }
+  }
+
   /** The bytes of entries between the snapshot at this index and the one that compacts the log. */
   public long logBytesAfter(long index) {
     return snapshotCreator == null ? 0 : snapshotCreator.logBytesAfter(index);
@@ -611,23 +665,28 @@ public final class ReplicatedState {
   void stop() {
     stopped = true;
     stateHasher.stop();
+    if (syncer != null) {
+      syncer.stop();
+    }
     if (snapshotCreator != null) {
       snapshotCreator.stop();
     }
   }
 
-  /** Whether no view of the state is open. Thread-safe. */
+  /** Whether no view of the state is open, and no sync is pending. Thread-safe. */
   boolean isIdle() {
     DatabaseScan latest = scan;
     return (snapshotCreator == null || snapshotCreator.isIdle())
+        && (syncer == null || syncer.isIdle())
         && stateHasher.isIdle()
         && (latest == null || !latest.hasOpenView());
   }
 
-  /** Abandons any snapshot write, state hash or scan, and runs the action once the views close. */
+  /** Abandons any snapshot write, sync, state hash or scan, and runs the action once all end. */
   public void afterSnapshotWrite(Runnable then) {
     DatabaseScan latest = scan;
-    Runnable action = latest == null ? then : () -> latest.abandon(then);
+    Runnable afterSync = latest == null ? then : () -> latest.abandon(then);
+    Runnable action = syncer == null ? afterSync : () -> syncer.abandon(afterSync);
     if (snapshotCreator == null) {
       stateHasher.abandon(action);
     } else {

@@ -1,11 +1,13 @@
 package io.bowline.raft.runtime.apply;
 
 import static io.bowline.raft.runtime.apply.SnapshotPolicy.METADATA_FEATURE_LEVEL;
+import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
@@ -69,6 +71,7 @@ final class SnapshotCreator {
   private final SnapshotPublisher publisher;
   private final DatabaseDamage damage;
   private final RuntimeConfig config;
+  private final RaiseSnapshotTimer raiseTimer;
   private final Queue<Request> requests = new LinkedBlockingQueue<>(MAX_REQUESTS);
   private volatile Runnable wake = () -> {};
 
@@ -115,6 +118,15 @@ final class SnapshotCreator {
     this.publisher = publisher;
     this.damage = damage;
     this.config = config;
+    this.raiseTimer =
+        new RaiseSnapshotTimer(
+            files,
+            environment,
+            config.snapshotBytesPerSecond(),
+            receiver -> {
+              request(SnapshotPurpose.COMPACTION, receiver);
+              wake.run();
+            });
     this.policy =
         new SnapshotPolicy(
             config.snapshotLogBytes(), random, files.newestBytes(), environment.nanoTime());
@@ -185,6 +197,14 @@ final class SnapshotCreator {
       membership = newest;
       onMembershipApplied(newest.membership());
     }
+  }
+
+  /** Schedules a snapshot, because the last batch has raised the application level. */
+  void onLevelRaised() {
+    MembershipAt raise = requireNonNull(membership);
+    List<Member> members = raise.membership().members();
+    int rank = members.stream().map(Member::id).toList().indexOf(storage.identity().node());
+    raiseTimer.onLevelRaised(raise.id().index(), rank < 0 ? members.size() : rank);
   }
 
   /** Chooses between metadata and full snapshots. */
@@ -477,6 +497,7 @@ final class SnapshotCreator {
       stopped = true;
       restartExpiry();
     }
+    raiseTimer.stop();
     completeRequests(new NotTaken(Reason.CLOSED, "the node is closed or has halted"));
   }
 }

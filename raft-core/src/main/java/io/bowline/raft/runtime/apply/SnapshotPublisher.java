@@ -122,16 +122,8 @@ final class SnapshotPublisher {
     }
   }
 
-  /**
-   * Heals or halts, because a later sync could succeed without the lost writes (durability.md rule
-   * D-e).
-   */
   NotTaken onSyncFailure(Throwable e) {
-    String reason = "the state machine failed to sync its database: " + e;
-    if (!damage.tryHeal(e)) {
-      halt.halt(reason + ApplyFailureMessages.databaseRemedy(damage, e), e);
-    }
-    return new NotTaken(Reason.FAILED, reason);
+    return new NotTaken(Reason.FAILED, damage.onSyncFailed(e, halt));
   }
 
   /** Reports a failed capture or write, which leaves the state and the log unchanged. */
@@ -263,9 +255,8 @@ final class SnapshotPublisher {
         try {
           task.call();
         } catch (Exception | Error e) {
-          // Only StorageException.full has no cause. An I/O error could be a failed fsync.
-          StorageException shortage = damage.shortage(e);
-          if (shortage != null && shortage.getCause() == null) {
+          StorageException shortage = damage.syncShortage(e);
+          if (shortage != null) {
             throw shortage;
           }
           throw new SyncFailure(e);
@@ -289,7 +280,7 @@ final class SnapshotPublisher {
         throws Exception {
       requireWanted();
       // A damaged replica needs its log until it has healed (durability.md rule P8).
-      if (plan.kind() == Kind.COPY && !damage.isDamaged()) {
+      if (plan.kind() == Kind.COPY && !damage.isDamaged() && !mayPeerFallBackOnLog()) {
         // The synced database already allows the compaction, and the copy may take an hour.
         files.publishMetadata(meta, false);
         compact.accept(plan.compactTo(), plan.mayRetainLog());
@@ -308,6 +299,15 @@ final class SnapshotPublisher {
         writer.publish(plan.needsReadBack());
         return writer.bytes();
       }
+    }
+
+    /**
+     * Whether a new learner could still catch up from the log or an older snapshot if this copy
+     * fails. A compaction would rule that out (protocol.md rule 43).
+     */
+    private boolean mayPeerFallBackOnLog() {
+      return plan.purposes().contains(SnapshotPurpose.PEER)
+          && (files.retainedFrom() == 0 || !files.keptFull().isEmpty());
     }
 
     private void writeState(Applier.Captured state, AbandonableStream out) throws Exception {

@@ -6,7 +6,7 @@ public enum SnapshotPurpose {
   OPERATOR,
   /** A peer needs the whole state. Such requests repeat, so they are refused after a failure. */
   PEER,
-  /** The log must be compacted, or a corrupt file replaced. */
+  /** The log must be compacted, a corrupt file replaced, or a restart must skip old commands. */
   COMPACTION,
   /** The full snapshots are no longer needed, and must be replaced by a metadata snapshot. */
   EXPIRY;

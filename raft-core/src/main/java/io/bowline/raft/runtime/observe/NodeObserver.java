@@ -328,7 +328,7 @@ public final class NodeObserver {
   /** Called by the apply stage when only a leader's snapshot can restore the state machine. */
   public void onStateLost() {
     warn(
-        "the log is compacted and no local snapshot is intact; waiting for a snapshot "
+        "the log cannot rebuild the state, and no local snapshot can either; waiting for a snapshot "
             + "from the leader");
   }
 
@@ -344,6 +344,15 @@ public final class NodeObserver {
     warn(text);
     metrics.countFollowerLosses(1);
     feed.publish(RaftEvent.Kind.DISK, text);
+  }
+
+  /** Warns that a new replica will apply old commands with the current code. */
+  public void onFloorDropped(Effect.FloorDropped dropped) {
+    warn(
+        "a fresh snapshot cannot be written or sent to "
+            + dropped.peer().id()
+            + ", so it will replay older commands. Once it has caught up, run bowline doctor"
+            + " --compare-state");
   }
 
   /** Warns that a link may be too slow for the largest commands. */

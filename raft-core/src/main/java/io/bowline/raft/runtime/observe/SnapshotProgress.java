@@ -149,6 +149,11 @@ public final class SnapshotProgress {
     return begun;
   }
 
+  /** Whether a snapshot is being written. */
+  public boolean isTaking() {
+    return operations.stream().anyMatch(operation -> operation.kind == Kind.TAKING);
+  }
+
   private synchronized void scheduleLog() {
     if (!logScheduled && !stopped && !operations.isEmpty()) {
       logScheduled = true;

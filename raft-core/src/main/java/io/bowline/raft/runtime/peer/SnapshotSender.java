@@ -74,6 +74,9 @@ final class SnapshotSender {
 
   private long lastSnapshotRequestNanos;
 
+  /** The highest floor for which a snapshot was requested without delay. */
+  private long requestedFloor;
+
   /**
    * Creates the sender. It calls {@code requestSnapshot} to have a new snapshot taken
    * asynchronously when no existing one can be sent.
@@ -110,7 +113,12 @@ final class SnapshotSender {
     if (reader == null) {
       // The core tries once even for a peer that is down, and again only after the peer answers.
       boolean hasAnswered = unservedAt.put(request.to(), environment.nanoTime()) != null;
-      if (hasAnswered || !hasMetadataSnapshot()) {
+      if (request.floor() > requestedFloor && !progress.isTaking()) {
+        // A new learner need not wait because another one has just had its snapshot.
+        requestedFloor = request.floor();
+        lastSnapshotRequestNanos = environment.nanoTime();
+        requestSnapshot.run();
+      } else if (hasAnswered || !hasMetadataSnapshot()) {
         requestNewSnapshot();
       }
       return null;

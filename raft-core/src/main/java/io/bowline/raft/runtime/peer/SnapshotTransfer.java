@@ -38,6 +38,9 @@ public final class SnapshotTransfer {
   /** Bounds the number of small chunks. The mailbox's limits bound the queued bytes. */
   private static final int MAX_QUEUED_CHUNKS = 1_024;
 
+  /** How often reading or writing may fail or stall before a new learner's floor is given up. */
+  private static final int MAX_FLOOR_ATTEMPTS = 3;
+
   private record QueuedChunk(Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {}
 
   private final @Nullable SnapshotFiles files;
@@ -128,6 +131,9 @@ public final class SnapshotTransfer {
                 environment.schedule(
                     environment.nanoTime() + pause, () -> raftStage.accept(result));
           }
+          if (chunk == null && request.floor() > 0 && keepsFailingToProvide()) {
+            raftStage.accept(new ReplicationIoResult.CoreInput(new Input.PeerSnapshotFailed()));
+          }
         };
     scheduleCleanup();
     try {
@@ -136,6 +142,14 @@ public final class SnapshotTransfer {
       guard.reportFailure("the background executor rejected a snapshot read; will retry", e);
       raftStage.accept(new ReplicationIoResult.ChunkRead(request, null));
     }
+  }
+
+  /** The core cannot tell an unreadable snapshot or a hung writer from a long write. */
+  private boolean keepsFailingToProvide() {
+    return guard.failures().current().stream()
+        .filter(failure -> failure.attempts() >= MAX_FLOOR_ATTEMPTS)
+        .map(FailureTracker.Failure::work)
+        .anyMatch(work -> work == Work.SNAPSHOT_SEND || work == Work.SNAPSHOT_PROGRESS);
   }
 
   private Message.@Nullable SnapshotChunk read(Effect.SendSnapshot request) {

@@ -63,6 +63,7 @@ class RestoreDuringSnapshotTest {
             first,
             levels,
             new SnapshotThrottle(setup.environment(), 1 << 30, () -> true),
+            setup.syncLimiter(),
             node.runtime.snapshots(),
             node.runtime.damage(),
             setup.metrics(),
@@ -82,6 +83,7 @@ class RestoreDuringSnapshotTest {
             new ApplyMonitor(setup.metrics(), setup.environment(), false),
             () -> {},
             lost -> calls.add("lost"),
+            () -> true,
             (reason, cause) -> calls.add(reason));
     started.start(first);
     return started;

@@ -81,7 +81,7 @@ class SnapshotChunkTransferTest {
 
   private static Effect.SendSnapshot request(long index, long offset) {
     return new Effect.SendSnapshot(
-        StorageFixture.OTHER, 3, 1, Snapshots.meta(index).id(), offset, index, false);
+        StorageFixture.OTHER, 3, 1, Snapshots.meta(index).id(), offset, index, false, 0);
   }
 
   private Message.SnapshotChunk readChunk(long index, long offset) {

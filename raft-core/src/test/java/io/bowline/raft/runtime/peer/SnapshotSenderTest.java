@@ -58,7 +58,7 @@ class SnapshotSenderTest {
 
   private Message.@Nullable SnapshotChunk requestChunk(
       @Nullable SnapshotId id, long offset, long atLeast) throws IOException {
-    return sender.nextChunk(new Effect.SendSnapshot(PEER, 3, 1, id, offset, atLeast, false));
+    return sender.nextChunk(new Effect.SendSnapshot(PEER, 3, 1, id, offset, atLeast, false, 0));
   }
 
   private Message.SnapshotChunk requireChunk(@Nullable SnapshotId id, long offset, long atLeast)
@@ -104,7 +104,7 @@ class SnapshotSenderTest {
 
     Message.SnapshotChunk probe =
         Objects.requireNonNull(
-            sender.nextChunk(new Effect.SendSnapshot(PEER, 3, 1, id, 4096, 1, true)));
+            sender.nextChunk(new Effect.SendSnapshot(PEER, 3, 1, id, 4096, 1, true, 0)));
 
     assertThat(probe.offset()).isEqualTo(4096);
     assertThat(probe.bytes().length()).isZero();

@@ -9,6 +9,7 @@ import io.bowline.raft.testkit.checks.messages.SendWindowChecks;
 import io.bowline.raft.testkit.checks.messages.SentBufferChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
+import io.bowline.raft.testkit.checks.safety.SnapshotFloorChecks;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Simulation;
 
@@ -29,6 +30,9 @@ final class MessageCheckInstaller {
     network.observe(
         new MessageRateChecks(simulation, bounds)
             .withAlignedHeartbeats(cluster.hosts().quiesces()));
+    network.observe(
+        new SnapshotFloorChecks(
+            simulation, protocol, bounds.length, cluster.service()::hasSyncableState));
     network.observe(stepDownChecks);
     ReadChecks reads = new ReadChecks(simulation, protocol, stepDownChecks, bounds.length);
     network.observe(reads);

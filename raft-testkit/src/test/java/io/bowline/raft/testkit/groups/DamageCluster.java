@@ -303,6 +303,17 @@ final class DamageCluster {
       }
     }
 
+    /** Starts a process on an empty disk, with a replica that waits to be added to the group. */
+    void join(GroupId group) {
+      boot();
+      if (layout == Layout.HOST_DIRECTORY) {
+        attempt(
+            () ->
+                hostDirectory = host().directory(directory(group), storageOptions, this::describe));
+      }
+      attempt(() -> builder(group).join());
+    }
+
     GroupBuilder<String, Long> builder(GroupId group) {
       return layout == Layout.HOST_DIRECTORY
           ? describe(host(), group).storage(hostDirectory().place(group))

@@ -241,12 +241,17 @@ public final class SimulatedDatabase<C, R>
   public boolean powerCut(Prng random) {
     int lost = random.nextBoolean() ? unsynced.size() : random.nextInt(unsynced.size() + 1);
     persistUpTo(lastTransaction - lost);
+    loseUnsynced();
+    return lost > 0;
+  }
+
+  /** Loses all unsynced transactions. */
+  public void loseUnsynced() {
     unsynced.clear();
     if (unsyncedRestore != 0) {
       durableState = null;
       unsyncedRestore = 0;
     }
-    return lost > 0;
   }
 
   @Override

@@ -46,6 +46,10 @@ public enum SnapshotCoverage implements Mark {
   STATE_LOST(FaultArea.DISK),
   /** A node had a metadata snapshot. */
   METADATA_SNAPSHOT(),
+  /** A leader with a database sent a new learner a fresh snapshot. */
+  FRESH_SNAPSHOT_SENT(FaultArea.OPERATOR),
+  /** A database was synced without a snapshot or a restore. */
+  PERIODIC_SYNC(),
   /** A power failure lost transactions that a database had not synced. */
   TRANSACTIONS_LOST(FaultArea.NODE),
   /** Two replicas hashed their states at the same index. */

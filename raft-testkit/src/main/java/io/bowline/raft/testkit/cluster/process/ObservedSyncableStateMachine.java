@@ -4,9 +4,13 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.SyncableState;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
+import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -22,6 +26,8 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
 
   private static final int POSITION_INDEX_AT = 2;
 
+  private final Simulation simulation;
+  private final int slot;
   private final SyncableState state;
   private final ForeignCode userCode;
   private final LongConsumer onDurable;
@@ -29,6 +35,14 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
 
   /** The index in the latest position record; 0 while that marks the state as invalid. */
   private long position;
+
+  /** Numbers the sync tasks and the restores, which must take effect in this order. */
+  private long lastBegun;
+
+  private long lastRun;
+
+  /** The latest task that belongs to a snapshot, for which the node also estimates the size. */
+  private long snapshotTask;
 
   ObservedSyncableStateMachine(
       Marks marks,
@@ -40,6 +54,8 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
       ForeignCode userCode,
       LongConsumer onDurable) {
     super(marks, firstApplied, service, slot, replica, state, userCode);
+    this.simulation = service.simulation();
+    this.slot = slot;
     this.state = state;
     this.userCode = userCode;
     this.onDurable = onDurable;
@@ -90,11 +106,24 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
   }
 
   @Override
+  public void restore(InputStream from) throws Exception {
+    lastRun = ++lastBegun;
+    super.restore(from);
+  }
+
+  @Override
   public Callable<Void> beginSync() throws Exception {
     Callable<Void> task = state.beginSync();
     long index = position;
+    long number = ++lastBegun;
     return () -> {
+      if (number <= lastRun) {
+        throw simulation.failure(
+            "SYNCS_IN_ORDER", Names.id(slot) + " ran a sync task after a later one or a restore");
+      }
+      lastRun = number;
       task.call();
+      simulation.marks().hitIf(number > snapshotTask && index > 0, SnapshotCoverage.PERIODIC_SYNC);
       onDurable.accept(index);
       return null;
     };
@@ -102,6 +131,7 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
 
   @Override
   public long estimatedSnapshotBytes() {
+    snapshotTask = lastBegun;
     return state.estimatedSnapshotBytes();
   }
 }

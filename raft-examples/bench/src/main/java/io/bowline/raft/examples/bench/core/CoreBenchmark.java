@@ -86,7 +86,9 @@ public class CoreBenchmark {
             10_000,
             true,
             true,
-            0);
+            0,
+            false,
+            1);
     return new RaftCore(config, Ballot.NONE, LogShape.EMPTY, members, () -> 0);
   }
 
