@@ -119,6 +119,10 @@ class AdminTest {
     assertThatThrownBy(() -> adminAs("client/shop").status(leader, "", TIMEOUT))
         .hasMessageContaining("/admin/NAME");
     assertThat(adminAs("admin/intern").status(leader, "", TIMEOUT).getGroupsList()).isEmpty();
+    assertThat(adminAs("admin/intern").status(leader, "", TIMEOUT).getInventory().getHidesGroups())
+        .isTrue();
+    assertThat(adminAs("admin/ann").status(leader, "", TIMEOUT).getInventory().getHidesGroups())
+        .isFalse();
     assertThat(outcome(adminAs("admin/intern"), request().setSnapshot(true)).getReason())
         .isEqualTo("NOT_ALLOWED");
     assertThat(outcome(adminAs("node/n9"), request().setTransfer("")).getReason())
