@@ -90,10 +90,6 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
         new GroupCondition(survey, reports)
             .reportOf(id)
             .map(seen -> seen.group().getFounding())
-            .or(
-                () ->
-                    GroupCondition.closedReplica(survey, id, remote.group)
-                        .map(ClosedReplicaView::getBootstrapId))
             .orElse("");
     String bootstrapId = confirmed;
     if (bootstrapId == null && !reports.isEmpty()) {
@@ -101,6 +97,10 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
       bootstrapId = group.servesWithout(id) ? group.best().getFounding() : null;
     }
     if (bootstrapId == null || (!own.isEmpty() && !own.equals(bootstrapId))) {
+      String stored =
+          GroupCondition.closedReplica(survey, id, remote.group)
+              .map(ClosedReplicaView::getBootstrapId)
+              .orElse(own);
       return AdminRequestRunner.refused(
           "MAY_BE_NEEDED",
           (confirmed == null
@@ -110,7 +110,7 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
                       + " other voters to --nodes"
                   : "the replica does not have bootstrap ID " + confirmed)
               + ". To destroy it anyway, give --confirm "
-              + (own.isEmpty() ? "with its bootstrap ID" : own));
+              + (stored.isEmpty() ? "with its bootstrap ID" : stored));
     }
     return send(target.get(), AdminRequest.newBuilder().setDestroy(bootstrapId), "");
   }
