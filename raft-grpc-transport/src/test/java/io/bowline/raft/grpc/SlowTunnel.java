@@ -5,7 +5,9 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Arrays;
+import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -51,16 +53,20 @@ final class SlowTunnel implements AutoCloseable {
 
   private boolean forward(Socket from, Socket to) throws IOException {
     ScheduledExecutorService link = Executors.newSingleThreadScheduledExecutor();
+    // Timers may fire out of order, so each delivers the oldest bytes.
+    Queue<byte[]> queued = new ConcurrentLinkedQueue<>();
     byte[] buffer = new byte[8 << 10];
     long dueNanos = System.nanoTime();
     try (from) {
       for (int count; (count = from.getInputStream().read(buffer)) > 0; ) {
-        byte[] bytes = Arrays.copyOf(buffer, count);
+        queued.add(Arrays.copyOf(buffer, count));
         acceptedBytes.addAndGet(count);
         dueNanos = Math.max(dueNanos, System.nanoTime()) + count * 1_000_000_000L / bytesPerSecond;
         Future<?> unused =
             link.schedule(
-                () -> deliver(bytes, to), dueNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+                () -> deliver(queued.remove(), to),
+                dueNanos - System.nanoTime(),
+                TimeUnit.NANOSECONDS);
       }
       return true;
     } finally {
