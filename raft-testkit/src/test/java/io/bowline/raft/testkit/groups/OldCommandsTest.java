@@ -45,6 +45,7 @@ class OldCommandsTest {
   private DamageCluster cluster;
   private SnapshotConfig snapshots = SnapshotConfig.defaults();
   private boolean hasDatabase = true;
+  private int hosts = 3;
   private int level = 1;
   private int oldestLevel = 1;
   private boolean failsSnapshots;
@@ -91,9 +92,9 @@ class OldCommandsTest {
     }
   }
 
-  /** Starts three voters at application level 1, and commits a command in each group. */
+  /** Starts the voters at application level 1, and commits a command in each group. */
   private void start(Layout layout, int featureLevel, int groups) {
-    cluster = new DamageCluster(1, layout, 3, groups);
+    cluster = new DamageCluster(1, layout, hosts, groups);
     cluster.initialMembers = members -> members.withFeatureLevel(featureLevel);
     cluster.diskWrapper =
         disk ->
@@ -193,6 +194,7 @@ class OldCommandsTest {
   @ParameterizedTest
   @CsvSource({"GROUP_DIRECTORY, 2, 0", "GROUP_DIRECTORY, 2, 2", "HOST_DIRECTORY, 3, 0"})
   void newReplicaOfADatabaseAppliesNoOldCommand(Layout layout, int featureLevel, int taken) {
+    hosts = 4; // the other three keep using metadata snapshots
     start(layout, featureLevel, 1);
     for (int i = 0; i < taken; i++) {
       takeLeaderSnapshot();
@@ -214,6 +216,7 @@ class OldCommandsTest {
   @ParameterizedTest
   @CsvSource({"2, 0", "3, 0", "3, 1"})
   void leaderThatCannotWriteASnapshotSendsItsLog(int featureLevel, int taken) {
+    hosts = 4; // the other three keep using metadata snapshots
     start(Layout.GROUP_DIRECTORY, featureLevel, 1);
     for (int i = 0; i < 6; i++) {
       cluster.write(GROUP, "x".repeat(15_000));
