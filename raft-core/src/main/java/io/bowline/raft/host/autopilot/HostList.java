@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -92,13 +93,17 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
     // Zones stay as written, because hosts of all releases must compute the same placement.
     hosts.values().stream()
         .map(Host::zone)
-        .filter(other -> !other.equals(zone) && unquote(other).equalsIgnoreCase(unquote(zone)))
+        .filter(other -> !other.equals(zone) && looseForm(other).equals(looseForm(zone)))
         .findFirst()
         .ifPresent(
             other ->
                 warnings.accept(
                     "'" + zone + "' and '" + other + "' are different zones: spell them alike"));
     hosts.put(id, new Host(address, zone));
+  }
+
+  private static String looseForm(String zone) {
+    return unquote(zone).toLowerCase(Locale.ROOT);
   }
 
   private static String parseAddress(
