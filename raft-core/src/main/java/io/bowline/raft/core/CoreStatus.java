@@ -70,7 +70,12 @@ public record CoreStatus(
       long inflightBytes,
       @Nullable Condition condition,
       @Nullable Incarnation unexpectedIncarnation,
-      @Nullable ServingProblem problem) {}
+      @Nullable ServingProblem problem) {
+    /** Whether the leader is sending this follower a snapshot. */
+    public boolean isReceivingSnapshot() {
+      return state.equals(FollowerProgress.State.SNAPSHOT.toString());
+    }
+  }
 
   /**
    * A follower's latest report on its own health.

@@ -67,7 +67,7 @@ final class LogCompactor {
     timer.resetIfDue();
     for (CoreStatus.Replication peer : status.peers()) {
       // A new leader has a match index of 0 for an absent member, and so retains its whole log.
-      if (peer.matchIndex() < index && !peer.state().equals("snapshot")) {
+      if (peer.matchIndex() < index && !peer.isReceivingSnapshot()) {
         long lacking = node.logBytesFrom(peer.matchIndex() + 1); // 0 if the storage cannot tell
         long extra = Math.max(1, lacking - node.logBytesFrom(allowed.index() + 1));
         if (lacking > 0 && extra <= limit) {
