@@ -44,7 +44,7 @@ public interface CommittedBatch<C, R> {
    * Returns the group's application level (the version of the application's behavior that is
    * enabled) at the current command. It is the same on every replica and never decreases along the
    * log, but it can rise within a batch. Once {@link #next} has returned false, it is the level
-   * after the batch. See docs/guide/state-machine.md.
+   * after the batch. See docs/guide/releases.md.
    *
    * @return from 1 to {@link GroupBuilder#applicationLevel}; the default implementation, meant for
    *     tests, returns 1

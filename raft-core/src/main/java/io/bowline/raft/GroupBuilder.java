@@ -206,7 +206,7 @@ public final class GroupBuilder<C, R> {
   /**
    * Declares the highest application level (version of commands and behavior) that the codecs and
    * state machine support. They must also support every lower level, down to {@link
-   * #oldestApplicationLevel}. See docs/guide/state-machine.md.
+   * #oldestApplicationLevel}. See docs/guide/releases.md.
    *
    * @param level at least 1; by default 1. It is raised to the highest level of a typed command
    * @return this builder
