@@ -2,6 +2,7 @@ package com.example.visits;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import java.util.List;
 
@@ -10,6 +11,7 @@ final class Client {
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
         var client =
             RaftClient.builder()
+                .cluster(ClusterId.of("tutorial"))
                 .group(GroupId.of("visits"))
                 .addresses(List.of("127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"))
                 .transport(transport)
