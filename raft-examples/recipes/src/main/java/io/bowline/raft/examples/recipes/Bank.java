@@ -20,7 +20,7 @@ final class Bank {
 
   static final Table<Long, Long> CENTS = Table.of("cents", KeyCodec.int64(), Codec.int64());
   static final CommandType<Deposit, Long> DEPOSIT =
-      CommandType.of("deposit", JacksonCodec.of(Deposit.class), Codec.int64());
+      CommandType.of("deposit", JacksonCodec.stable(Deposit.class), Codec.int64());
   static final CommandType<Long, Long> CLOSE =
       CommandType.of("close", Codec.int64(), Codec.int64());
   static final RocksService BANK =
