@@ -160,8 +160,7 @@ final class NodeLoop extends Actor {
       long applicable = core.finishIteration(now, applyBatcher.finishIteration(now));
       reads.releaseUpTo(applicable);
       if (lifecycle.removedAt().isPresent()) {
-        // Not only once, because a read that was admitted before the removal may be queued after
-        // it.
+        // Runs in every iteration, because a read admitted before the removal may arrive later.
         reads.onRemoved(Objects.requireNonNull(lifecycle.refusal()));
       }
       health.check(now, core);

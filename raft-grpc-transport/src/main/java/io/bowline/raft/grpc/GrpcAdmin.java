@@ -120,7 +120,9 @@ public final class GrpcAdmin implements AutoCloseable {
             readFinalReply(
                 request.hasBackup() || request.hasResumeBackup()
                     ? ClientCalls.blockingServerStreamingCall(
-                        new BackupDownloadCall(channel.newCall(ASK_BIDI, options)), request)
+                        new BackupDownloadCall(
+                            channel.newCall(ASK_BIDI, options), System::nanoTime),
+                        request)
                     : ClientCalls.blockingServerStreamingCall(channel, ASK, options, request),
                 receiver));
   }
