@@ -128,7 +128,7 @@ class ServiceUpgradeSimTest {
 
     Command generate(RandomGenerator random) {
       String supplier = random.nextInt(4) == 0 ? "acme" : null;
-      return random.nextInt(8) == 0
+      return random.nextInt(3) == 0
           ? DISCARD.command(item(random))
           : deliver.command(new Delivery(item(random), random.nextLong(MAX_DELIVERY), supplier));
     }
@@ -159,13 +159,22 @@ class ServiceUpgradeSimTest {
         : newer.legacyCommands(1, Command.codec(List.of(Version1.DELIVER)));
   }
 
+  /** Returns only odd seeds, because the even ones run only the new version. */
+  private static LongStream upgradingSeeds(int count) {
+    return LongStream.iterate(1, seed -> seed + 2).limit(count);
+  }
+
   private static RunPlan plan(long seed) {
-    return RunPlan.of(seed).withUpgrade(true).withClients(2).withLength(Duration.ofSeconds(10));
+    return RunPlan.of(seed)
+        .withUpgrade(true)
+        .withNodes(seed % 10 == 9 ? 5 : 3)
+        .withClients(2)
+        .withLength(Duration.ofSeconds(10));
   }
 
   private static String firstFailure(Mistake mistake) {
-    return LongStream.of(1, 3, 5, 7, 9) // The even seeds run only the new version.
-        .mapToObj(seed -> plan(seed).withNodes(3))
+    return upgradingSeeds(5)
+        .mapToObj(ServiceUpgradeSimTest::plan)
         .map(plan -> new SimulatedRun(plan, RunObserver.NONE, release(mistake)).run().failure())
         .filter(Objects::nonNull)
         // A node may halt on a command before any other has applied it, which reports less.
@@ -203,16 +212,16 @@ class ServiceUpgradeSimTest {
 
   @Test
   void correctReleasePassesASampleOfSeeds() {
-    assertCorrectReleasePasses(6, 3);
+    assertCorrectReleasePasses(3);
   }
 
   @Test
   @Tag("long")
   void correctReleasePasses200Seeds() {
-    assertCorrectReleasePasses(200, 0);
+    assertCorrectReleasePasses(200);
   }
 
-  private static void assertCorrectReleasePasses(int seeds, int nodes) {
+  private static void assertCorrectReleasePasses(int seeds) {
     List<String> rollbacks = new ArrayList<>();
     RunObserver observer =
         new RunObserver() {
@@ -224,24 +233,23 @@ class ServiceUpgradeSimTest {
           }
         };
     List<Long> raised = new ArrayList<>();
-    for (long each = 1; each <= seeds; each++) {
-      long seed = each;
+    for (long seed : upgradingSeeds(seeds).toArray()) {
       var release =
           release(Mistake.NONE)
               .endingWith(
                   end -> {
-                    if (seed % 2 == 1
-                        && end.calls().stream().anyMatch(ServiceUpgradeSimTest::isDiscard)) {
+                    if (end.calls().stream().anyMatch(ServiceUpgradeSimTest::isDiscard)) {
                       raised.add(seed);
                     }
                   });
-      assertThat(new SimulatedRun(plan(seed).withNodes(nodes), observer, release).run().failure())
-          .isNull();
+      assertThat(new SimulatedRun(plan(seed), observer, release).run().failure()).isNull();
+      System.out.printf(
+          "up to seed %d: %d rollbacks, %d raises%n", seed, rollbacks.size(), raised.size());
     }
-    System.out.printf(
-        "%d seeds: %d rollbacks, %d raises%n", seeds, rollbacks.size(), raised.size());
-    assertThat(rollbacks).hasSizeGreaterThanOrEqualTo(seeds / 2);
-    assertThat(raised).as("upgrades that reached the new command").hasSizeGreaterThan(seeds / 8);
+    assertThat(rollbacks).hasSizeGreaterThanOrEqualTo(seeds);
+    assertThat(raised)
+        .as("upgrades that reached the new command")
+        .hasSizeGreaterThanOrEqualTo(seeds - seeds / 20);
   }
 
   private static boolean isDiscard(ClientCall<Command, Reply> call) {

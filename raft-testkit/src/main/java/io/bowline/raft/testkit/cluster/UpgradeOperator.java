@@ -3,12 +3,15 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>For the first 60% of the run, it upgrades and rolls back random nodes. It continues until
  *       it has rolled back at least once.
  *   <li>It then upgrades the remaining nodes, one at a time.
- *   <li>From 75% on, it asks to raise the application level, until that succeeds.
+ *   <li>From 75% on, it asks to raise the application level, until that succeeds. A raise needs an
+ *       answer from every member, so after a refusal it removes a member whose disk is lost.
  * </ol>
  *
  * <p>No rollback follows a request to raise the level, because the raise may commit unseen.
@@ -27,15 +31,18 @@ public final class UpgradeOperator {
   private static final long STEP_NANOS = 250_000_000L;
   private static final long MAX_PAUSE_NANOS = 2_000_000_000L;
 
-  /** A raise needs every member, so it is given up this long after the faults have ended. */
+  /** The deployment is given up this long after the faults have ended. */
   private static final long FINISH_NANOS = 30_000_000_000L;
+
+  /** Counted instead of timed, because the clients' rates differ widely between seeds. */
+  private static final int CALLS_AFTER_RAISE = 50;
 
   private final Cluster cluster;
   private final Simulation simulation;
   private final ServiceRunContext<?, ?> service;
   private final Prng random;
   private final long runNanos;
-  private @Nullable OperatorRequest raise;
+  private @Nullable OperatorRequest request;
   private boolean hasRolledBack;
   private boolean stopped;
 
@@ -58,14 +65,23 @@ public final class UpgradeOperator {
         && members.settings().applicationLevel() >= service.application().applicationLevel();
   }
 
-  /** Lets time pass until the deployment has finished. Call it after all faults have ended. */
+  /**
+   * Lets time pass until the deployment has finished, and the clients have used the new level. Call
+   * it after all faults have ended.
+   */
   public void finish() {
+    runUntil(this::isFinished);
+    stopped = true;
+    CheckedCallHistory<?, ?> history = cluster.history();
+    history.resetSuccessCount();
+    runUntil(() -> history.isEnded() || history.successCount() >= CALLS_AFTER_RAISE);
+  }
+
+  private void runUntil(BooleanSupplier condition) {
     long limit = simulation.now() + FINISH_NANOS;
-    while (!isFinished() && simulation.now() < limit) {
+    while (!condition.getAsBoolean() && simulation.now() < limit) {
       simulation.runUntil(simulation.now() + STEP_NANOS);
     }
-    stopped = true;
-    simulation.runUntil(simulation.now() + MAX_PAUSE_NANOS); // for commands of the new level
   }
 
   private void scheduleStep(long nanos) {
@@ -82,13 +98,29 @@ public final class UpgradeOperator {
         switchRandomNode();
       } else if (!outdatedNodes().isEmpty()) {
         deploy(outdatedNodes().get(0), false);
-      } else if (simulation.now() >= runNanos / 100 * 75 && (raise == null || raise.isEnded())) {
-        int level = service.application().applicationLevel();
-        List<MemberChange> change = List.of(new MemberChange.RaiseApplicationLevel(level));
-        raise = cluster.operators().submit(change, Duration.ofSeconds(2));
+      } else if (simulation.now() >= runNanos / 100 * 75
+          && (request == null || request.isEnded())) {
+        request = cluster.operators().submit(List.of(nextChange()), Duration.ofSeconds(2));
       }
     }
     scheduleStep(STEP_NANOS + (isMixing ? random.nextLong(MAX_PAUSE_NANOS) : 0));
+  }
+
+  private MemberChange nextChange() {
+    Membership members = cluster.protocol().members().committed();
+    if (members != null
+        && request != null
+        && request.outcome() instanceof MembershipOutcome.Refused refused
+        && refused.reason() == MembershipOutcome.Reason.TOO_OLD) {
+      for (Member member : members.members()) {
+        if (cluster.protocol().corruptionBudget().isLost(member)) {
+          return member.role().votes()
+              ? new MemberChange.Remove(member.id())
+              : new MemberChange.RemoveLearner(member.id());
+        }
+      }
+    }
+    return new MemberChange.RaiseApplicationLevel(service.application().applicationLevel());
   }
 
   private void switchRandomNode() {
