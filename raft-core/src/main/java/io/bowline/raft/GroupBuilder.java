@@ -428,7 +428,8 @@ public final class GroupBuilder<C, R> {
   }
 
   private RaftNode<C, R> joinOrResume() throws HostException {
-    StoragePrecheck found = inspectStorage();
+    // A member that moves to another storage by joining again may leave its old files behind.
+    StoragePrecheck found = storage == null ? inspectStorage() : inspect(storage);
     found.requireJoinable();
     StorageOpener opener = found.isEmpty() ? joining() : resuming();
     return open("join", found, opener, null, BootstrapMode.AT_ONCE);
@@ -472,8 +473,7 @@ public final class GroupBuilder<C, R> {
 
   private StoragePrecheck inspectStorage() throws HostException {
     GuardedEnvironment environment = newEnvironment();
-    StoragePrecheck found =
-        StoragePrecheck.inspect(storageProvider(environment), storageName(), group, host.node());
+    StoragePrecheck found = inspect(storageProvider(environment));
     if (home != null && found.isEmpty()) {
       for (Path other :
           List.of(home, ServiceDirectory.log(home), ServiceDirectory.database(home))) {
@@ -481,6 +481,10 @@ public final class GroupBuilder<C, R> {
       }
     }
     return found;
+  }
+
+  private StoragePrecheck inspect(StorageProvider provider) throws HostException {
+    return StoragePrecheck.inspect(provider, storageName(), group, host.node());
   }
 
   private String storageName() {

@@ -75,7 +75,7 @@ public record StoragePrecheck(
     return new HostException(
         Reason.NO_DIRECTORY,
         ("%s holds %s, but the node expects it in %s and would start empty. If a backup was restored"
-                + " into the wrong directory, move the restored files into %3$s."
+                + " into the wrong directory, restore it into %3$s instead."
                 + " Otherwise correct the configured directory, or move the old files away")
             .formatted(found, contents, expected));
   }

@@ -241,6 +241,20 @@ class TypedServiceTest {
   }
 
   @Test
+  void memberJoinsInAHostDirectoryBesideTheFilesOfItsFormerReplica() throws Exception {
+    Path home = directory.resolve("counts");
+    GroupFactory factory = (owner, id) -> owner.group(id, SERVICE).directory(home);
+    try (RaftHost host = openHost()) {
+      createReplica(host, GROUP, home.resolve("raft"));
+      var shared = host.directory(directory.resolve("shared"), StorageOptions.defaults(), factory);
+
+      host.group(GROUP, SERVICE).directory(home).storage(shared.place(GROUP)).join();
+
+      assertThat(host.groups()).containsOnlyKeys(GROUP);
+    }
+  }
+
+  @Test
   void hostDirectoryStartsNothingEmptyBesideDataInTheWrongDirectory() throws Exception {
     Path home = directory.resolve("counts");
     Path path = directory.resolve("shared");
