@@ -140,7 +140,7 @@ public final class GroupBuilder<C, R> {
    * @return this builder
    */
   public GroupBuilder<C, R> replies(Codec<R> codec) {
-    replies = codec == null ? null : codec.forStorage();
+    replies = codec == null ? null : Codec.withStorageFallback(codec);
     return this;
   }
 

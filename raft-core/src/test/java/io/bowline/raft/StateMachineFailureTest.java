@@ -158,7 +158,7 @@ class StateMachineFailureTest {
     methods(Codec.class).forEach(name -> points.add("commands." + name));
     methods(Codec.class).forEach(name -> points.add("replies." + name));
     points.add("callback");
-    // No node calls this method. A builder does, so its caller gets the exception.
+    // Its exception never reaches a node; see StorageCodecTest.
     points.removeIf(point -> point.endsWith(".forStorage"));
 
     assertThat(TABLE.keySet()).containsExactlyInAnyOrderElementsOf(points);

@@ -145,7 +145,7 @@ public final class RaftClientBuilder<C, R> {
   // The cast is safe, because only the codec being replaced depends on the reply type.
   @SuppressWarnings("unchecked")
   public <S> RaftClientBuilder<C, S> replies(Codec<S> codec) {
-    replies = codec == null ? null : codec.forStorage();
+    replies = codec == null ? null : Codec.withStorageFallback(codec);
     return (RaftClientBuilder<C, S>) this;
   }
 

@@ -23,13 +23,22 @@ public interface Codec<T> {
   /**
    * Returns the codec for bytes that the service itself encoded: table values and replies. A limit
    * that protects the group from a bad request would make such a value unreadable after it was
-   * committed, so the result should lift those limits. It must encode like this codec, and decode
-   * alike whatever this codec can decode. A codec that wraps another should forward this call.
+   * committed, so the result should lift those limits. Bowline uses it only to decode bytes that
+   * this codec has refused, and ignores it for a dynamic proxy. A codec that wraps another should
+   * return a wrapper of the other codec's variant.
    *
    * @return this codec, by default
    */
   default Codec<T> forStorage() {
     return this;
+  }
+
+  /**
+   * Returns the codec as tables and replies use it: if it throws for some bytes, its {@link
+   * #forStorage} variant decodes them. If that fails too, the first exception is thrown.
+   */
+  static <T> Codec<T> withStorageFallback(Codec<T> codec) {
+    return new StorageCodec<>(codec);
   }
 
   /** Creates a codec from two deterministic, thread-safe functions. */

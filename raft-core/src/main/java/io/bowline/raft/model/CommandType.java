@@ -64,7 +64,7 @@ public final class CommandType<Q, A> {
     return new CommandType<>(
         name,
         NameHeader.COMMAND.prefix(name, requests, problem),
-        NameHeader.COMMAND_REPLY.prefix(name, replies.forStorage(), problem),
+        NameHeader.COMMAND_REPLY.prefix(name, Codec.withStorageFallback(replies), problem),
         1);
   }
 

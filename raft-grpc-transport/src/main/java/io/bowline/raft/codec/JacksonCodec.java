@@ -230,14 +230,9 @@ public final class JacksonCodec<T> implements Codec<T> {
 
   private T decodeStored(ByteBuffer bytes) {
     try {
-      // Earlier releases use only this reader, and replicas must agree on all that it accepts.
-      return decode(bytes.duplicate());
-    } catch (UncheckedIOException refused) {
-      try {
-        return requireValue(lenientReader().readValue(new ByteBufferBackedInputStream(bytes)));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      return requireValue(lenientReader().readValue(new ByteBufferBackedInputStream(bytes)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

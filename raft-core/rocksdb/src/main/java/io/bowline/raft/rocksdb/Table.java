@@ -28,7 +28,7 @@ public final class Table<K, V> {
     this.name = name;
     this.keyPrefix = (name + '\0').getBytes(US_ASCII);
     this.keys = requireNonNull(keys, "keys");
-    this.values = requireNonNull(values, "values").forStorage();
+    this.values = Codec.withStorageFallback(requireNonNull(values, "values"));
   }
 
   /**
@@ -37,7 +37,7 @@ public final class Table<K, V> {
    * @param name 1 to 64 ASCII letters, digits, dots, dashes or underscores. It identifies the
    *     stored data, so it must be unique in the application and must never change
    * @param values must encode equal values identically on every replica, and decode the values of
-   *     earlier versions of the application. The table uses its {@link Codec#forStorage} variant
+   *     earlier versions of the application. See also {@link Codec#forStorage}
    * @throws IllegalArgumentException if the name is invalid
    */
   public static <K, V> Table<K, V> of(String name, KeyCodec<K> keys, Codec<V> values) {

@@ -105,7 +105,9 @@ public final class ServedGroup<C, R> {
         host.group(service.group(), stateMachine.withAllInterfaces())
             .applicationLevel(version.applicationLevel())
             .commands(ForeignCodec.ofCommands(commandCodec(version), userCode))
-            .replies(ForeignCodec.ofReplies(service.application().replies(), userCode))
+            .replies(
+                ForeignCodec.ofReplies(
+                    Codec.withStorageFallback(service.application().replies()), userCode))
             .config(config(machine.settings()))
             .snapshots(
                 SnapshotConfig.defaults().withEveryLogBytes(machine.settings().snapshotLogBytes()))

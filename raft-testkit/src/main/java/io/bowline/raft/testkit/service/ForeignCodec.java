@@ -28,9 +28,4 @@ public record ForeignCodec<T>(Codec<T> codec, ForeignCode foreign, Seam encodes,
     foreign.called(decodes);
     return codec.decode(bytes);
   }
-
-  @Override
-  public Codec<T> forStorage() {
-    return new ForeignCodec<>(codec.forStorage(), foreign, encodes, decodes);
-  }
 }
