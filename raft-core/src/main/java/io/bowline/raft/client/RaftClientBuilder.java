@@ -83,7 +83,8 @@ public final class RaftClientBuilder<C, R> {
    * Sets the cluster that the nodes must belong to. The client avoids a node of any other, and its
    * calls end as {@code NotCommitted} if it finds only such nodes. Without this setting or TLS, the
    * client uses the first group of its name that answers. The check adds a round trip to the
-   * client's first call.
+   * client's first call. The gRPC transport makes the check, but a custom one may ignore {@link
+   * ClientTransport.Listener#expectedCluster}.
    *
    * @param value the ID that the hosts were given
    * @return this builder
