@@ -128,6 +128,9 @@ public final class HostDirectory {
    * Opens all stored groups that are not open yet. To avoid an election storm, groups are opened
    * only as fast as they find leaders, or about 20 per second if none does.
    *
+   * <p>Under autopilot, first open all host directories of the host. After this call, autopilot
+   * replaces the replicas that no open directory stores.
+   *
    * @param progress receives the number of groups processed so far, on a host thread
    * @return the groups that failed to open; all others are running
    */

@@ -128,23 +128,28 @@ final class OwedReplicas {
   // ---- replacing lost replicas
 
   private void startAttempts() {
+    if (!mayRepair()) {
+      return;
+    }
     long now = host.now();
     debts.values().stream()
         .sorted(
-            Comparator.comparing((Debt debt) -> now - debt.namedNanos >= NAMED_NANOS)
+            Comparator.comparing((Debt debt) -> !isNamed(debt))
                 .thenComparingLong(debt -> debt.queuedNanos - now))
-        .filter(debt -> !attempts.containsKey(debt.group) && mayReplace(debt))
+        .filter(debt -> !attempts.containsKey(debt.group) && isLost(debt))
         .limit(ReplicaReplacer.MAX_CONCURRENT - attempts.size())
         .toList()
         .forEach(this::startAttempt);
   }
 
   /**
-   * An intact replica looks lost until its directory is open. Neither agreement nor a place in the
-   * list is needed, because a rollout that delivers a new list waits for this host.
+   * An intact replica looks lost until its directory is open. An application opens its root group
+   * after all its directories, so a host without that group may have more to open. Neither
+   * agreement nor a place in the list is needed, because a rollout that delivers a new list waits
+   * for this host.
    */
-  private boolean mayReplace(Debt debt) {
-    return store.isResumed() && !host.isPaused() && isLost(debt);
+  private boolean mayRepair() {
+    return store.isResumed() && !host.isPaused() && !host.roots().isEmpty();
   }
 
   private void startAttempt(Debt debt) {
@@ -174,7 +179,7 @@ final class OwedReplicas {
       debt.problem = result.problems().getOrDefault(debt.group, debt.problem);
       if (!debt.equals(debts.get(debt.group))) {
         successor.runtime.guard().failures().clear(Work.REPLACEMENT);
-      } else if (successor.runtime.view().leader() != null && mayReplace(debt)) {
+      } else if (successor.runtime.view().leader() != null && mayRepair() && isLost(debt)) {
         startAttempt(debt); // the successor keeps its turn while it receives the data
       }
     }

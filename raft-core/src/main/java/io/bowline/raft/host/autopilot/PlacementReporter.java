@@ -121,7 +121,8 @@ final class PlacementReporter {
 
   /** Returns the members of this host's placed replicas, or null if they could be any hosts. */
   private @Nullable Set<NodeId> neededHosts() {
-    if (host.roots().stream().allMatch(root -> root.runtime.bootstrapId() == null)
+    if (!store.isResumed()
+        || host.roots().stream().allMatch(root -> root.runtime.bootstrapId() == null)
         || !store.closedGroups().isEmpty()) {
       return null;
     }
@@ -179,18 +180,20 @@ final class PlacementReporter {
    * Only that membership makes {@code GroupAdmin.create} wait for the host.
    */
   @Nullable String dropObstacle(NodeId silent, List<Member> rootMembers) {
-    if (!store.exists() || emptyHosts.contains(silent)) {
+    if (emptyHosts.contains(silent)) {
       return null;
     }
     for (Member other : rootMembers) {
       PlacementReport report = current(other.id());
       Set<NodeId> needed = report == null ? null : report.neededHosts();
-      if (!other.id().equals(silent) && (needed == null || needed.contains(silent))) {
+      // In a cluster without host directories, every report leaves the needed hosts unknown.
+      boolean mayNeed = needed == null ? store.exists() : needed.contains(silent);
+      if (mayNeed && !other.id().equals(silent)) {
         return silent
             + " may hold replicas of placed groups, because "
             + other.id()
             + (needed == null
-                ? " is silent, runs an older release or has closed replicas"
+                ? " is silent, runs an older release or has not opened all its replicas"
                 : " shares a group with it")
             + ". If "
             + silent

@@ -1,0 +1,77 @@
+package io.bowline.raft.testkit.groups;
+
+import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.testkit.groups.DamageCluster.Layout;
+import io.bowline.raft.testkit.groups.DamageCluster.Machine;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests hosts whose root group has its own directory, so that they can report to other hosts while
+ * a host directory is still unopened.
+ */
+class PlacementDirectoriesTest {
+  private static final GroupId PLACED = GroupId.of("g1");
+
+  private final AutopilotCluster cluster = new AutopilotCluster(Layout.GROUP_DIRECTORY, 2);
+
+  private void form() {
+    cluster.settings = config -> config.withVoters(3).withDropAfter(Duration.ofSeconds(20));
+    cluster.form();
+    IntStream.rangeClosed(1, 3).forEach(host -> resume(host, "first"));
+    GroupAdmin admin = GroupAdmin.of(cluster.host(1).host(), Duration.ofSeconds(10));
+    assertThat(cluster.hosts.get(() -> admin.create(PLACED)).problems()).isEmpty();
+    cluster.hosts.write(PLACED, "first");
+  }
+
+  private void resume(int host, String directory) {
+    Machine machine = cluster.host(host);
+    machine.attempt(
+        () -> {
+          var unused =
+              machine
+                  .host()
+                  .directory(Path.of("/data", directory), DamageCluster.OPTIONS, machine::describe)
+                  .resumeAll(opened -> {});
+        });
+    assertThat(machine.refusal).isNull();
+  }
+
+  @Test
+  void hostReplacesNothingBeforeItHasOpenedItsRootGroup() {
+    form();
+    Membership before = cluster.leaderStatus(PLACED).membership();
+    Machine machine = cluster.host(3);
+
+    machine.boot();
+    resume(3, "second");
+    cluster.run(15); // the time that it takes to read the other directory
+
+    assertThat(cluster.leaderStatus(PLACED).membership()).isEqualTo(before);
+    resume(3, "first");
+    machine.attempt(() -> machine.builder(GROUP).open());
+    cluster.awaitReady(3);
+    assertThat(cluster.leaderStatus(PLACED).membership()).isEqualTo(before);
+  }
+
+  @Test
+  void hostThatDiesBeforeOpeningItsHostDirectoryIsNotTakenForEmpty() {
+    form();
+    cluster.start(4); // without a host directory, so that the placed group cannot move
+    cluster.start(3);
+    cluster.run(5);
+
+    cluster.host(3).crash();
+    cluster.list(1, 2, 4);
+    cluster.run(60);
+
+    assertThat(cluster.members()).isEqualTo("n1 n2 (n3) n4");
+  }
+}
