@@ -1,5 +1,7 @@
 package io.bowline.raft.host;
 
+import static io.bowline.raft.host.autopilot.ReplicaStore.DESTROY_SILENCE_NANOS;
+
 import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.model.GroupId;
 import java.util.Iterator;
@@ -31,9 +33,6 @@ import java.util.function.LongSupplier;
 public final class ReplicaRequestGuard {
   static final long NONCE_LIFETIME_NANOS = 2_000_000_000L;
   static final int MAX_GROUPS = 10_000;
-
-  /** Outlasts the leader of a destroyed group, and the reports that it has sent. */
-  private static final long DESTROY_SILENCE_NANOS = 30_000_000_000L;
 
   /** Whether another operation on the group has superseded a request. */
   public enum Verdict {

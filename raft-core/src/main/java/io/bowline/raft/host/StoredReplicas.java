@@ -55,6 +55,11 @@ public record StoredReplicas(
   }
 
   @Override
+  public boolean hasEverDestroyed() {
+    return directories.stream().anyMatch(ReplicaDirectory::hasEverDestroyed);
+  }
+
+  @Override
   public boolean wasJustDestroyed(GroupId group) {
     return guard.wasJustDestroyed(group);
   }

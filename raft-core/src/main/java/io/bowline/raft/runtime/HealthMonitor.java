@@ -168,12 +168,15 @@ final class HealthMonitor {
   }
 
   /**
-   * Whether the last check found no problem that affects reads. A node that replaces a lost replica
-   * is up to date, and unready only so that an orchestrator stops no other node. Thread-safe.
+   * Whether the last check found no problem that affects reads. A node that replaces a lost
+   * replica, or waits for its host's placed groups, is up to date. It is unready only so that an
+   * orchestrator stops no other node. Thread-safe.
    */
   boolean answersReads() {
     HealthState.Problem problem = reportedProblem;
-    return problem == null || problem == HealthState.Problem.REPLACING;
+    return problem == null
+        || problem == HealthState.Problem.REPLACING
+        || problem == HealthState.Problem.PLACED_GROUPS;
   }
 
   /**

@@ -61,6 +61,7 @@ final class OwedReplicas {
   private final ReplicaStore store;
   private final PlacedReplicas placed;
   private final ReplacementService replacements;
+  private final long startNanos;
   private final Map<GroupId, Debt> debts = new TreeMap<>();
   private final Map<GroupId, ReplicaReplacer> attempts = new TreeMap<>();
 
@@ -73,6 +74,7 @@ final class OwedReplicas {
     this.store = store;
     this.placed = placed;
     this.replacements = replacements;
+    this.startNanos = host.now();
   }
 
   void onMissed(MissedReplica missed) {
@@ -111,7 +113,7 @@ final class OwedReplicas {
     GroupController open = host.groups.get(debt.group);
     if (store.wasJustDestroyed(debt.group) || (open != null && open.isHealthy())) {
       return true; // a successor is not healthy while its lost predecessor votes
-    } else if (isLost(debt)) {
+    } else if (isLost(debt) && !mayBeDestroyed(debt)) {
       return !isNamed(debt) && host.now() - debt.namedNanos >= host.settings.dropAfter().toNanos();
     }
     return !isNamed(debt) || debt.incarnation.equals(served.get(debt.group));
@@ -119,6 +121,17 @@ final class OwedReplicas {
 
   private boolean isLost(Debt debt) {
     return !debt.incarnation.equals(store.incarnation(debt.group));
+  }
+
+  /**
+   * Whether the previous process may have destroyed the replica just before it ended. A restart
+   * forgets which groups are silenced, and their leaders may not have stepped down yet. An emptied
+   * host has destroyed nothing, so its repair does not wait.
+   */
+  private boolean mayBeDestroyed(Debt debt) {
+    return debt.namedNanos - startNanos < ReplicaStore.DESTROY_SILENCE_NANOS
+        && store.hasEverDestroyed()
+        && store.incarnation(debt.group) == null;
   }
 
   private boolean isNamed(Debt debt) {
@@ -136,7 +149,7 @@ final class OwedReplicas {
         .sorted(
             Comparator.comparing((Debt debt) -> !isNamed(debt))
                 .thenComparingLong(debt -> debt.queuedNanos - now))
-        .filter(debt -> !attempts.containsKey(debt.group) && isLost(debt))
+        .filter(debt -> !attempts.containsKey(debt.group) && isLost(debt) && !mayBeDestroyed(debt))
         .limit(ReplicaReplacer.MAX_CONCURRENT - attempts.size())
         .toList()
         .forEach(this::startAttempt);

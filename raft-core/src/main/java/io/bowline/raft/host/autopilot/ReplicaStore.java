@@ -11,6 +11,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The host directories in which autopilot creates and destroys replicas. Thread-safe. */
 public interface ReplicaStore extends ReplicaReplacer.LocalReplicas {
+  /**
+   * How long a destroy silences its group: longer than its leader and that leader's reports last.
+   */
+  long DESTROY_SILENCE_NANOS = 30_000_000_000L;
+
   /** Whether the host has a host directory. */
   boolean exists();
 
@@ -25,6 +30,9 @@ public interface ReplicaStore extends ReplicaReplacer.LocalReplicas {
 
   /** Returns why the latest attempt to open a closed replica failed, or null if none has. */
   @Nullable String openError(GroupId group);
+
+  /** Whether this or an earlier process has destroyed any replica in an open host directory. */
+  boolean hasEverDestroyed();
 
   /** Whether the host has lately accepted a request to destroy the group, even if it had none. */
   boolean wasJustDestroyed(GroupId group);

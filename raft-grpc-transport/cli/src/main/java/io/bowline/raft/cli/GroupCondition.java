@@ -59,6 +59,11 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     return HALTED.matcher(view.getTrouble()).lookingAt();
   }
 
+  /** A root replica also reports its host's placed groups, but serves and votes regardless. */
+  private static boolean onlyHostIsUnready(GroupView view) {
+    return view.getTrouble().endsWith("a placed group misses its replica on this host");
+  }
+
   /** Excludes a halted leader of an older release, which keeps reporting its last role. */
   static boolean isLeading(GroupView view) {
     return view.hasMayFail() && !isHalted(view);
@@ -112,7 +117,7 @@ record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     if (own == null) {
       return Optional.of(
           hostAnswers(member) ? "its replica is lost or not open" : "it does not answer");
-    } else if (!own.group().getTrouble().isEmpty()) {
+    } else if (!own.group().getTrouble().isEmpty() && !onlyHostIsUnready(own.group())) {
       return Optional.of(own.group().getTrouble());
     } else if (isDamaged(own.group())) {
       return Optional.of("its database is corrupt");

@@ -64,6 +64,8 @@ class PlacedGroupCommandsTest {
     assertThat(run("admin can-stop n1 --wait --within 1 --output json", 1))
         .contains("waiting", "\"canStop\":false", "group orders ");
     run("admin can-stop n2 --wait", 0);
+    // n2 is not ready, but its replica of the root group votes.
+    run("admin can-stop n1 --wait --within 20 --ignore orders", 0);
     awaitOutput("groups", "orders +degraded +n[01] +2/3 +n0,n1,n2 +n2 ");
 
     restart(2, PlacedGroupCommandsTest::describe);

@@ -4,13 +4,17 @@ import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageCodec;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.transport.Transport;
@@ -18,6 +22,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -260,6 +265,65 @@ class PlacementReadinessTest {
     failsToOpen = (host, group) -> false;
 
     cluster.awaitMembers("n1 n2 n4");
+  }
+
+  /** The leader outlives its majority by an election timeout, and the restart ends the silence. */
+  @Test
+  void followerThatRestartsAfterItsDestroyDoesNotReviveTheGroup() {
+    form(1);
+    GroupId group = placed.get(0);
+    RaftConfig patient = RaftConfig.builder().electionTimeout(Duration.ofSeconds(6)).build();
+    cluster.hosts.groupOptions = builder -> builder.config(patient);
+    cluster.start(1, 2, 3);
+    cluster.run(20);
+    int leader = cluster.hosts.leader(group).slot + 1;
+    FoundingId bootstrapId = cluster.leaderStatus(group).founding().founding();
+    int[] followers = IntStream.rangeClosed(1, 3).filter(host -> host != leader).toArray();
+    List<NodeId> ids = IntStream.of(followers).mapToObj(host -> Names.id(host - 1)).toList();
+    assertThat(cluster.hosts.get(() -> admin().destroy(group, bootstrapId, ids)).problems())
+        .isEmpty();
+
+    cluster.start(followers[0]);
+    cluster.run(25);
+
+    assertThat(cluster.host(followers[0]).runs(group)).isFalse();
+    assertThat(isReady(followers[0])).isTrue();
+  }
+
+  @Test
+  void replicaThatAloneWasDestroyedIsReplacedAfterARestart() {
+    form(1);
+    GroupId group = placed.get(0);
+    FoundingId bootstrapId = cluster.leaderStatus(group).founding().founding();
+    cluster.hosts.get(() -> admin().destroy(group, bootstrapId, List.of(Names.id(2))));
+
+    cluster.start(3);
+    cluster.awaitReady(3);
+
+    assertVotesInAllGroups(3);
+  }
+
+  @Test
+  void rootReplicaOfAnUnreadyHostReportsOverload() {
+    form(1);
+    failsToOpen = (host, group) -> true;
+    int follower = cluster.hosts.leader(GROUP).slot == 2 ? 2 : 3;
+    cluster.start(follower);
+    cluster.run(15);
+    assertThat(isReady(follower)).isFalse();
+
+    Outcome<Long> refused =
+        cluster.hosts.get(
+            () -> {
+              CompletableFuture<Outcome<Long>> read;
+              do {
+                read = cluster.host(follower).node(GROUP).read("", ReadMode.anyMember());
+              } while (!read.isDone());
+              return read;
+            });
+
+    assertThat(((Outcome.NotCommitted<Long>) refused).refusal())
+        .isInstanceOf(Refusal.Overloaded.class);
   }
 
   /** Each leader has more groups to name than one report holds. */
