@@ -48,6 +48,7 @@ public final class ApplyPipeline extends Actor {
   private static final long READ_RETRY_NANOS = 200_000_000L;
 
   private final ReplicatedState state;
+  private final ReplicaCondition condition;
   private final CompatibilityLevels levels;
   private final TailCache tail;
   private final CommittedEntryReader committed;
@@ -82,18 +83,6 @@ public final class ApplyPipeline extends Actor {
   private volatile long lastApplied;
   private volatile boolean stopped;
 
-  /**
-   * The applied index before the latest healing, whose snapshot may be older. No read is answered
-   * below it, so that this replica's reads never go back in time.
-   */
-  private volatile long replayIndex;
-
-  /** The end of the last batch that failed on corruption. Confined to the apply stage. */
-  private long corruptBatchEnd;
-
-  /** The last command that is too old to apply, or 0. Confined to the apply stage. */
-  private long tooOldIndex;
-
   /** Set while applying pauses, because a log file could not be opened for lack of descriptors. */
   private volatile boolean awaitsReadRetry;
 
@@ -117,6 +106,7 @@ public final class ApplyPipeline extends Actor {
       HaltHandler node) {
     super(state.executor());
     this.state = state;
+    this.condition = state.damage().condition();
     this.levels = levels;
     this.tail = tail;
     this.committed = new CommittedEntryReader(tail, storage);
@@ -137,7 +127,7 @@ public final class ApplyPipeline extends Actor {
     this.isVoter = isVoter;
     this.node = node;
     Applier.Durable database = state.database();
-    this.space = new DatabaseSpaceMonitor(database, environment, this::wake);
+    this.space = new DatabaseSpaceMonitor(database, condition, environment, this::wake);
     this.sampler =
         database == null ? null : new DatabaseMetricsSampler(database, environment, metrics);
     this.unapplied = new UnappliedTracker(storage, environment.log(ApplyPipeline.class));
@@ -192,7 +182,7 @@ public final class ApplyPipeline extends Actor {
 
   /** Signals that a leader's snapshot has been received and verified. Thread-safe. */
   public void onSnapshotReceived() {
-    if (state.onSnapshotReceived()) {
+    if (condition.onSnapshotReceived()) {
       wake();
     }
   }
@@ -219,7 +209,8 @@ public final class ApplyPipeline extends Actor {
 
   /** Whether the state is invalid, or older than it has been before. Thread-safe. */
   public boolean isRecovering() {
-    return (state.isRestoreIncomplete() && state.damage().isDamaged()) || lastApplied < replayIndex;
+    return (!condition.isContentValid() && state.damage().isDamaged())
+        || lastApplied < condition.replayIndex();
   }
 
   /**
@@ -350,7 +341,7 @@ public final class ApplyPipeline extends Actor {
   private boolean isRestoreBlocked() {
     return state.isRestoreBlocked()
         || views.isDraining()
-        || (space.isFull() && state.mustRestore());
+        || (condition.isDiskFull() && condition.mustRestore());
   }
 
   @Override
@@ -360,9 +351,9 @@ public final class ApplyPipeline extends Actor {
     }
     return !stopped
         && !awaitsReadRetry
-        && !state.isLost()
+        && !condition.isLost()
         && !isRestoreBlocked()
-        && (state.mustRestore()
+        && (condition.mustRestore()
             || lastApplied < target
             || reads.hasWork()
             || state.isSnapshotRequested()
@@ -382,12 +373,11 @@ public final class ApplyPipeline extends Actor {
     }
     UserCodeGuard.clearInterrupt("a task that shares the apply stage's thread");
     if (state.mayStartHealing() && state.takeHealingDecision(this::logReaches)) {
-      replayIndex = Math.max(replayIndex, lastApplied);
-      state.invalidate(this::wake);
+      state.invalidate(lastApplied, this::wake);
       onStateLost.accept(true);
       return; // the restore runs on its own executor
     }
-    boolean restores = state.mustRestore();
+    boolean restores = condition.mustRestore();
     if (restores && views.openViews() > 0) {
       views.cancelAll(new Refusal.Unconfirmed("the node is restoring a snapshot"), this::wake);
       return;
@@ -426,19 +416,18 @@ public final class ApplyPipeline extends Actor {
       }
       long needed = Math.max(target, state.initialCompactedIndex());
       isLost =
-          state.isRestoreIncomplete()
-              || lastApplied < tooOldIndex
+          condition.needsSnapshot(lastApplied)
               || (lastApplied < needed && isMissingFromLog(lastApplied + 1));
     } catch (Exception | Error e) {
-      repeats = !stopped && state.isRestoreIncomplete() && state.damage().shortage(e) != null;
+      repeats = !stopped && !condition.isContentValid() && state.damage().shortage(e) != null;
       if (repeats) {
         space.onRestoreFailed(e);
       } else if (!stopped) {
         stop();
         String remedy =
-            state.isRestoreIncomplete()
-                ? ApplyFailureMessages.databaseRemedy(state.damage(), e)
-                : "";
+            condition.isContentValid()
+                ? ""
+                : ApplyFailureMessages.databaseRemedy(state.damage(), e);
         node.halt("the state cannot be restored from a snapshot: " + e + remedy, e);
       }
     } finally {
@@ -496,7 +485,7 @@ public final class ApplyPipeline extends Actor {
 
   private void applyAndServeReads() {
     reads.drainIncoming();
-    if (state.isRestoreIncomplete()) {
+    if (!condition.isContentValid()) {
       // A commit or a read wakes this stage even while it waits for the leader's snapshot. The
       // state is invalid until then, even if the log holds every entry.
       return;
@@ -508,7 +497,7 @@ public final class ApplyPipeline extends Actor {
         return; // never query a state machine that has failed
       }
     }
-    reads.answer(lastApplied < replayIndex ? -1 : lastApplied);
+    reads.answer(lastApplied < condition.replayIndex() ? -1 : lastApplied);
     state.snapshotIfDue();
     state.syncIfDue();
     state.scanIfRequested();
@@ -569,8 +558,7 @@ public final class ApplyPipeline extends Actor {
     if (isVoter.getAsBoolean() || !state.requestRestore(this::wake)) {
       stop();
       node.halt(reason + levels.remedyForTooOld(), null);
-    } else if (index != tooOldIndex) {
-      tooOldIndex = index;
+    } else if (condition.onCommandTooOld(index)) {
       environment
           .log(ApplyPipeline.class)
           .warn(null, reason + ": this learner needs a snapshot from after the level was raised");
@@ -657,9 +645,10 @@ public final class ApplyPipeline extends Actor {
   /** Handles a failed batch. Skipping an entry could make the replicas diverge permanently. */
   private void healOrHalt(EntryBatch batch, ApplyCursor cursor, Throwable thrown) {
     DatabaseDamage damage = state.damage();
-    // If the same entries fail in a new database, another healing would not help either.
-    if (state.canRestore() && lastApplied >= corruptBatchEnd && damage.tryHeal(thrown)) {
-      corruptBatchEnd = batch.lastIndex();
+    if (state.canRestore()
+        && condition.hasPassedCorruptBatch(lastApplied)
+        && damage.tryHeal(thrown)) {
+      condition.onBatchCorrupt(batch.lastIndex());
       return;
     }
     stop();
@@ -669,7 +658,7 @@ public final class ApplyPipeline extends Actor {
     }
     EntryId command = cursor.unansweredCommand();
     // A command that is replayed after a healing was applied before, and may be acknowledged.
-    if (command != null && command.index() > replayIndex) {
+    if (command != null && command.index() > condition.replayIndex()) {
       unapplied.record(command.index(), command.index()); // before the halt closes the storage
     }
     node.halt(ApplyFailureMessages.reason(cursor, thrown), thrown);

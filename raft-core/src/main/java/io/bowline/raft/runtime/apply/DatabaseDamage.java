@@ -3,6 +3,8 @@ package io.bowline.raft.runtime.apply;
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.runtime.apply.ReplicaCondition.Database;
+import io.bowline.raft.runtime.apply.ReplicaCondition.DatabaseEvent;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.HaltHandler;
@@ -12,9 +14,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Classifies the storage errors of a durable state machine, and remembers the damage that they
- * reveal (durability.md rule P8). A storage error is a {@link StorageException} anywhere in the
- * cause chain. It is a fault of this replica, never of the command or the query.
+ * Classifies the storage errors of a durable state machine, and records the damage that they reveal
+ * in the {@link ReplicaCondition} (durability.md rule P8). A storage error is a {@link
+ * StorageException} anywhere in the cause chain. It is a fault of this replica, never of the
+ * command or the query.
  *
  * <ul>
  *   <li>After a failed read, the database is <em>damaged</em>. The replica keeps applying, avoids
@@ -42,11 +45,7 @@ public final class DatabaseDamage {
   private final Supplier<Membership> membership;
   private final UserCodeGuard guard;
   private final Listener listener;
-
-  // Written under the lock. Invariant: each of the last two implies the first.
-  private volatile boolean damaged;
-  private volatile boolean wantsSnapshot;
-  private volatile boolean unusable;
+  private final ReplicaCondition condition = new ReplicaCondition();
 
   public DatabaseDamage(
       boolean hasDatabase,
@@ -113,7 +112,7 @@ public final class DatabaseDamage {
   public boolean onReadFailed(Throwable thrown) {
     StorageException error = storageError(thrown);
     if (error != null && !error.retryable()) {
-      update(true, mayHeal());
+      update(readFailure());
       report(error);
     }
     return error != null;
@@ -142,8 +141,7 @@ public final class DatabaseDamage {
     boolean isCorrupt = isCorruption(thrown);
     if (isCorrupt) {
       synchronized (this) {
-        damaged = true;
-        unusable = true;
+        condition.on(DatabaseEvent.CORRUPTED); // the apply stage reports the state as lost instead
       }
       report(thrown);
     }
@@ -152,20 +150,17 @@ public final class DatabaseDamage {
 
   /** Starts or stops asking for a snapshot, because the number of voters may have changed. */
   synchronized void reconsiderHealing() {
-    if (damaged && !unusable) {
-      update(true, mayHeal());
+    if (isDamaged() && !isUnusable()) {
+      update(readFailure());
     }
   }
 
   /** Records that a snapshot has replaced the whole database. */
   void onRecreated() {
-    if (!damaged) {
+    if (!isDamaged()) {
       return;
     }
-    synchronized (this) {
-      unusable = false;
-      update(false, false);
-    }
+    update(DatabaseEvent.REPLACED);
     // These read the old database, and no later attempt may come to clear them.
     List.of(Work.DATABASE_READ, Work.SNAPSHOT, Work.BACKUP, Work.COMPARISON)
         .forEach(guard.failures()::clear);
@@ -175,11 +170,15 @@ public final class DatabaseDamage {
     return rebuildsFromPeers && SnapshotPolicy.hasEnoughVoters(membership.get());
   }
 
-  private synchronized void update(boolean isDamaged, boolean wants) {
-    if (isDamaged != damaged || wants != wantsSnapshot) {
-      damaged = isDamaged;
-      wantsSnapshot = wants;
-      listener.onChanged(isDamaged, wants);
+  private DatabaseEvent readFailure() {
+    return mayHeal() ? DatabaseEvent.READ_FAILED_MAY_HEAL : DatabaseEvent.READ_FAILED;
+  }
+
+  private synchronized void update(DatabaseEvent event) {
+    Database before = condition.on(event);
+    Database after = condition.database();
+    if (after != before) {
+      listener.onChanged(after.isDamaged(), after.wantsSnapshot());
     }
   }
 
@@ -187,7 +186,7 @@ public final class DatabaseDamage {
     String text =
         "the database is "
             + (isCorruption(error) ? "corrupt" : "unreadable")
-            + (unusable || wantsSnapshot
+            + (isUnusable() || wantsSnapshot()
                 ? ", and will be replaced by a snapshot; see "
                 : ", and needs an operator; see ")
             + RUNBOOK;
@@ -195,15 +194,19 @@ public final class DatabaseDamage {
     guard.reportFailure(text, error);
   }
 
+  ReplicaCondition condition() {
+    return condition;
+  }
+
   public boolean isDamaged() {
-    return damaged;
+    return condition.database().isDamaged();
   }
 
   boolean wantsSnapshot() {
-    return wantsSnapshot;
+    return condition.database().wantsSnapshot();
   }
 
   boolean isUnusable() {
-    return unusable;
+    return condition.database().isUnusable();
   }
 }

@@ -19,15 +19,19 @@ final class DatabaseSpaceMonitor {
   private static final int POLLS_AFTER_FAILED_RESTORE = 25;
 
   private final Applier.@Nullable Durable database;
+  private final ReplicaCondition condition;
   private final GuardedEnvironment environment;
   private final WakeupTimer timer;
   private Consumer<Boolean> onSpaceChanged = available -> {};
-  private volatile boolean isFull;
   private int pollsToSkip;
 
   DatabaseSpaceMonitor(
-      Applier.@Nullable Durable database, GuardedEnvironment environment, Runnable wake) {
+      Applier.@Nullable Durable database,
+      ReplicaCondition condition,
+      GuardedEnvironment environment,
+      Runnable wake) {
     this.database = database;
+    this.condition = condition;
     this.environment = environment;
     this.timer = new WakeupTimer(environment, POLL_NANOS, wake);
   }
@@ -37,17 +41,12 @@ final class DatabaseSpaceMonitor {
   }
 
   /** Thread-safe. */
-  boolean isFull() {
-    return isFull;
-  }
-
-  /** Thread-safe. */
   boolean isPollDue() {
     return timer.isDue();
   }
 
   void afterIteration() {
-    if (!isFull) {
+    if (!condition.isDiskFull()) {
       update(isOutOfSpace());
     }
   }
@@ -78,8 +77,8 @@ final class DatabaseSpaceMonitor {
     if (full) {
       timer.arm();
     }
-    if (full != isFull) {
-      isFull = full;
+    if (full != condition.isDiskFull()) {
+      condition.setDiskFull(full);
       onSpaceChanged.accept(!full);
     }
   }

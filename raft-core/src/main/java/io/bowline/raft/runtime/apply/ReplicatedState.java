@@ -50,18 +50,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the apply stage, except where noted.
  */
 public final class ReplicatedState {
-  /** The step that must finish before more entries can be applied. */
-  private enum Prerequisite {
-    NOTHING,
-    /** Restore a local snapshot that is ahead of the applied index. */
-    RESTORE,
-    /**
-     * Wait for a snapshot from the leader, because no local snapshot covers all the entries that
-     * were compacted out of the log (durability.md rule P6).
-     */
-    WAIT
-  }
-
   private final GuardedEnvironment environment;
   private final Applier applier;
   private final CompatibilityLevels levels;
@@ -74,24 +62,14 @@ public final class ReplicatedState {
   private final @Nullable DatabaseSyncer syncer;
   private final Applier.@Nullable Durable durable;
   private final DatabaseDamage damage;
+  private final ReplicaCondition condition;
 
   /** The scrubber's latest scan of the database, which may have ended. */
   private volatile @Nullable DatabaseScan scan;
 
-  /** Whether a snapshot has arrived for a damaged database, and no restore has tried it yet. */
-  private volatile boolean hasReplacement;
-
-  /**
-   * Whether a restore started but did not finish, or the state was {@linkplain #invalidate given
-   * up}. No entry may be applied to such a state.
-   */
-  private volatile boolean restoreIncomplete;
-
   private final long initialCompactedIndex;
   private SessionTable sessions;
-  private volatile Prerequisite prerequisite = Prerequisite.NOTHING;
   private volatile boolean stopped;
-  private boolean wasLost;
 
   /** The replicated time of the last applied entry, minus the local time when it was applied. */
   private volatile long timeOffset;
@@ -121,6 +99,7 @@ public final class ReplicatedState {
     this.sessionCount = sessionCount;
     this.stateHasher = new StateHasher(applier, environment, throttle, damage);
     this.damage = damage;
+    this.condition = damage.condition();
     Applier.Syncable syncable = applier.syncable();
     this.syncer =
         syncable == null ? null : new DatabaseSyncer(syncable, syncLimiter, environment, damage);
@@ -134,8 +113,8 @@ public final class ReplicatedState {
     }
     Applier.Snapshots machine = applier.snapshots();
     Applier.Snapshots source = machine == null ? null : new RestoreTrackingSnapshots(machine);
-    this.restoreIncomplete =
-        (stored != null && stored.isRestoreIncomplete()) || damage.isUnusable();
+    condition.setContentValid(
+        (stored == null || !stored.isRestoreIncomplete()) && !damage.isUnusable());
     if (files == null || source == null) {
       this.snapshotCreator = null;
       this.restorer = null;
@@ -194,7 +173,7 @@ public final class ReplicatedState {
     return task ->
         environment
             .executor(
-                prerequisite == Prerequisite.RESTORE
+                condition.mustRestore()
                     ? NodeEnvironment.Stage.RESTORE
                     : NodeEnvironment.Stage.APPLY)
             .execute(task);
@@ -320,8 +299,8 @@ public final class ReplicatedState {
     if (restorer != null
         && (initialCompactedIndex > index
             || restorer.hasSnapshotAfter(index)
-            || restoreIncomplete)) {
-      prerequisite = Prerequisite.RESTORE;
+            || !condition.isContentValid())) {
+      condition.onRestoreNeeded();
     }
     if (syncer != null) {
       syncer.start(wake, halt);
@@ -394,10 +373,6 @@ public final class ReplicatedState {
     return sessions.settings();
   }
 
-  boolean isRestoreIncomplete() {
-    return restoreIncomplete;
-  }
-
   /** Wraps the snapshot operations to mark the state as incomplete when a restore starts. */
   private final class RestoreTrackingSnapshots implements Applier.Snapshots {
     private final Applier.Snapshots machine;
@@ -413,7 +388,7 @@ public final class ReplicatedState {
 
     @Override
     public void restore(InputStream state) throws Exception {
-      restoreIncomplete = true;
+      condition.setContentValid(false);
       if (stored != null) {
         requireNonNull(restorer).setMarker(true);
         if (damage.isDamaged()) {
@@ -427,19 +402,9 @@ public final class ReplicatedState {
     }
   }
 
-  /** Whether a snapshot must be restored before applying continues. Thread-safe. */
-  boolean mustRestore() {
-    return prerequisite == Prerequisite.RESTORE;
-  }
-
   /** Whether a restore must wait until the view of an abandoned snapshot is closed. Thread-safe. */
   boolean isRestoreBlocked() {
-    return mustRestore() && !isIdle();
-  }
-
-  /** Whether only a leader's snapshot can restore the state. Thread-safe. */
-  boolean isLost() {
-    return prerequisite == Prerequisite.WAIT;
+    return condition.mustRestore() && !isIdle();
   }
 
   /**
@@ -448,23 +413,10 @@ public final class ReplicatedState {
    */
   boolean requestRestore(Runnable onUnblocked) {
     if (restorer != null) {
-      prerequisite = Prerequisite.RESTORE;
+      condition.onRestoreNeeded();
       afterSnapshotWrite(onUnblocked);
     }
-    return mustRestore();
-  }
-
-  /**
-   * Handles a leader's snapshot, and returns whether the apply stage was waiting for it.
-   * Thread-safe.
-   */
-  boolean onSnapshotReceived() {
-    hasReplacement = damage.wantsSnapshot() || damage.isUnusable();
-    boolean waited = isLost();
-    if (waited) {
-      prerequisite = Prerequisite.RESTORE;
-    }
-    return waited || hasReplacement;
+    return condition.mustRestore();
   }
 
   /**
@@ -475,12 +427,12 @@ public final class ReplicatedState {
    * @throws Exception if the state machine or the storage fails
    */
   @Nullable SnapshotMeta restore(long applied, LongPredicate logReaches) throws Exception {
-    hasReplacement = false;
+    condition.onReplacementTried();
     if (!damage.isDamaged()) {
       try {
         return restoreNewest(index -> index > applied);
       } catch (Exception e) {
-        if (!restoreIncomplete || !damage.markUnusable(e)) {
+        if (condition.isContentValid() || !damage.markUnusable(e)) {
           throw e;
         }
       }
@@ -510,7 +462,7 @@ public final class ReplicatedState {
       }
       requireNonNull(restorer).setMarker(false);
     }
-    restoreIncomplete = false;
+    condition.setContentValid(true);
     damage.onRecreated();
     if (snapshotCreator != null) {
       snapshotCreator.onRestored(restored.meta());
@@ -525,13 +477,11 @@ public final class ReplicatedState {
    * @return whether {@code isLost} differs from the previous attempt
    */
   boolean finishRestore(long applied, boolean isLost) {
-    boolean changed = isLost != wasLost;
-    wasLost = isLost;
-    prerequisite = isLost ? Prerequisite.WAIT : Prerequisite.NOTHING;
+    boolean changed = condition.onRestoreEnded(isLost);
     if (isLost
         && restorer != null
-        && (damage.isDamaged() ? hasReplacement : restorer.hasSnapshotAfter(applied))) {
-      prerequisite = Prerequisite.RESTORE; // a leader's snapshot arrived during the attempt
+        && (damage.isDamaged() ? condition.hasReplacement() : restorer.hasSnapshotAfter(applied))) {
+      condition.onRestoreNeeded(); // a leader's snapshot arrived during the attempt
     }
     refuseSnapshotsIfLost();
     return changed;
@@ -551,7 +501,7 @@ public final class ReplicatedState {
 
   /** Whether {@link #takeHealingDecision} has something to decide. Thread-safe. */
   boolean mayStartHealing() {
-    return restorer != null && !restoreIncomplete && (hasReplacement || damage.isUnusable());
+    return restorer != null && condition.mayStartHealing();
   }
 
   /**
@@ -559,16 +509,15 @@ public final class ReplicatedState {
    * that can replace it is on disk.
    */
   boolean takeHealingDecision(LongPredicate logReaches) {
-    hasReplacement = false;
+    condition.onReplacementTried();
     return damage.isUnusable()
         || (damage.isDamaged() && requireNonNull(restorer).hasSnapshot(logReaches));
   }
 
   /** Stops using the state until a snapshot has replaced it. Nothing changes on disk. */
-  void invalidate(Runnable onUnblocked) {
-    restoreIncomplete = true;
-    wasLost = true;
-    requestRestore(onUnblocked);
+  void invalidate(long applied, Runnable onUnblocked) {
+    condition.onHealingStarted(applied);
+    afterSnapshotWrite(onUnblocked);
   }
 
   /**
@@ -578,7 +527,9 @@ public final class ReplicatedState {
   @Nullable DatabaseScan requestScan(long bytesPerSecond) {
     damage.reconsiderHealing();
     DatabaseScan previous = scan;
-    if (restoreIncomplete || damage.isDamaged() || (previous != null && !previous.hasEnded())) {
+    if (!condition.isContentValid()
+        || damage.isDamaged()
+        || (previous != null && !previous.hasEnded())) {
       return null;
     }
     DatabaseScan next = new DatabaseScan(environment, damage, bytesPerSecond);
@@ -623,7 +574,7 @@ public final class ReplicatedState {
   }
 
   private void refuseSnapshotsIfLost() {
-    if (isLost() && snapshotCreator != null) {
+    if (condition.isLost() && snapshotCreator != null) {
       snapshotCreator.completeRequests(
           new NotTaken(
               Reason.STATE_LOST,

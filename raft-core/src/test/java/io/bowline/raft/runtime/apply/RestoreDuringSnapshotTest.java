@@ -65,7 +65,8 @@ class RestoreDuringSnapshotTest {
             new SnapshotThrottle(setup.environment(), 1 << 30, () -> true),
             setup.syncLimiter(),
             node.runtime.snapshots(),
-            node.runtime.damage(),
+            new DatabaseDamage(
+                false, false, () -> first, setup.environment().guard(), (damaged, wants) -> {}),
             setup.metrics(),
             count -> {},
             (index, mayRetain) -> {});
