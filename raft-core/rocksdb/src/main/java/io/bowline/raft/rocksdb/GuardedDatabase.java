@@ -1,0 +1,152 @@
+package io.bowline.raft.rocksdb;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * The open RocksDB instance and its column families, with the lock that keeps them live.
+ *
+ * <p>RocksDB crashes the JVM if an object is used after it was freed. Every native call therefore
+ * holds the shared lock and checks that its objects are live, and the objects that threads share
+ * are freed only under the exclusive lock. An iterator never outlives one call.
+ */
+final class GuardedDatabase {
+  // The names include the format version. RocksDB refuses to open a database that has a column
+  // family that the caller does not list, so a release cannot misread a later format.
+  private static final byte[] TABLES = "bowline.tables.1".getBytes(US_ASCII);
+  private static final byte[] RECORDS = "bowline.records.1".getBytes(US_ASCII);
+
+  interface NativeCall<T extends @Nullable Object> {
+    T run() throws RocksDBException, IOException;
+  }
+
+  interface NativeAction {
+    void run() throws RocksDBException, IOException;
+  }
+
+  final Path directory;
+  final ReadWriteLock lock = new ReentrantReadWriteLock();
+  private final EngineOptions engineOptions;
+
+  // Replaced under the exclusive lock, so callers must not keep them after they release the lock.
+  private RocksDB database;
+  private ColumnFamilyHandle records;
+  private ColumnFamilyHandle tables;
+
+  /** Set before a close waits for the lock, so that a long restore gives up. */
+  private volatile boolean closed;
+
+  @SuppressWarnings("NullAway.Init") // The engine calls open() before any other method.
+  GuardedDatabase(Path directory, EngineOptions engineOptions) {
+    this.directory = directory;
+    this.engineOptions = engineOptions;
+  }
+
+  /** Opens or creates the database. Any earlier instance must be closed. */
+  void open() throws RocksDBException, IOException {
+    List<ColumnFamilyHandle> handles = new ArrayList<>();
+    database =
+        RocksDB.open(
+            engineOptions.database,
+            // Within a process, RocksDB's lock compares only the spelling of the path.
+            directory.toRealPath().toString(),
+            List.of(
+                new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY, engineOptions.records),
+                new ColumnFamilyDescriptor(RECORDS, engineOptions.records),
+                new ColumnFamilyDescriptor(TABLES, engineOptions.tables)),
+            handles);
+    records = handles.get(1);
+    tables = handles.get(2);
+  }
+
+  /** Empties the tables. The caller must hold the exclusive lock. */
+  void recreateTables() throws RocksDBException {
+    ColumnFamilyHandle old = tables;
+    database.dropColumnFamily(old);
+    tables = database.createColumnFamily(new ColumnFamilyDescriptor(TABLES, engineOptions.tables));
+    database.destroyColumnFamilyHandle(old);
+  }
+
+  RocksDB rocks() {
+    return database;
+  }
+
+  ColumnFamilyHandle records() {
+    return records;
+  }
+
+  ColumnFamilyHandle tables() {
+    return tables;
+  }
+
+  /** Runs an action under the shared lock. */
+  void run(NativeAction action) {
+    run(lock.readLock(), action);
+  }
+
+  private void run(Lock held, NativeAction action) {
+    var unused =
+        call(
+            held,
+            () -> {
+              action.run();
+              return true;
+            });
+  }
+
+  void runExclusively(NativeAction action) {
+    run(lock.writeLock(), action);
+  }
+
+  /** Computes a result under the shared lock. */
+  <T> T call(NativeCall<T> call) {
+    return call(lock.readLock(), call);
+  }
+
+  private <T> T call(Lock held, NativeCall<T> call) {
+    held.lock();
+    try {
+      requireOpen();
+      return call.run();
+    } catch (RocksDBException e) {
+      throw failure(e);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } finally {
+      held.unlock();
+    }
+  }
+
+  /** Makes all later calls fail. */
+  void markClosed() {
+    closed = true;
+  }
+
+  void requireOpen() {
+    if (closed) {
+      throw new IllegalStateException(
+          "the database in " + directory + " is closed. Close it only after its node");
+    }
+  }
+
+  UncheckedIOException failure(RocksDBException e) {
+    return new UncheckedIOException(RocksErrors.translate(describe(e), e));
+  }
+
+  String describe(RocksDBException e) {
+    return "the database in " + directory + " failed: " + e.getMessage();
+  }
+}
