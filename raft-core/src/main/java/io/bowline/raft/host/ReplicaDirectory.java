@@ -300,7 +300,7 @@ public final class ReplicaDirectory {
   }
 
   boolean holds(GroupId group) {
-    return groups().contains(group);
+    return log.holds(group);
   }
 
   /**

@@ -296,6 +296,11 @@ public final class SharedLog implements AutoCloseable {
     return new TreeSet<>(contents.groups().keySet());
   }
 
+  /** Returns whether the group is stored, without the copy that {@link #groups} makes. */
+  public boolean holds(GroupId group) {
+    return contents.group(group) != null;
+  }
+
   /** Returns the storage provider for a group, which need not exist yet. */
   public StorageProvider storageProvider(GroupId group) {
     return new SharedStorageProvider(this, group, Integer.MAX_VALUE);
