@@ -154,10 +154,10 @@ class RecoveredGroupTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void recoveredSurvivorServesAndGrowsBackToThreeMembers(boolean byOldSnapshot) throws Exception {
+  void recoveredSurvivorServesAndGrowsBackToThreeMembers(boolean hasOldSnapshot) throws Exception {
     bootstrapAll();
     change(admin -> admin.describe(NodeId.of("n2"), 1, List.of("an old membership entry")));
-    for (int i = 0; byOldSnapshot && i < 2; i++) {
+    for (int i = 0; hasOldSnapshot && i < 2; i++) {
       commit("x".repeat(70_000));
       commit("y".repeat(70_000));
       awaitAgreement();
@@ -184,7 +184,7 @@ class RecoveredGroupTest {
       change(admin -> admin.add(NodeId.of(id), "local:" + id.substring(1)));
     }
     awaitAgreement();
-    assertThat(member("n4").machine().restored).isEqualTo(byOldSnapshot ? 1 : 0);
+    assertThat(member("n4").machine().restored).as("a new learner gets a snapshot").isEqualTo(1);
     close("n3");
     awaitAgreement();
   }
