@@ -217,7 +217,9 @@ final class LeadershipTransferDriver {
         replicator.bySlot().stream()
             .anyMatch(
                 peer ->
-                    peer != null && serving.problem(peer.peer()) == ServingProblem.NEEDS_SNAPSHOT);
+                    peer != null
+                        && !peer.snapshot().isServed()
+                        && serving.problem(peer.peer()) == ServingProblem.NEEDS_SNAPSHOT);
     if (isAwaited && mayGiveWay()) {
       state.willingness.onFailedAsLeader();
       giveWay("the leader cannot write a snapshot for a member");
