@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * with the start of the log or an older snapshot (protocol.md rule 43).
  *
  * <p>A leader that drops the floor probes the end of its log again. Such a probe ends the check for
- * that learner and term, although it may also be a mere retransmission.
+ * that learner and term, although it may also be a mere retransmission. So does a repeated report,
+ * which such a leader takes for the answer to a probe that it has yet to send.
  */
 public final class SnapshotFloorChecks implements SimulatedNetwork.Observer {
   /** A replica's first report of an empty log in a term. */
@@ -69,6 +70,8 @@ public final class SnapshotFloorChecks implements SimulatedNetwork.Observer {
         Report report = new Report(reply.term(), replica, reply.matchIndex(), simulation.now());
         report.isWaived = senderDead;
         reports[to][from] = report;
+      } else if (known != null && known.term == reply.term()) {
+        known.isWaived = true;
       }
     }
   }
