@@ -28,7 +28,13 @@ public record HostInventory(
   public record ClosedReplica(
       GroupId group, Optional<FoundingId> bootstrapId, Optional<String> lastError) {}
 
-  /** Copies the collections. */
+  /**
+   * Copies the collections.
+   *
+   * @param closed the stored replicas that are not open
+   * @param rootGroups the groups that autopilot keeps on every host
+   * @param zones the zone of each listed host
+   */
   public HostInventory {
     closed = List.copyOf(closed);
     rootGroups = List.copyOf(rootGroups);
