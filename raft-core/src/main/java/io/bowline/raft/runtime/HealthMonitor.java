@@ -97,8 +97,8 @@ final class HealthMonitor {
         && member.role().votesOutgoing();
   }
 
-  void setHostReplacing(boolean active) {
-    health.setHostReplacing(active);
+  void setHostUnready(boolean active) {
+    health.setHostUnready(active);
   }
 
   void setContradicted(boolean active) {

@@ -653,8 +653,8 @@ public final class NodeRuntime {
   }
 
   /** Makes the node unready while its host may have to replace the replicas of other groups. */
-  public void setHostReplacing(boolean active) {
-    mailbox.execute(() -> health.setHostReplacing(active));
+  public void setHostUnready(boolean active) {
+    mailbox.execute(() -> health.setHostUnready(active));
   }
 
   public NodeMetrics metrics() {

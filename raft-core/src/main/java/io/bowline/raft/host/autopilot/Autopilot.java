@@ -151,7 +151,7 @@ public final class Autopilot extends Actor {
   public void manage(GroupId group, NodeRuntime runtime, boolean isRoot) {
     groups.put(group, new GroupController(this, group, runtime, isRoot));
     if (isRoot) {
-      runtime.setHostReplacing(!readiness.isReady());
+      runtime.setHostUnready(!readiness.isReady());
       if (settings.bootstrap()) {
         Runnable unused = runtime.permitBootstrap();
       }

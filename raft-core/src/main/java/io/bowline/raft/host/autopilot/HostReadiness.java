@@ -55,7 +55,7 @@ final class HostReadiness {
             && (state == PlacementState.READY || (state == PlacementState.OWING && breaksTie()));
     String problem = problem();
     for (GroupController root : host.roots()) {
-      root.runtime.setHostReplacing(!isReady());
+      root.runtime.setHostUnready(!isReady());
       root.runtime.guard().failures().update(Work.PLACEMENT, problem);
     }
     return state;

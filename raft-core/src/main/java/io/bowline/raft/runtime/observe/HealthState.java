@@ -68,7 +68,7 @@ public final class HealthState {
   private boolean commitStalled;
   private boolean caughtUp;
   private boolean replacing;
-  private boolean hostReplacing;
+  private boolean hostUnready;
 
   /**
    * Creates the health state. A log write or the state machine counts as stalled after {@code
@@ -138,8 +138,8 @@ public final class HealthState {
   }
 
   /** Records whether a placed group may lack the vote of this node's host. */
-  public void setHostReplacing(boolean active) {
-    hostReplacing = active;
+  public void setHostUnready(boolean active) {
+    hostUnready = active;
   }
 
   /** Whether the apply stage is stuck, even if another problem takes precedence. */
@@ -184,7 +184,7 @@ public final class HealthState {
     if (replacing) {
       return Problem.REPLACING;
     }
-    return hostReplacing ? Problem.PLACED_GROUPS : null;
+    return hostUnready ? Problem.PLACED_GROUPS : null;
   }
 
   /** The next time at which a stall could be detected, or {@link DeadlineTimer#NEVER}. */
