@@ -652,7 +652,7 @@ public final class NodeRuntime {
     return handshake.permitBootstrap();
   }
 
-  /** Makes the node unready while its host may have to replace the replicas of other groups. */
+  /** Makes the node unready while a placed group may lack the vote of its host. */
   public void setHostUnready(boolean active) {
     mailbox.execute(() -> health.setHostUnready(active));
   }
