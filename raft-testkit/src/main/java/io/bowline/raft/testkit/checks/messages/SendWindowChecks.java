@@ -31,6 +31,9 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
     /** The highest match index delivered to the leader, which may not have processed it yet. */
     private long matched;
 
+    /** The follower's last index in its latest rejection, or -1 once that has excused a message. */
+    private long rejectedWithLast = -1;
+
     void clear() {
       sent.clear();
       bytes = 0;
@@ -94,10 +97,18 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
       window.term = append.term();
       window.replication = append.replication();
       window.matched = 0;
+      window.rejectedWithLast = -1;
     }
     ConfiguredNodeLimits bounds = settings[from];
-    if (window.bytes >= bounds.maxInflightBytes()
-        || window.sent.size() >= bounds.maxInflightMessages()) {
+    boolean isFull =
+        window.bytes >= bounds.maxInflightBytes()
+            || window.sent.size() >= bounds.maxInflightMessages();
+    if (isFull && append.prev().index() <= window.rejectedWithLast) {
+      // The leader may fill its window between the delivery of a rejection and its processing. It
+      // then gives up on those messages, and probes within the follower's log.
+      window.rejectedWithLast = -1;
+      window.clear();
+    } else if (isFull) {
       throw simulation.failure(
           "WINDOW_BOUND",
           Names.id(from)
@@ -141,6 +152,7 @@ public final class SendWindowChecks implements SimulatedNetwork.Observer {
     }
     if (!reply.matched()) {
       window.clear();
+      window.rejectedWithLast = reply.lastIndex();
       return;
     }
     window.matched = Math.max(window.matched, reply.matchIndex());

@@ -80,6 +80,17 @@ class SendWindowChecksTest {
   }
 
   @Test
+  void rejectionThatIsProcessedLateExcusesOneProbe() {
+    sendOne(1);
+    reply(false, 3 * MESSAGES);
+    for (long index = 1; index <= 2 * MESSAGES; index++) {
+      sendOne(index);
+    }
+
+    assertViolation("WINDOW_BOUND", () -> sendOne(2 * MESSAGES + 1));
+  }
+
+  @Test
   void resentAcknowledgedEntryIsNotInFlight() {
     fill();
     // This acknowledgement reaches the leader, which may not have processed it when it next sends.
