@@ -100,9 +100,12 @@ class MetadataAutopilotTest {
     monitor.print("scaling down");
     cluster.list(THREE);
     cluster.awaitHealthy();
-    cluster.retire(3);
-    cluster.retire(4);
-    cluster.awaitHealthy();
+    // One at a time, because neither host may have reported yet that it is empty. Autopilot keeps
+    // two such hosts, which could share a group that no other host knows.
+    for (int host : List.of(3, 4)) {
+      cluster.retire(host);
+      cluster.awaitHealthy();
+    }
   }
 
   /** Like an orchestrator, waits only for a host's readiness before it takes the next one. */
