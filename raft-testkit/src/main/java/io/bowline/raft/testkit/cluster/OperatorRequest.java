@@ -265,6 +265,10 @@ public final class OperatorRequest {
   private void end(MembershipOutcome reported) {
     ended = true;
     outcome = reported;
+    if (reported instanceof Refused refused
+        && (refused.reason() == Reason.CANCELLED || refused.reason() == Reason.NOT_CAUGHT_UP)) {
+      change.abandon();
+    }
     if (uncertainTerm == 0) {
       change.end();
     } else if (reported instanceof Done || reported instanceof Conflict) {

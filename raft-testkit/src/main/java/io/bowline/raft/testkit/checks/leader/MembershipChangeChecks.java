@@ -155,7 +155,9 @@ public final class MembershipChangeChecks {
         Stream.concat(requests.stream(), replacements(before, leader).stream())
             .filter(
                 request ->
-                    request.mayBeDoneBy(leader) && request.explains(before, entry.membership()))
+                    request.mayBeDoneBy(leader)
+                        || (!entry.membership().isJoint() && request.mayHaveLeftLearners(leader)))
+            .filter(request -> request.explains(before, entry.membership()))
             .toList();
     if (matching.isEmpty()) {
       throw simulation.failure(

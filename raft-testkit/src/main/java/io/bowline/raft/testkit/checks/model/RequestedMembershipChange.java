@@ -54,6 +54,7 @@ public final class RequestedMembershipChange {
   private int calls;
   private boolean decided;
   private boolean finished;
+  private boolean abandoned;
 
   /**
    * Creates a request based on the membership that the operator has read.
@@ -171,6 +172,19 @@ public final class RequestedMembershipChange {
   /** Marks the request as finished, so it must cause no further entries. */
   public void end() {
     finished = true;
+  }
+
+  /** Records that the leader gave the request up, possibly after it had added learners. */
+  public void abandon() {
+    abandoned = true;
+  }
+
+  /**
+   * Whether the node may have appended this request's learners before it gave the request up. The
+   * checks see an entry only when it is written, which a stalled disk delays.
+   */
+  public boolean mayHaveLeftLearners(int slot) {
+    return abandoned && !added.isEmpty() && sentTo.contains(slot);
   }
 
   /** Whether the node may still append an entry for this request. */

@@ -8,6 +8,7 @@ import static io.bowline.raft.model.Member.Role.VOTER;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Member.Role;
 import io.bowline.raft.model.MemberChange;
@@ -216,6 +217,25 @@ class MembershipChangeChecksTest {
     request(new MemberChange.Demote(N3), 0).end();
 
     assertViolation("CHANGE_IS_WISHED", () -> append(withRoles(VOTER, VOTER, DEMOTING), 0));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void learnerMayBeWrittenLateOnlyIfItsRequestWasAbandoned(boolean abandoned) {
+    Member learner = Member.voter(Names.id(3), "there:1").named(new Incarnation(4, 4)).as(LEARNER);
+    List<Member> members = new ArrayList<>(initial.members());
+    members.add(learner);
+    Membership next = new Membership(members, initial.settings());
+    RequestedMembershipChange request =
+        request(new MemberChange.AddVoter(learner.id(), "there:1"), 0);
+    request.end();
+
+    if (abandoned) {
+      request.abandon();
+      assertThatCode(() -> append(next, 0)).doesNotThrowAnyException();
+    } else {
+      assertViolation("CHANGE_IS_WISHED", () -> append(next, 0));
+    }
   }
 
   @Test
