@@ -3,9 +3,11 @@ package io.bowline.raft;
 import io.bowline.raft.host.autopilot.Autopilot;
 import io.bowline.raft.host.autopilot.BootstrapCall;
 import io.bowline.raft.host.config.MemberChangeValidator;
+import io.bowline.raft.model.AppliedEntries;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.CatchUp;
 import io.bowline.raft.model.ConfigException;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.MembershipOutcome;
@@ -503,6 +505,28 @@ public final class RaftAdmin {
                 Math.min(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.DAYS.toNanos(365)));
     BackupJob.start(runtime, Objects.requireNonNull(sink, "sink"), head, nanos, result::complete);
     return result;
+  }
+
+  /**
+   * Reads entries that this replica has applied, for {@code bowline admin archive}. This is not a
+   * change feed, because only the state machine can recognize duplicates and refused commands. The
+   * call works on any serving member, and delays neither commits nor compaction.
+   *
+   * @param bootstrapId the group's expected bootstrap ID, or null to accept any
+   * @param firstIndex the index of the first entry to read; at least 1
+   * @return the bootstrap ID, the applied index, and up to 4 MiB of entries or one larger entry. If
+   *     there are no entries although {@code firstIndex} is applied, this replica has compacted it.
+   *     The call is refused as {@link Refusal.OtherFounding} if the bootstrap ID differs, and with
+   *     another refusal if the replica is not serving or cannot read its log
+   * @throws IllegalArgumentException if {@code firstIndex} is less than 1
+   */
+  public CompletableFuture<Outcome<AppliedEntries>> readApplied(
+      @Nullable FoundingId bootstrapId, long firstIndex) {
+    if (firstIndex < 1) {
+      throw new IllegalArgumentException("firstIndex=" + firstIndex + ": the log begins at 1");
+    }
+    StackSpaceProbe.require();
+    return runtime.appliedEntries().read(bootstrapId, firstIndex);
   }
 
   /**

@@ -37,6 +37,7 @@ import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.handshake.HandshakeHandler;
 import io.bowline.raft.runtime.handshake.HandshakeStage;
 import io.bowline.raft.runtime.handshake.PeerDiagnostics;
+import io.bowline.raft.runtime.log.CommittedEntryReader;
 import io.bowline.raft.runtime.log.LogWriter;
 import io.bowline.raft.runtime.log.TailCache;
 import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
@@ -116,6 +117,7 @@ public final class NodeRuntime {
   private final ReadTracker reads;
   private final AdminRequests adminRequests;
   private final HealthMonitor health;
+  private final AppliedEntryServer appliedEntries;
   private final NodeLifecycle lifecycle;
   private final HandshakeStage handshake;
   private final StateChangeHandler stateChanges;
@@ -229,6 +231,8 @@ public final class NodeRuntime {
     this.runner = newEffectRunner(tail, proposals);
     this.loop = newRaftStage(initial, tail, proposals, outcomes, deadlines);
     this.stateLoss = newStateLossHandler(compactedAtStart);
+    this.appliedEntries =
+        new AppliedEntryServer(this, apply, health, new CommittedEntryReader(tail, storage));
     environment.guard().onFatal(this::onOutOfMemory);
   }
 
@@ -640,6 +644,11 @@ public final class NodeRuntime {
   /** The entry point for membership changes and leadership transfers. */
   public AdminRequests adminRequests() {
     return adminRequests;
+  }
+
+  /** The entry point for archivers. */
+  public AppliedEntryServer appliedEntries() {
+    return appliedEntries;
   }
 
   /** The receiver of the transport's handshake events. */

@@ -279,6 +279,15 @@ public final class ApplyPipeline extends Actor {
     return lastApplied;
   }
 
+  /**
+   * The index up to which every entry of the local log has been applied. This is less than {@link
+   * #lastApplied} while the log that a restored snapshot replaces still holds uncommitted entries.
+   * Thread-safe.
+   */
+  public long lastAppliedInLog() {
+    return Math.min(lastApplied, target);
+  }
+
   /** Stops applying entries and answering reads. */
   public void stop() {
     stopped = true;

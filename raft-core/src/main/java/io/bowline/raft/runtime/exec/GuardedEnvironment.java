@@ -109,6 +109,11 @@ public final class GuardedEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public long currentTimeMillis() {
+    return environment.currentTimeMillis();
+  }
+
+  @Override
   public void pause(long nanos) {
     environment.pause(nanos);
   }

@@ -5,9 +5,7 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.storage.RaftStorage;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads committed entries for the apply stage from the tail cache, or from storage on a cache miss.
- */
+/** Reads committed entries from the tail cache, or from storage on a cache miss. Thread-safe. */
 public final class CommittedEntryReader {
   private final TailCache tail;
   private final RaftStorage storage;

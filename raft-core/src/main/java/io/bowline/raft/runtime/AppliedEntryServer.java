@@ -1,0 +1,128 @@
+package io.bowline.raft.runtime;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.AppliedEntries;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.apply.ApplyPipeline;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.log.CommittedEntryReader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads applied entries for an archiver.
+ *
+ * <p>A read runs on the background executor and leaves no state behind. It therefore holds back
+ * neither commits nor compaction, and does not wake a quiescent group. Thread-safe.
+ */
+public final class AppliedEntryServer {
+  private static final long MAX_REPLY_BYTES = 4 << 20;
+
+  /** A reply is read in parts, because the Raft stage needs the tail cache's lock too. */
+  private static final long PART_BYTES = 256 << 10;
+
+  private final NodeRuntime node;
+  private final GuardedEnvironment environment;
+  private final ApplyPipeline apply;
+  private final HealthMonitor health;
+  private final CommittedEntryReader reader;
+
+  AppliedEntryServer(
+      NodeRuntime node, ApplyPipeline apply, HealthMonitor health, CommittedEntryReader reader) {
+    this.node = node;
+    this.environment = node.setup().environment();
+    this.apply = apply;
+    this.health = health;
+    this.reader = reader;
+  }
+
+  /** Starts a read. Its future completes on the callback executor. */
+  public CompletableFuture<Outcome<AppliedEntries>> read(
+      @Nullable FoundingId expected, long firstIndex) {
+    CompletableFuture<Outcome<AppliedEntries>> result = new CompletableFuture<>();
+    Refusal refusal = refusal(expected);
+    if (refusal != null) {
+      deliver(refused(refusal), result);
+      return result;
+    }
+    try {
+      environment.executor(Stage.BACKGROUND).execute(() -> readAndDeliver(firstIndex, result));
+    } catch (RuntimeException e) {
+      deliver(refused(new Refusal.Unconfirmed("no thread can read the log: " + e)), result);
+    }
+    return result;
+  }
+
+  private @Nullable Refusal refusal(@Nullable FoundingId expected) {
+    Refusal unavailable = node.unavailable();
+    if (unavailable != null) {
+      return unavailable;
+    }
+    // Only a serving replica reports another bootstrap ID. Otherwise a replica that is left over
+    // from before a recovery could make the archiver return to the old history.
+    if (!health.answersReads()) {
+      return new Refusal.Unconfirmed(
+          Objects.requireNonNullElse(
+              node.observer().notServingReason(), "the node is not serving"));
+    }
+    FoundingId own = Objects.requireNonNull(node.bootstrapId());
+    return expected == null || expected.equals(own)
+        ? null
+        : new Refusal.OtherFounding(expected, own);
+  }
+
+  private void readAndDeliver(long firstIndex, CompletableFuture<Outcome<AppliedEntries>> result) {
+    Outcome<AppliedEntries> outcome = refused(new Refusal.Unconfirmed("the log cannot be read"));
+    try {
+      outcome = readNow(firstIndex);
+    } catch (StorageException e) {
+      outcome = refused(new Refusal.Unconfirmed("the log cannot be read: " + e.getMessage()));
+    } finally { // the background executor logs any other exception
+      deliver(outcome, result);
+    }
+  }
+
+  private Outcome<AppliedEntries> readNow(long firstIndex) throws StorageException {
+    long applied = apply.lastAppliedInLog();
+    long clockMillis = environment.currentTimeMillis();
+    long replicatedTime = node.estimateReplicatedTime();
+    AppliedEntries reply =
+        new AppliedEntries(readEntries(firstIndex, applied), clockMillis, replicatedTime);
+    // A log that was closed meanwhile may look compacted.
+    Refusal stopped = node.unavailable();
+    return stopped != null
+        ? refused(stopped)
+        : new Outcome.Committed<>(Objects.requireNonNull(node.bootstrapId()), applied, reply);
+  }
+
+  private EntryBatch readEntries(long first, long last) throws StorageException {
+    List<EntryBatch> parts = new ArrayList<>();
+    long bytes = 0;
+    for (long next = first; next <= last; ) {
+      EntryBatch part = reader.next(next, last, PART_BYTES);
+      if (part == null || (bytes > 0 && bytes + part.byteLength() > MAX_REPLY_BYTES)) {
+        break;
+      }
+      parts.add(part);
+      bytes += part.byteLength();
+      next = part.lastIndex() + 1;
+    }
+    return EntryBatch.join(parts);
+  }
+
+  private Outcome<AppliedEntries> refused(Refusal refusal) {
+    return new Outcome.NotCommitted<>(refusal, node.view().leader());
+  }
+
+  private void deliver(
+      Outcome<AppliedEntries> outcome, CompletableFuture<Outcome<AppliedEntries>> result) {
+    node.callbacks().execute(() -> result.complete(outcome));
+  }
+}
