@@ -267,7 +267,7 @@ public final class HostRecovery {
     }
   }
 
-  private static Closeable lock(Disk disk, Path directory) throws IOException {
+  static Closeable lock(Disk disk, Path directory) throws IOException {
     UnfinishedRebuild.requireComplete(disk, directory);
     if (!SharedLogInspection.isHostDirectory(disk, directory)) {
       throw new DirectoryRefusedException(

@@ -8,7 +8,15 @@ final class MinTerm {
    */
   static final long MAX = 1L << 31;
 
+  /** Covers the elections that a restore's source has missed. */
+  private static final long MARGIN = 1_000_000;
+
   private MinTerm() {}
+
+  /** Returns the default for a group whose highest known term is {@code term}. */
+  static long safelyAbove(long term) {
+    return Math.min(term + MARGIN, MAX);
+  }
 
   static boolean isValid(long minTerm) {
     return minTerm >= 0 && minTerm <= MAX;

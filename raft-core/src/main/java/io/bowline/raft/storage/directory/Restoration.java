@@ -3,6 +3,8 @@ package io.bowline.raft.storage.directory;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
@@ -27,14 +29,18 @@ import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
 import io.bowline.raft.storage.shared.DestroyJournal;
 import io.bowline.raft.storage.shared.SharedLogEditor;
+import io.bowline.raft.storage.shared.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.ObjDoubleConsumer;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores a backup into the directory of a new single-member group. The group and its replica get
@@ -42,11 +48,24 @@ import java.util.random.RandomGenerator;
  * (identity.md rules 7, 20). The state, index, term and replicated time are preserved; client
  * sessions are not.
  *
+ * <p>An instance also restores the entries after a backup, up to a chosen entry. The node applies
+ * them when it starts, so the backup's sessions and group settings are kept until then.
+ *
+ * <pre>{@code
+ * try (Restoration plan = Restoration.fromLog(disk, backup, stoppedMember, wrongCommand, 0)) {
+ *   plan.writeTo(disk, directory, options, new SecureRandom(), (step, fraction) -> {});
+ * }
+ * }</pre>
+ *
  * <p>The identity file is written first, with a mark that prevents startup and is removed last, so
- * a node never starts on a partial restore.
+ * a node never starts on a partial restore. Instances are not thread-safe.
  */
-public final class Restoration {
-  private Restoration() {}
+public final class Restoration implements Closeable {
+  private final ReplaySource source;
+
+  private Restoration(ReplaySource source) {
+    this.source = source;
+  }
 
   /**
    * Options that describe the new group.
@@ -56,7 +75,7 @@ public final class Restoration {
    *     instead
    * @param minTerm the new group leads only in higher terms than this; from 0 to 2^31. Without it,
    *     the group continues from the backup's term, and repeats the old group's later fencing
-   *     tokens
+   *     tokens. A restore with entries instead takes 0 to mean a million terms above its source's
    */
   public record Wish(
       ClusterId cluster,
@@ -108,14 +127,7 @@ public final class Restoration {
   public static Result restore(
       InputStream backup, Disk disk, Path directory, Wish options, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
-    try {
-      DirectoryCreator creator = new DirectoryCreator(disk, directory, "restore");
-      return creator.create(() -> fill(creator, backup, disk, directory, options, random));
-    } catch (DirectoryRefusedException e) {
-      throw e;
-    } catch (IOException e) {
-      throw StorageException.of(directory + " cannot be restored", e);
-    }
+    return create(disk, directory, options, random, backupOnly(backup, disk, options, random));
   }
 
   /**
@@ -128,6 +140,101 @@ public final class Restoration {
    */
   public static Result restoreIntoHost(
       InputStream backup, Disk disk, Path directory, Wish options, RandomGenerator random)
+      throws DirectoryRefusedException, StorageException {
+    return addToHost(disk, directory, options, random, backupOnly(backup, disk, options, random));
+  }
+
+  /**
+   * Plans the restore of a backup and the entries after it in a stopped member's log. Blocks while
+   * it verifies both, and holds the member's directory lock until {@link #close}.
+   *
+   * @param member the data directory or host directory of a member of the backup's group
+   * @param before the first entry to leave out, or null to restore all that are known to be
+   *     committed
+   * @param applied an index that this member has applied, which proves it committed; or 0
+   * @throws IOException if a file is unreadable or in use, the log does not continue the backup, or
+   *     it does not show that the entries before {@code before} are committed
+   */
+  public static Restoration fromLog(
+      Disk disk, Path backup, Path member, @Nullable EntryId before, long applied)
+      throws IOException {
+    return new Restoration(ReplaySource.ofLog(disk, backup, member, before, applied));
+  }
+
+  /**
+   * Like {@link #restore}, for the planned backup and entries.
+   *
+   * @param progress receives the current step and its completed fraction, on the calling thread
+   */
+  public Result writeTo(
+      Disk disk,
+      Path directory,
+      Wish options,
+      RandomGenerator random,
+      ObjDoubleConsumer<String> progress)
+      throws DirectoryRefusedException, StorageException {
+    return create(disk, directory, options, random, withEntries(disk, options, random, progress));
+  }
+
+  /** Like {@link #restoreIntoHost}, with the arguments of {@link #writeTo}. */
+  public Result writeToHost(
+      Disk disk,
+      Path directory,
+      Wish options,
+      RandomGenerator random,
+      ObjDoubleConsumer<String> progress)
+      throws DirectoryRefusedException, StorageException {
+    try {
+      return addToHost(
+          disk, directory, options, random, withEntries(disk, options, random, progress));
+    } catch (StorageException e) {
+      // Opening the directory deletes the partial copy, which a host would report as a group.
+      try {
+        if (SharedLogInspection.isHostDirectory(disk, directory)) {
+          openHost(disk, directory, options, random).close();
+        }
+      } catch (IOException cleanupFailure) {
+        e.addSuppressed(cleanupFailure);
+      }
+      throw e;
+    }
+  }
+
+  /** Returns the term above which the group leads, if it is written with these options. */
+  public long term(Wish options) {
+    long highest = source.highestTerm();
+    long wanted = options.minTerm() > 0 ? options.minTerm() : MinTerm.safelyAbove(highest);
+    return Math.max(wanted, highest + 1);
+  }
+
+  @Override
+  public void close() throws IOException {
+    source.files().close();
+  }
+
+  /** Writes the new replica's snapshot into a directory. */
+  private interface Importer {
+    Imported importInto(Path snapshots, Member self) throws IOException;
+  }
+
+  /**
+   * A new replica whose snapshot has been written.
+   *
+   * @param log the entries after the snapshot, up to {@code lastIndex}; null if there are none
+   */
+  private record Imported(
+      SnapshotMeta meta, FoundingId from, long term, long lastIndex, @Nullable ReplayedLog log) {
+    EntryBatch read(long first) throws StorageException {
+      return requireNonNull(log).read(first);
+    }
+
+    Result result(Identity identity) {
+      return new Result(identity, log == null ? meta.last() : log.last(), from);
+    }
+  }
+
+  private static Result addToHost(
+      Disk disk, Path directory, Wish options, RandomGenerator random, Importer importer)
       throws DirectoryRefusedException, StorageException {
     try (SharedLogEditor editor = openHost(disk, directory, options, random)) {
       if (editor.view().contains(options.group())) {
@@ -148,14 +255,15 @@ public final class Restoration {
       Incarnation incarnation = editor.newIncarnation();
       Member self = Member.voter(options.node(), options.address()).named(incarnation);
       Path snapshots = editor.view().snapshotDirectory(incarnation);
-      ImportedSnapshot imported = importSnapshot(backup, disk, snapshots, self, options, random);
-      EntryId last = imported.meta().last();
+      Imported imported = importer.importInto(snapshots, self);
+      SnapshotMeta meta = imported.meta();
       editor.install(
-          identity(options, imported.meta().founding(), random),
-          new Ballot(Math.max(last.term(), options.minTerm()), null),
+          identity(options, meta.founding(), random),
+          new Ballot(imported.term(), null),
           new SharedLogEditor.NewLog(
-              last, imported.meta().replicatedTime(), last.index(), EntryBatch.EMPTY));
-      return new Result(editor.view().group(options.group()).identity(), last, imported.from());
+              meta.last(), meta.replicatedTime(), imported.lastIndex(), EntryBatch.EMPTY),
+          imported::read);
+      return imported.result(editor.view().group(options.group()).identity());
     } catch (DirectoryRefusedException e) {
       throw e;
     } catch (IOException e) {
@@ -169,66 +277,110 @@ public final class Restoration {
     return SharedLogEditor.open(disk, directory, options.cluster(), options.node(), random);
   }
 
-  private static Result fill(
-      DirectoryCreator creator,
-      InputStream backup,
-      Disk disk,
-      Path directory,
-      Wish options,
-      RandomGenerator random)
-      throws IOException {
-    Member self = Member.voter(options.node(), options.address()).named(Incarnation.draw(random));
-    creator.begin(identity(options, new Membership(List.of(self), options.settings()), random));
-    ImportedSnapshot imported =
-        importSnapshot(
-            backup, disk, directory.resolve(SnapshotFiles.DIRECTORY), self, options, random);
-    SnapshotMeta meta = imported.meta();
-    Identity identity = identity(options, meta.founding(), random);
-    beginLog(disk, directory.resolve(SegmentedStorage.LOG), identity, meta, random);
-    creator.finish(
-        identity, Math.max(meta.last().term(), options.minTerm()), LogRecoveryHints.NONE);
-    return new Result(identity, meta.last(), imported.from());
+  private static Result create(
+      Disk disk, Path directory, Wish options, RandomGenerator random, Importer importer)
+      throws DirectoryRefusedException, StorageException {
+    DirectoryCreator creator = new DirectoryCreator(disk, directory, "restore");
+    try {
+      return creator.create(
+          () -> {
+            Member self =
+                Member.voter(options.node(), options.address()).named(Incarnation.draw(random));
+            creator.begin(
+                identity(options, new Membership(List.of(self), options.settings()), random));
+            Imported imported =
+                importer.importInto(directory.resolve(SnapshotFiles.DIRECTORY), self);
+            Identity identity = identity(options, imported.meta().founding(), random);
+            Path log = directory.resolve(SegmentedStorage.LOG);
+            creator.finish(
+                identity, imported.term(), writeLog(disk, log, identity, imported, random));
+            return imported.result(identity);
+          });
+    } catch (DirectoryRefusedException e) {
+      throw e;
+    } catch (IOException e) {
+      throw StorageException.of(directory + " cannot be restored", e);
+    }
   }
 
-  private record ImportedSnapshot(SnapshotMeta meta, FoundingId from) {}
+  private static Importer backupOnly(
+      InputStream backup, Disk disk, Wish options, RandomGenerator random) {
+    return (snapshots, self) -> {
+      FoundingId[] from = new FoundingId[1];
+      SnapshotMeta meta =
+          BackupFormat.adopt(
+              backup,
+              disk,
+              snapshots,
+              old -> {
+                from[0] = FoundingId.of(old.founding());
+                // The restored state depends on the backup's levels.
+                GroupSettings had = old.membership().membership().settings();
+                GroupSettings settings =
+                    options.settings().withLevels(had.featureLevel(), had.applicationLevel());
+                return newMetadata(old, ReplayedLog.alone(self, settings), random);
+              });
+      long term = Math.max(meta.last().term(), options.minTerm());
+      return new Imported(meta, from[0], term, meta.last().index(), null);
+    };
+  }
 
-  private static ImportedSnapshot importSnapshot(
-      InputStream backup,
-      Disk disk,
-      Path snapshots,
-      Member self,
-      Wish options,
-      RandomGenerator random)
-      throws IOException {
-    FoundingId[] from = new FoundingId[1];
-    SnapshotMeta meta =
-        BackupFormat.adopt(
-            backup,
-            disk,
-            snapshots,
-            old -> {
-              from[0] = FoundingId.of(old.founding());
-              Membership record =
-                  bootstrapRecord(
-                      self, options.settings(), old.membership().membership().settings());
-              return new SnapshotMeta(
-                  SnapshotId.draw(random),
-                  old.last(),
-                  old.replicatedTime(),
-                  record,
-                  new MembershipAt(EntryId.ZERO, record));
-            });
-    return new ImportedSnapshot(meta, from[0]);
+  private Importer withEntries(
+      Disk disk, Wish options, RandomGenerator random, ObjDoubleConsumer<String> progress) {
+    return (snapshots, self) -> {
+      SnapshotMeta meta;
+      try (DiskFile backup = openBackup(progress)) {
+        meta =
+            BackupFormat.adoptWithSessions(
+                backup,
+                disk,
+                snapshots,
+                old -> {
+                  GroupSettings had = old.membership().membership().settings();
+                  return newMetadata(old, ReplayedLog.alone(self, had), random);
+                });
+      }
+      long term = term(options);
+      ReplayedLog log =
+          new ReplayedLog(
+              source,
+              meta,
+              self,
+              options.settings(),
+              term,
+              fraction -> progress.accept("copy entries", fraction));
+      return new Imported(meta, source.bootstrapId(), term, source.lastIndex() + 1, log);
+    };
+  }
+
+  private DiskFile openBackup(ObjDoubleConsumer<String> progress) throws IOException {
+    return new ForwardingDiskFile(source.disk().open(source.backup())) {
+      @Override
+      public int read(ByteBuffer target, long position) throws IOException {
+        progress.accept("copy backup", (double) position / size());
+        return super.read(target, position);
+      }
+    };
+  }
+
+  private static SnapshotMeta newMetadata(
+      SnapshotMeta old, Membership record, RandomGenerator random) {
+    return new SnapshotMeta(
+        SnapshotId.draw(random),
+        old.last(),
+        old.replicatedTime(),
+        record,
+        new MembershipAt(EntryId.ZERO, record));
   }
 
   /**
-   * Creates an empty log that begins after the restored snapshot's last index. If the log began at
-   * index 0 and the snapshot file were later lost, the node would mistake the directory for that of
-   * a new, empty group.
+   * Creates a log that begins after the restored snapshot's last index. If the log began at index 0
+   * and the snapshot file were later lost, the node would mistake the directory for that of a new,
+   * empty group.
    */
   @SuppressWarnings("try") // the resource only closes the log
-  private static void beginLog(
-      Disk disk, Path directory, Identity identity, SnapshotMeta meta, RandomGenerator random)
+  private static LogRecoveryHints writeLog(
+      Disk disk, Path directory, Identity identity, Imported imported, RandomGenerator random)
       throws IOException {
     disk.createDirectories(directory);
     SegmentedLog log =
@@ -236,20 +388,19 @@ public final class Restoration {
             .create(identity, random, new Poison());
     try (Closeable open = log::close) {
       log.stopWaitingForSpace(); // fail on a full disk instead of waiting
+      SnapshotMeta meta = imported.meta();
       log.resetAfter(meta.last(), meta.replicatedTime());
+      if (imported.log() == null) {
+        return LogRecoveryHints.NONE;
+      }
+      for (long next = meta.last().index() + 1; next <= imported.lastIndex(); ) {
+        EntryBatch batch = imported.read(next);
+        Recovery.await(done -> log.append(List.of(batch), 0, done));
+        next = batch.lastIndex() + 1;
+      }
+      // With these hints, a corrupt last block is not mistaken for an interrupted write.
+      return LogRecoveryHints.forIntactLog(log.durableBlock(), imported.lastIndex());
     }
-  }
-
-  /**
-   * Builds the new group's initial membership and settings. The required library and application
-   * versions (feature and application level) are taken from the backup, because the restored state
-   * depends on them.
-   */
-  private static Membership bootstrapRecord(
-      Member self, GroupSettings requested, GroupSettings old) {
-    return new Membership(
-        List.of(self.able(Membership.FEATURE_LEVEL, old.applicationLevel())),
-        requested.withLevels(old.featureLevel(), old.applicationLevel()));
   }
 
   private static Identity identity(Wish options, Membership record, RandomGenerator random) {

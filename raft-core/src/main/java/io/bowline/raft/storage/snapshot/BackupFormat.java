@@ -89,6 +89,23 @@ public final class BackupFormat {
   public static SnapshotMeta adopt(
       InputStream backup, Disk disk, Path directory, UnaryOperator<SnapshotMeta> newMetadata)
       throws IOException {
+    return adopt(backup, disk, directory, newMetadata, false);
+  }
+
+  /** Like {@link #adopt}, but keeps the client sessions, so that later entries can be replayed. */
+  public static SnapshotMeta adoptWithSessions(
+      DiskFile backup, Disk disk, Path directory, UnaryOperator<SnapshotMeta> newMetadata)
+      throws IOException {
+    return adopt(streamOf(backup), disk, directory, newMetadata, true);
+  }
+
+  private static SnapshotMeta adopt(
+      InputStream backup,
+      Disk disk,
+      Path directory,
+      UnaryOperator<SnapshotMeta> newMetadata,
+      boolean keepsSessions)
+      throws IOException {
     disk.createDirectories(directory);
     Path temp = directory.resolve(TEMP);
     SnapshotMeta meta;
@@ -98,6 +115,9 @@ public final class BackupFormat {
       meta = newMetadata.apply(reader.meta());
       try (SnapshotWriter writer =
           new SnapshotFiles(disk, directory, 0).create(meta, SnapshotPace.FREE)) {
+        if (keepsSessions) {
+          reader.sessions().transferTo(writer.sessions());
+        }
         try (OutputStream state = writer.state(reader.compression())) {
           reader.state().transferTo(state);
         }

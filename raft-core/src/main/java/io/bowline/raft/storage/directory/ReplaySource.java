@@ -1,0 +1,158 @@
+package io.bowline.raft.storage.directory;
+
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.log.LogDirectory;
+import io.bowline.raft.storage.log.ReadOnlyLog;
+import io.bowline.raft.storage.shared.SharedLogEditor.EntrySource;
+import io.bowline.raft.storage.shared.SharedLogInspection;
+import io.bowline.raft.storage.snapshot.BackupFormat;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A backup and the committed entries that a restore replays after it.
+ *
+ * @param bootstrapId identifies the group that wrote the entries
+ * @param lastIndex the last entry to replay
+ * @param highestTerm the highest term that the source has seen, even after {@code lastIndex}
+ * @param files releases the source's files and lock
+ */
+record ReplaySource(
+    Disk disk,
+    Path backup,
+    FoundingId bootstrapId,
+    long lastIndex,
+    long highestTerm,
+    EntrySource entries,
+    Closeable files) {
+  static final int READ_BYTES = 1 << 20;
+
+  /** Locks and verifies a stopped member's directory. See {@link Restoration#fromLog}. */
+  static ReplaySource ofLog(
+      Disk disk, Path backup, Path directory, @Nullable EntryId before, long applied)
+      throws IOException {
+    SnapshotMeta meta = BackupFormat.verify(disk, backup);
+    FoundingId id = FoundingId.of(meta.founding());
+    boolean isHost = SharedLogInspection.isHostDirectory(disk, directory);
+    OfflineDirectory own = isHost ? null : OfflineDirectory.open(disk, directory, "restore");
+    Closeable lock = own == null ? HostRecovery.lock(disk, directory) : own;
+    try {
+      StoppedLog log = own == null ? readHost(disk, directory, id, lock) : readOwn(own, id);
+      long last = lastIndexToReplay(log.state(), directory, meta.last(), before, applied);
+      long voted = log.state().ballot() == null ? 0 : log.state().ballot().term();
+      long term = Math.max(voted, log.state().highestTerm());
+      return new ReplaySource(disk, backup, id, last, term, log.entries(), log.files());
+    } catch (IOException | RuntimeException e) {
+      lock.close();
+      throw e;
+    }
+  }
+
+  /** A replica's log in either layout. It opens no file before the first read. */
+  private record StoppedLog(RecoverableState state, EntrySource entries, Closeable files) {}
+
+  private static StoppedLog readOwn(OfflineDirectory directory, FoundingId id) throws IOException {
+    if (!id.equals(directory.identity.founding().id())) {
+      throw otherGroup(directory.path, id);
+    }
+    RecoverableState state = RecoverableState.of(directory);
+    LogDirectory files = directory.log();
+    files.findIntactPrefix(directory.identity, 0, state.base());
+    ReadOnlyLog log = files.view();
+    return new StoppedLog(
+        state,
+        first -> log.read(first, READ_BYTES),
+        () -> {
+          try (directory) {
+            log.close();
+          }
+        });
+  }
+
+  private static StoppedLog readHost(Disk disk, Path directory, FoundingId id, Closeable lock)
+      throws IOException {
+    SharedLogInspection host = SharedLogInspection.open(disk, directory);
+    for (GroupId name : host.groups()) {
+      StoredGroup group = host.group(name);
+      if (id.equals(group.identity().founding().id())) {
+        return new StoppedLog(
+            RecoverableState.of(disk, host, group),
+            first -> host.read(name, first, READ_BYTES),
+            lock);
+      }
+    }
+    throw otherGroup(directory, id);
+  }
+
+  /** A recovery reuses indexes and terms, so only the bootstrap ID tells two histories apart. */
+  static StorageException otherGroup(Path source, FoundingId backup) {
+    return new StorageException(
+        source
+            + " holds no entries of the backup's group, whose bootstrap ID is "
+            + backup
+            + ". A restore or a recovery changes that ID: use a backup and a log of the same group");
+  }
+
+  private static long lastIndexToReplay(
+      RecoverableState state, Path path, EntryId backup, @Nullable EntryId before, long applied)
+      throws StorageException {
+    long end = state.log().intactUpTo();
+    String damage = state.damage() == null ? "" : " (" + state.damage() + ")";
+    // A log that does not lead to its own snapshot may hold overwritten entries (durability.md rule
+    // D-i).
+    for (EntryId needed : new EntryId[] {backup, state.base()}) {
+      if (needed.index() > end || state.termAt(needed.index()) != needed.term()) {
+        throw new StorageException(
+            ("the log in %s holds entries %d to %d%s, and so does not continue from the %s at %s."
+                    + " Use another member's log or another backup, or restore the backup alone")
+                .formatted(
+                    path,
+                    state.log().shape().before().index() + 1,
+                    end,
+                    damage,
+                    needed.equals(backup) ? "backup" : "member's own snapshot",
+                    needed));
+      }
+    }
+    if (applied < 0 || applied > end) {
+      throw new StorageException(
+          "--applied %d is outside the log in %s, which ends at %d%s: give that member's own index"
+              .formatted(applied, path, end, damage));
+    }
+    long committed = Math.max(Math.max(state.commit(), applied), backup.index());
+    if (before == null) {
+      return committed;
+    }
+    if (before.index() <= backup.index()) {
+      throw new StorageException(
+          "the backup ends at %s, so it already includes entry %d: use an older backup"
+              .formatted(backup, before.index()));
+    }
+    if (before.index() - 1 > committed || before.index() > end) {
+      throw new StorageException(
+          ("cannot restore up to %s: the last entry that %s shows to be committed is %d@%d%s. Omit"
+                  + " --before to restore up to that entry, use another member's log, or give this"
+                  + " member's last applied index as --applied")
+              .formatted(before, path, committed, state.termAt(committed), damage));
+    }
+    requireTerm(before, state.termAt(before.index()));
+    return before.index() - 1;
+  }
+
+  /** The term guards against an index that was mistyped, or taken from another history. */
+  private static void requireTerm(EntryId given, long found) throws StorageException {
+    if (given.term() != found) {
+      throw new StorageException(
+          "there is no entry %s, but there is %d@%d: check it with bowline log dump"
+              .formatted(given, given.index(), found));
+    }
+  }
+}
