@@ -48,8 +48,8 @@ public interface TimedStateMachine<C, R> extends StateMachine<C, R> {
    * fast. It must not modify the state.
    *
    * <p>{@code apply} may limit how many timers one command fires; more ticks follow while the
-   * deadline is overdue. If 100 ticks in a row leave it unchanged, the leader logs a warning. After
-   * 10,000, it slows to one tick a second.
+   * deadline is overdue. If 10,000 ticks in a row leave it unchanged, the leader logs a warning and
+   * slows to one tick a second.
    *
    * @return the deadline on the clock of {@link CommittedBatch#timeNanos}, or empty if no timer is
    *     pending

@@ -142,13 +142,19 @@ class TimedStateMachineTest {
   }
 
   @Test
-  void deadlineThatTicksDoNotChangeCausesAWarningButNoDelay() throws Exception {
+  void deadlineThatTicksDoNotChangeCausesAWarningOnlyWhenTheySlowDown() throws Exception {
     alarms.fires = false;
     RaftNode<String, Long> node = openWithTimers(0);
 
+    // Very many timers with one deadline look the same.
+    environment.advance(99 * SECOND);
+    assertThat(alarms.ticks).isEqualTo(9_901);
+    assertThat(group.warnings).isEmpty();
+    assertThat(failures(node)).isEmpty();
+
     environment.advance(3 * SECOND);
 
-    assertThat(alarms.ticks).isEqualTo(301);
+    assertThat(alarms.ticks).isEqualTo(10_002);
     assertThat(group.warnings).singleElement().asString().contains("overdue deadline");
     assertThat(failures(node)).singleElement().asString().startsWith("tick: ticks do not change");
 

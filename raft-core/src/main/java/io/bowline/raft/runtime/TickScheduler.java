@@ -36,7 +36,6 @@ public final class TickScheduler implements LeaderServices.Service {
   private static final long MIN_TICK_INTERVAL_NANOS = 10 * MILLI;
   private static final long RETRY_NANOS = 100 * MILLI;
   private static final long STUCK_INTERVAL_NANOS = 1_000 * MILLI;
-  private static final int MAX_TICKS_PER_DEADLINE = 100;
 
   /** After this many ticks for one deadline, a faulty apply is likelier than a burst of timers. */
   private static final int MAX_FAST_TICKS_PER_DEADLINE = 10_000;
@@ -209,11 +208,8 @@ public final class TickScheduler implements LeaderServices.Service {
       nextTickAt = environment.nanoTime() + RETRY_NANOS;
     } else if (deadline != tickDeadline) {
       failures.clear(Work.TICK);
-    } else if (++ineffectiveTicks >= MAX_TICKS_PER_DEADLINE) {
-      if (ineffectiveTicks >= MAX_FAST_TICKS_PER_DEADLINE) {
-        nextTickAt = environment.nanoTime() + STUCK_INTERVAL_NANOS;
-      }
-      warn(
+    } else if (++ineffectiveTicks >= MAX_FAST_TICKS_PER_DEADLINE) {
+      slowDown(
           "ticks do not change an overdue deadline. Unless very many timers share it, apply fails"
               + " to fire a timer whose deadline is at or before timeNanos()",
           new IllegalStateException("nextDeadline keeps returning " + deadline));
@@ -223,10 +219,6 @@ public final class TickScheduler implements LeaderServices.Service {
 
   private void slowDown(String warning, Throwable cause) {
     nextTickAt = environment.nanoTime() + STUCK_INTERVAL_NANOS;
-    warn(warning, cause);
-  }
-
-  private void warn(String warning, Throwable cause) {
     failures.record(Work.TICK, warning + ": " + FailureTracker.describe(cause));
     runtime.guard().reportFailure(warning, cause);
   }
