@@ -22,6 +22,10 @@ final class PartWindow {
    */
   private static final long MAX_REMEASURED_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+  /** Above this round trip, an idle link keeps up to {@link #MAX_KEPT_PARTS} of its window. */
+  private static final long DISTANT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private static final int MAX_KEPT_PARTS = 10;
   private static final int MAX_PARTS = 512;
 
   /** An unacknowledged part, and the number of such parts once it was sent. */
@@ -43,7 +47,8 @@ final class PartWindow {
   void onSent(long now) {
     if (inFlight.isEmpty() && acknowledged > 0) {
       measuring = now - measuredNanos > EXPIRY_NANOS;
-      limit = now - lastAckNanos > EXPIRY_NANOS ? 1 : limit;
+      int kept = idleRoundTripNanos > DISTANT_NANOS ? Math.min(limit, MAX_KEPT_PARTS) : 1;
+      limit = now - lastAckNanos > EXPIRY_NANOS ? kept : limit;
     }
     inFlight.add(new Part(now, inFlight.size() + 1));
   }

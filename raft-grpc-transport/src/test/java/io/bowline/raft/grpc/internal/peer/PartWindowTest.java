@@ -50,6 +50,28 @@ class PartWindowTest {
     assertThat(parts * EntrySplitter.PART_BYTES).isGreaterThan(bytesPerMilli * RUN_MILLIS * 3 / 4);
   }
 
+  /** Nine parts hold a command of 256 KiB. */
+  @ParameterizedTest
+  @CsvSource({"12500, 100, 9, 10", "12500, 1, 1, 1", "100, 100, 1, 2"})
+  void onlyAFastAndDistantLinkKeepsPartOfItsWindowWhileIdle(
+      long bytesPerMilli, long roundTripMillis, int least, int most) {
+    Sender sender = new Sender();
+    long now = 0;
+    for (long freeAt = 0; now < 10_000 * MILLI; ) {
+      freeAt = fill(sender, now, freeAt, bytesPerMilli, roundTripMillis);
+      now = sender.ackTimes.remove();
+      sender.window.onAcknowledged(++sender.acknowledged, now);
+    }
+    while (!sender.ackTimes.isEmpty()) {
+      now = sender.ackTimes.remove();
+      sender.window.onAcknowledged(++sender.acknowledged, now);
+    }
+
+    fill(sender, now + 60_000 * MILLI, 0, bytesPerMilli, roundTripMillis);
+
+    assertThat(sender.ackTimes).hasSizeBetween(least, most);
+  }
+
   /** Sends parts until the window is full, and returns when the link will be free again. */
   private static long fill(Sender sender, long now, long freeAt, long rate, long roundTripMillis) {
     long end = Math.max(freeAt, now);
