@@ -194,9 +194,11 @@ final class Replicator {
   private void sendSnapshotChunk(FollowerProgress peer) {
     SnapshotSendState snapshot = peer.snapshot();
     long limit = Math.min(peer.window().bytes(), state.config.maxInflightBytes());
-    // A snapshot that is taken before the floor is applied would be a wasted copy.
-    if (snapshot.maySend(state.now(), limit) && state.applied() >= peer.floor()) {
-      long atLeast = lastUnsendableIndex(peer);
+    long requested =
+        snapshot.isRequestedByFollower(state.now()) ? Math.max(1, snapshot.requiredIndex()) : 0;
+    // A snapshot taken before the leader has applied that far is wasted, and delays the next one.
+    if (snapshot.maySend(state.now(), limit)
+        && state.applied() >= Math.max(requested, peer.floor())) {
       state.emit(
           new Effect.SendSnapshot(
               peer.peer(),
@@ -204,9 +206,7 @@ final class Replicator {
               peer.streamId(),
               snapshot.id(),
               snapshot.nextOffset(),
-              snapshot.isRequestedByFollower(state.now())
-                  ? Math.max(snapshot.requiredIndex(), atLeast)
-                  : atLeast,
+              Math.max(requested, lastUnsendableIndex(peer)),
               snapshot.isProbeDue(),
               peer.floor()));
       snapshot.onSendRequested();

@@ -281,6 +281,10 @@ final class RandomCluster {
     if (!node.up) {
       return;
     }
+    if (input instanceof Input.Receive in && in.message() instanceof Message.StateLostReply) {
+      // A leader serves this request only after it has applied far enough.
+      node.followUps.add(new Input.Applied(node.core.status().commitIndex()));
+    }
     node.followUps.add(input);
     while (!node.followUps.isEmpty()) {
       List<Effect> effects = new ArrayList<>();
