@@ -177,6 +177,14 @@ public interface RaftStorage extends AutoCloseable {
    */
   void idle(Completion done);
 
+  /**
+   * Like {@link #idle(Completion)}, and may also store the commit index for {@link
+   * #storedCommitIndex}. A wrapper should forward this.
+   */
+  default void idle(long commitIndex, Completion done) {
+    idle(done);
+  }
+
   /** Notified when the storage runs out of disk space and when space is available again. */
   @FunctionalInterface
   interface RoomListener {

@@ -153,16 +153,21 @@ class SimulatedWatchTest {
       cluster.letPass(SECOND);
     }
     var seen = (Outcome.Committed<Long>) counters.tryToRead(COUNT, "a", ReadMode.linearizable());
-    NodeId leader = cluster.leader();
+    List<NodeId> members = List.of(cluster.leader(), cluster.followers().get(0));
     cluster.followers().forEach(cluster::crash);
-    cluster.crash(leader);
-
-    cluster.restart(leader);
-    cluster.letPass(SECOND);
-
-    // Only a later write records that the last one is committed.
+    cluster.crash(members.get(0));
     ReadMode any = new ReadMode.AtLeast(seen.founding(), 0);
-    assertThat(counters.at(leader).tryToRead(COUNT, "a", any).orElseThrow()).isEqualTo(4);
+
+    // A follower learns of the last commit only after its log has become idle.
+    for (NodeId member : members) {
+      for (int start = 0; start < 3; start++) {
+        cluster.restart(member);
+        cluster.letPass(SECOND);
+
+        assertThat(counters.at(member).tryToRead(COUNT, "a", any).orElseThrow()).isEqualTo(5);
+        cluster.crash(member);
+      }
+    }
   }
 
   @Test

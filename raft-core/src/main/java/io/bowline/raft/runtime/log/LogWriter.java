@@ -208,11 +208,14 @@ public final class LogWriter extends Actor {
   }
 
   /**
-   * Sets the commit index to record with the next log write, as a hint for recovery. It must be
-   * locally durable (durability.md rule O5).
+   * Sets the commit index to record with the next log write or when idle, as a hint for recovery.
+   * It must be locally durable (durability.md rule O5).
    */
   public void setCommitIndex(long index) {
     commitIndex = index;
+    if (closeState == CloseState.OPEN) {
+      idleTimer.arm();
+    }
   }
 
   /** Requests compaction up to an index that a snapshot covers. Thread-safe. */
@@ -304,7 +307,7 @@ public final class LogWriter extends Actor {
     if (idleCallRequested) {
       idleCallRequested = false;
       if (state == State.IDLE && closeState == CloseState.OPEN) {
-        issue(storage::idle, () -> {});
+        issue(done -> storage.idle(commitIndex, done), () -> {});
         return;
       }
     }
@@ -319,7 +322,7 @@ public final class LogWriter extends Actor {
       // When idle, append a small marker block. If crash recovery finds it, the previous block
       // must have been durable, so damage there is corruption and not an interrupted write
       // (durability.md rule D-c).
-      issue(storage::idle, () -> {});
+      issue(done -> storage.idle(commitIndex, done), () -> {});
     }
   }
 

@@ -146,11 +146,16 @@ final class DirectoryStorage implements RaftStorage {
 
   @Override
   public void idle(Completion done) {
+    idle(0, done);
+  }
+
+  @Override
+  public void idle(long commitIndex, Completion done) {
     log.runOrWait(
         termVoteFile::repairCorruptSlots,
         failure -> {
           if (failure == null) {
-            log.idle(done);
+            log.idle(commitIndex, done);
           } else {
             done.completed(failure);
           }

@@ -206,7 +206,7 @@ public final class Recovery {
       await(done -> log.append(List.of(own), 0, done));
       // Record the new entry as durable, so that later corruption is not mistaken for an
       // interrupted write (durability.md rule D-c).
-      await(log::idle);
+      await(done -> log.idle(0, done));
     }
   }
 

@@ -48,6 +48,7 @@ final class BlockWriter {
   private long firstOfLastBlock;
   private BlockHeader.@Nullable Kind lastKind;
   private long commit;
+  private long writtenCommit;
 
   /** The entries and kind of a block that is about to be written. */
   private record PlannedBlock(EntryBatch batch, BlockHeader.Kind kind) {}
@@ -80,6 +81,7 @@ final class BlockWriter {
     this.durableBlock = durableBlock;
     this.firstOfLastBlock = firstOfLastBlock;
     this.commit = commit;
+    this.writtenCommit = commit;
     this.position = segment.firstBlockOffset();
     this.unit = file.writeUnit();
   }
@@ -126,6 +128,10 @@ final class BlockWriter {
 
   long commit() {
     return commit;
+  }
+
+  boolean hasUnwrittenCommit() {
+    return commit > writtenCommit;
   }
 
   /** Returns whether the active segment has no blocks. */
@@ -331,6 +337,7 @@ final class BlockWriter {
     lastBlock = block.number();
     firstOfLastBlock = block.first();
     lastKind = block.kind();
+    writtenCommit = block.commit();
     blocks++;
     entries += block.count();
   }

@@ -196,6 +196,8 @@ final class LogReopener {
           .preallocator()
           .allocateTo(writer.position() + writer.requiredBytes(copy) + SegmentFooter.BYTES);
       writer.write(copy);
+    } else {
+      writer.advanceCommitHint(found.block().block().commit());
     }
   }
 

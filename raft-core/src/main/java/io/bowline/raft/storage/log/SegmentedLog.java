@@ -174,17 +174,34 @@ public final class SegmentedLog {
   /**
    * Writes an empty block whose header records that all earlier entries were fsynced, unless the
    * log already ends with one. If those entries are later corrupted, recovery then reports an error
-   * instead of dropping them as an interrupted write (durability.md rule D-c).
+   * instead of dropping them as an interrupted write (durability.md rule D-c). The block also
+   * records the commit index. A newer commit index alone is written only if that needs no waiting.
    */
-  public void idle(Completion done) {
+  public void idle(long commitIndex, Completion done) {
     if (poison.refuses(done)) {
       return;
     }
-    if (writer.tailIsProven() && !repairNeedsWrite()) {
+    writer.advanceCommitHint(commitIndex);
+    long bytes = writer.requiredBytes(List.of(EntryBatch.EMPTY));
+    if (!writer.tailIsProven() || repairNeedsWrite()) {
+      startWrite(bytes, writer::writeSync, done);
+    } else if (writer.hasUnwrittenCommit() && tryAllocate(bytes)) {
+      writeAndFsync(writer::writeSync, done);
+    } else {
       done.completed(null);
-      return;
     }
-    startWrite(writer.requiredBytes(List.of(EntryBatch.EMPTY)), writer::writeSync, done);
+  }
+
+  private boolean tryAllocate(long bytes) {
+    long end = writer.position() + bytes + SegmentFooter.BYTES;
+    try {
+      reserve.require(bytes, 0);
+      allocateSpace(end);
+      return true;
+    } catch (IOException e) {
+      onPreallocationFailed(e);
+      return false;
+    }
   }
 
   private void startWrite(long bytes, Write write, Completion done) {

@@ -174,7 +174,12 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public void idle(Completion done) {
-    storage.idle(checks.onSync(done));
+    idle(0, done);
+  }
+
+  @Override
+  public void idle(long commitIndex, Completion done) {
+    storage.idle(commitIndex, checks.onSync(done));
   }
 
   @Override
