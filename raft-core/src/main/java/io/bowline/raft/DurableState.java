@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Report an error of the database as a {@link io.bowline.raft.disk.StorageException}, from any
  * method, query or view. It may be anywhere in the cause chain, for example inside an {@link
  * java.io.UncheckedIOException}. Create it with {@code StorageException.corrupt} after a failed
- * checksum. The node then blames this replica instead of the command or query, and can heal it: see
+ * checksum, and with {@code unreadable} after {@code EIO} on a read. The node then blames this
+ * replica instead of the command or query, and can heal it: see
  * docs/operations/damaged-database.md. If the state machine is also a {@link ComparableState}, the
  * host's scrubber reads the whole state again and again to find such errors early.
  */

@@ -18,6 +18,9 @@ public final class StorageException extends IOException {
 
   private final boolean retryable;
 
+  /** Set only by {@link #unreadable}, before the exception is thrown. */
+  private boolean unreadable;
+
   /** Creates an exception that is not retryable. */
   public StorageException(String message) {
     super(message);
@@ -56,6 +59,21 @@ public final class StorageException extends IOException {
    */
   public boolean isCorrupt() {
     return getCause() instanceof CorruptFileException;
+  }
+
+  /**
+   * Creates an exception for a read that the device has failed with {@code EIO}, as at a bad
+   * sector. Never use it for a failed write or fsync.
+   */
+  public static StorageException unreadable(String message, Throwable cause) {
+    StorageException error = permanent(message, cause);
+    error.unreadable = true;
+    return error;
+  }
+
+  /** Returns whether the device has failed a read, as reported by {@link #unreadable}. */
+  public boolean isUnreadable() {
+    return unreadable;
   }
 
   /** Creates a retryable exception for a lack of disk space. */

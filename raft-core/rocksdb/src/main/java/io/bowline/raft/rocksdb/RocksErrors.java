@@ -3,18 +3,30 @@ package io.bowline.raft.rocksdb;
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.StorageException;
 import java.io.IOException;
+import java.util.regex.Pattern;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /** Translates RocksDB's errors, so that the node can tell them from errors of the application. */
 final class RocksErrors {
+  /**
+   * RocksDB reports the operation and errno only as text (env/io_posix.cc). These are {@code EIO}
+   * in glibc and musl, and {@code ENODATA}, which a direct read of a bad sector returns instead.
+   */
+  private static final Pattern FAILED_READ =
+      Pattern.compile(
+          "While (pread|reading file).*: (Input/output error|I/O error|No data available)");
+
   private RocksErrors() {}
 
   /**
-   * Returns an exception that is corrupt if stored bytes are, and retryable if disk space or file
-   * descriptors were short.
+   * Returns an exception that is corrupt or unreadable if stored bytes are, and retryable if disk
+   * space or file descriptors were short.
    */
   static StorageException translate(String message, RocksDBException error) {
+    if (FAILED_READ.matcher(String.valueOf(error.getMessage())).find()) {
+      return StorageException.unreadable(message, error);
+    }
     Status status = error.getStatus();
     IOException cause =
         status != null && status.getCode() == Status.Code.Corruption
@@ -37,8 +49,12 @@ final class RocksErrors {
 
   /** Like {@link #translate}, but never retryable, as for a write that exceeded a quota. */
   static StorageException permanent(String message, RocksDBException error) {
+    StorageException translated = translate(message, error);
+    if (translated.isUnreadable()) {
+      return translated;
+    }
     StorageException permanent = new StorageException(message);
-    permanent.initCause(translate(message, error).getCause());
+    permanent.initCause(translated.getCause());
     return permanent;
   }
 }

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.apply;
 
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.runtime.exec.FailureTracker;
@@ -39,13 +40,24 @@ final class ApplyFailureMessages {
         + databaseRemedy(damage, thrown);
   }
 
+  static String failingDevice(StorageException error) {
+    return "the database's disk keeps failing reads, although the replica has healed repeatedly: "
+        + error.getMessage()
+        + ". Replace the disk; see "
+        + DatabaseDamage.RUNBOOK;
+  }
+
   /** Returns the end of a halt reason if the exception is a storage error, and otherwise "". */
   static String databaseRemedy(DatabaseDamage damage, Throwable thrown) {
-    if (damage.storageError(thrown) == null) {
+    StorageException error = damage.storageError(thrown);
+    if (error == null) {
       return "";
     }
-    return damage.isCorruption(thrown)
-        ? ". This replica's database is corrupt; see " + DatabaseDamage.RUNBOOK
+    return damage.isDataLoss(error)
+        ? ". This replica's database is "
+            + DatabaseDamage.describe(error)
+            + "; see "
+            + DatabaseDamage.RUNBOOK
         : ". Check the database's disk and restart; see docs/operations/failed-write.md";
   }
 

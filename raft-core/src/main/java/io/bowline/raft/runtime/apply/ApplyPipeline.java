@@ -382,8 +382,7 @@ public final class ApplyPipeline extends Actor {
     }
     UserCodeGuard.clearInterrupt("a task that shares the apply stage's thread");
     if (state.mayStartHealing() && state.takeHealingDecision(this::logReaches)) {
-      state.invalidate(lastApplied, this::wake);
-      onStateLost.accept(true);
+      startHealingOrHalt();
       return; // the restore runs on its own executor
     }
     boolean restores = condition.mustRestore();
@@ -408,6 +407,18 @@ public final class ApplyPipeline extends Actor {
       call.end();
       outcomes.deliver(callbacks);
       watches.flush();
+    }
+  }
+
+  /** A replica that still serves gets here only with a snapshot, so some peer was intact. */
+  private void startHealingOrHalt() {
+    StorageException deviceError = state.damage().persistentDeviceError();
+    if (deviceError == null) {
+      state.invalidate(lastApplied, this::wake);
+      onStateLost.accept(true);
+    } else {
+      stop();
+      node.halt(ApplyFailureMessages.failingDevice(deviceError), deviceError);
     }
   }
 

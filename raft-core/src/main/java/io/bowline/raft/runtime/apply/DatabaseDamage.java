@@ -1,5 +1,7 @@
 package io.bowline.raft.runtime.apply;
 
+import static java.util.Objects.requireNonNull;
+
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Membership;
@@ -22,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>After a failed read, the database is <em>damaged</em>. The replica keeps applying, avoids
  *       leading, and asks for a snapshot if it may heal.
- *   <li>After corruption has failed a batch or a sync, the database is also <em>unusable</em>. The
- *       replica stops applying until it has healed, and halts if it may not heal.
+ *   <li>After corruption or a bad sector has failed a batch or a sync, the database is also
+ *       <em>unusable</em>. The replica stops applying until it has healed, and halts if it may not.
  * </ul>
  *
  * <p>A restore ends both states. Neither is stored, because a restarted node finds the same errors
@@ -34,6 +36,9 @@ public final class DatabaseDamage {
 
   /** Bounds the search, because a cause chain can be cyclic. */
   private static final int MAX_CAUSES = 32;
+
+  /** A device that needs more healings than this while the node runs keeps failing. */
+  private static final int MAX_BAD_SECTOR_HEALINGS = 3;
 
   /** Receives each change, under this object's lock. It must not block. */
   public interface Listener {
@@ -46,6 +51,12 @@ public final class DatabaseDamage {
   private final UserCodeGuard guard;
   private final Listener listener;
   private final ReplicaCondition condition = new ReplicaCondition();
+
+  /** The latest read of the current database that the device has failed. */
+  private volatile @Nullable StorageException badSector;
+
+  /** Confined to the apply stage. */
+  private int badSectorHealings;
 
   public DatabaseDamage(
       boolean hasDatabase,
@@ -98,9 +109,20 @@ public final class DatabaseDamage {
     return reason;
   }
 
-  boolean isCorruption(Throwable thrown) {
+  /** Whether stored bytes are corrupt or unreadable, which a new database would repair. */
+  boolean isDataLoss(Throwable thrown) {
     StorageException error = storageError(thrown);
-    return error != null && CorruptFileException.caused(error);
+    return error != null && (error.isUnreadable() || CorruptFileException.caused(error));
+  }
+
+  /** Names the damage that a storage error reveals. */
+  static String describe(Throwable error) {
+    return CorruptFileException.caused(error) ? "corrupt" : "unreadable";
+  }
+
+  /** Returns the error of a device that healing has not helped, or null if the replica may heal. */
+  @Nullable StorageException persistentDeviceError() {
+    return badSectorHealings < MAX_BAD_SECTOR_HEALINGS ? null : badSector;
   }
 
   /**
@@ -119,7 +141,7 @@ public final class DatabaseDamage {
   }
 
   /**
-   * Handles an exception from a call that may have changed the state. Errors other than corruption
+   * Handles an exception from a call that may have changed the state. Errors other than lost data
    * would recur in a new database on the same disk.
    *
    * @return whether the replica will heal; if not, the caller must halt the node
@@ -136,16 +158,16 @@ public final class DatabaseDamage {
     return rebuildsFromPeers && markUnusable(thrown);
   }
 
-  /** Marks the database as unusable if the exception reports corruption, and returns whether. */
+  /** Marks the database as unusable if the exception reports lost data, and returns whether. */
   boolean markUnusable(Throwable thrown) {
-    boolean isCorrupt = isCorruption(thrown);
-    if (isCorrupt) {
+    boolean isLost = isDataLoss(thrown);
+    if (isLost) {
       synchronized (this) {
         condition.on(DatabaseEvent.CORRUPTED); // the apply stage reports the state as lost instead
       }
       report(thrown);
     }
-    return isCorrupt;
+    return isLost;
   }
 
   /** Starts or stops asking for a snapshot, because the number of voters may have changed. */
@@ -159,6 +181,10 @@ public final class DatabaseDamage {
   void onRecreated() {
     if (!isDamaged()) {
       return;
+    }
+    if (badSector != null) {
+      badSector = null;
+      badSectorHealings++;
     }
     update(DatabaseEvent.REPLACED);
     // These read the old database, and no later attempt may come to clear them.
@@ -183,9 +209,13 @@ public final class DatabaseDamage {
   }
 
   private void report(Throwable error) {
+    StorageException cause = requireNonNull(storageError(error));
+    if (cause.isUnreadable()) {
+      badSector = cause;
+    }
     String text =
         "the database is "
-            + (isCorruption(error) ? "corrupt" : "unreadable")
+            + describe(cause)
             + (isUnusable() || wantsSnapshot()
                 ? ", and will be replaced by a snapshot; see "
                 : ", and needs an operator; see ")

@@ -26,7 +26,7 @@ final class ReplicaCondition {
     DAMAGED,
     /** Like {@link #DAMAGED}, but the replica asks the leader for a snapshot. */
     REQUESTING,
-    /** Corruption has failed a batch, a sync, a restore or the start. Applying must stop. */
+    /** Lost data has failed a batch, a sync, a restore or the start. Applying must stop. */
     UNUSABLE,
     /** Both {@link #UNUSABLE} and {@link #REQUESTING}. */
     UNUSABLE_REQUESTING;

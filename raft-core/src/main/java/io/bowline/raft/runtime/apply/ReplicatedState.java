@@ -153,7 +153,7 @@ public final class ReplicatedState {
     } catch (StorageException e) {
       SnapshotFiles files = storage.snapshots();
       Throwable thrown = e.getCause();
-      if (files == null || thrown == null || !damage.isCorruption(thrown)) {
+      if (files == null || thrown == null || !damage.isDataLoss(thrown)) {
         throw e;
       }
       // With the marker, the records are void anyway, and the replacement was already decided.

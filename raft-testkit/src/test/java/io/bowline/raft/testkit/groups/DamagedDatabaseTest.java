@@ -47,6 +47,8 @@ class DamagedDatabaseTest {
   private static final int INTERVAL_BYTES = 30_000;
   private static final String POISON = "fails on every disk";
 
+  private static final String BAD_SECTOR = "a bad sector";
+
   /** Starts a key that is unreadable on the replicas whose slots follow. */
   private static final String BAD_KEY = "bad on ";
 
@@ -66,6 +68,9 @@ class DamagedDatabaseTest {
   /** The slot whose {@code apply} throws at the first command after its database is recreated. */
   private int failsToReplay = -1;
 
+  /** By slot, an error that the next call of {@code apply} throws. */
+  private final Map<Integer, StorageException> nextErrors = new TreeMap<>();
+
   /** A state whose snapshots take a while to write and to send. */
   private final class PaddedState implements Replica<String, Long>, Snapshottable {
     private final HashingStateMachine state;
@@ -81,6 +86,10 @@ class DamagedDatabaseTest {
       if (slot == failsToReplay && recreations > 0 && batch.next()) {
         throw new IllegalStateException("fails only in the replay");
       }
+      StorageException error = nextErrors.remove(slot);
+      if (error != null) {
+        throw error;
+      }
       state.apply(batch);
       if (state.count() == poisonedCount) {
         throw StorageException.corrupt(POISON);
@@ -91,6 +100,8 @@ class DamagedDatabaseTest {
     public Long query(String key) throws StorageException {
       if (key.startsWith(BAD_KEY) && key.contains(Integer.toString(slot))) {
         throw StorageException.corrupt("a bad block");
+      } else if (key.equals(BAD_SECTOR)) {
+        throw badSector();
       }
       return state.count();
     }
@@ -384,6 +395,52 @@ class DamagedDatabaseTest {
     cluster.await("the node halts", () -> status(leader).haltedBecause() != null);
     assertThat(status(leader).haltedBecause()).contains(POISON);
     assertThat(restoredIndexes).hasSize(1);
+  }
+
+  private static StorageException badSector() {
+    return StorageException.unreadable(BAD_SECTOR, new IOException("Input/output error"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void badSectorsHealThreeTimesAndThenHaltTheNode(boolean inApply) {
+    start(Layout.GROUP_DIRECTORY);
+    Machine damaged = follower();
+
+    for (int healings = 0; healings <= 3; healings++) {
+      assertThat(status(damaged).haltedBecause()).isNull();
+      cluster.awaitHealthy();
+      int before = restoredIndexes.size();
+      if (inApply) {
+        nextErrors.put(damaged.slot, badSector());
+        cluster.write(GROUP, "meets the bad sector");
+      } else {
+        cluster.get(() -> damaged.node(GROUP).read(BAD_SECTOR, ReadMode.anyMember()));
+      }
+      cluster.await(
+          "the node heals or halts",
+          () -> restoredIndexes.size() > before || status(damaged).haltedBecause() != null);
+    }
+
+    assertThat(restoredIndexes).hasSize(3);
+    assertThat(status(damaged).haltedBecause())
+        .contains(BAD_SECTOR, "Replace the disk", "damaged-database.md");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, true, damaged-database.md", "true, false, failed-write.md"})
+  void errorThatMayNotHealHaltsWithItsRunbook(boolean healing, boolean isRead, String runbook) {
+    heals = healing;
+    start(Layout.GROUP_DIRECTORY);
+    Machine damaged = follower();
+    var failedWrite = new StorageException("a failed write", new IOException("Input/output error"));
+    nextErrors.put(damaged.slot, isRead ? badSector() : failedWrite);
+
+    cluster.write(GROUP, "one more");
+
+    cluster.await("the node halts", () -> status(damaged).haltedBecause() != null);
+    assertThat(status(damaged).haltedBecause()).contains(runbook);
+    assertThat(restoredIndexes).isEmpty();
   }
 
   @Test
