@@ -15,8 +15,10 @@ import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
+import io.bowline.raft.grpc.proto.ReadAppliedRequest;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Reach;
@@ -132,6 +134,37 @@ class AdminTest {
     assertThat(outcome(adminAs("admin/ann"), request()).getReason()).isEqualTo("INVALID");
     assertThat(outcome(adminAs(own), request().setTransfer("")).getReason())
         .isNotEqualTo("NOT_ALLOWED");
+  }
+
+  private static AdminRequest.Builder readApplied(String bootstrapId, long firstIndex) {
+    return request()
+        .setReadApplied(
+            ReadAppliedRequest.newBuilder().setBootstrapId(bootstrapId).setFirstIndex(firstIndex));
+  }
+
+  @Test
+  void appliedEntriesNeedThePermissionOfABackup() throws Exception {
+    group.serveAdmin();
+    GrpcAdmin admin = adminAs("admin/ann");
+    client("shop").submitAndWait("word");
+    long before = System.currentTimeMillis();
+
+    AdminOutcome read = outcome(admin, readApplied("", 1));
+
+    byte[] frames = read.getAppliedEntries().getFrames().toByteArray();
+    assertThat(EntryBatch.decode(frames, 0, frames.length).lastIndex()).isEqualTo(read.getIndex());
+    assertThat(read.getAppliedEntries().getClockMillis())
+        .isBetween(before, System.currentTimeMillis());
+    for (String holder :
+        List.of("admin/intern", "node/" + group.hosts.get(group.leader()).node())) {
+      assertThat(outcome(adminAs(holder), readApplied("", 1)).getReason()).isEqualTo("NOT_ALLOWED");
+    }
+    assertThat(outcome(admin, readApplied("1".repeat(32), 1)).getReason())
+        .isEqualTo("OTHER_BOOTSTRAP_ID");
+    for (int i = 0; i < 20; i++) { // more than the limit, so that a leaked permit would show
+      assertThat(outcome(admin, readApplied("", 0)).getReason()).isEqualTo("INVALID");
+      assertThat(outcome(admin, readApplied("", 1)).hasAppliedEntries()).isTrue();
+    }
   }
 
   @Test

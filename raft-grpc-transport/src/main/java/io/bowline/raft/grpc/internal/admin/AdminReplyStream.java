@@ -28,6 +28,7 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
   private final StreamSendBuffer<AdminReply> sendBuffer =
       new StreamSendBuffer<>(MAX_QUEUED_BYTES, 0, AdminReply::getSerializedSize, this);
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+  private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
 
   /**
    * Released when the send queue has space again or the stream ends. Wakes a blocked backup writer.
@@ -51,6 +52,11 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
   /** Registers a task to run when the stream ends for any reason. */
   void onEnd(Runnable task) {
     CompletableFuture<?> unused = ended.thenRun(task);
+  }
+
+  /** Completes once gRPC has written or discarded all replies, which is after the stream ends. */
+  CompletableFuture<@Nullable Void> closed() {
+    return closed;
   }
 
   /** Queues a reply. Returns false and drops it if the queue is full or the stream has ended. */
@@ -147,6 +153,7 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
   public void onCancel() {
     sendBuffer.close();
     ended.complete(null);
+    closed.complete(null);
   }
 
   @Override

@@ -50,6 +50,7 @@ public final class AdminService {
 
   private final SystemScheduler thread = new SystemScheduler("bowline-grpc-admin");
   private final FreeSpaceProbe freeSpace = new FreeSpaceProbe();
+  private final AppliedEntrySender appliedEntries = new AppliedEntrySender();
   public final RestoreRunner restores = new RestoreRunner();
   private volatile @Nullable RaftHost host;
 
@@ -172,7 +173,9 @@ public final class AdminService {
         } else if (request.hasEvents()) {
           groups.forEach(this::subscribeToEvents);
         } else {
-          logRequest(named);
+          if (!request.hasReadApplied()) { // an archiver asks several times a second
+            logRequest(named);
+          }
           execute(groups.values().iterator().next().admin());
         }
       } catch (IllegalArgumentException e) {
@@ -258,6 +261,7 @@ public final class AdminService {
                         stream.backupOutput(request.getBackupOffset()),
                         request.getResumeBackup().toByteArray())
                     .thenApply(AdminCodec::toProto);
+            case READ_APPLIED -> appliedEntries.run(admin, request.getReadApplied(), stream);
             case HASH_STATE_AFTER ->
                 StateHashRunner.run(admin, request.getHashStateAfter(), stream);
             case CANCEL -> {
