@@ -20,6 +20,9 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   exports io.bowline.raft.host.rebuild to
       io.bowline.raft.testkit;
+  exports io.bowline.raft.storage.archive to
+      io.bowline.raft.grpc,
+      io.bowline.raft.testkit;
   exports io.bowline.raft.storage.shared to
       io.bowline.raft.testkit;
   exports io.bowline.raft.logging to

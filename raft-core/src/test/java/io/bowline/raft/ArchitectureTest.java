@@ -49,6 +49,15 @@ class ArchitectureTest {
   static final ArchRule snapshotsUseTheDisk =
       mayUse(RAFT + ".storage.snapshot", RAFT + ".disk", RAFT + ".model", RAFT + ".logging");
 
+  @ArchTest
+  static final ArchRule archiveUsesNoLog =
+      mayUse(
+          RAFT + ".storage.archive",
+          RAFT + ".disk",
+          RAFT + ".logging",
+          RAFT + ".model",
+          RAFT + ".storage.snapshot");
+
   /** The storage interfaces may refer to snapshot files, but not to a log implementation. */
   @ArchTest
   static final ArchRule storageApiDoesNotUseItsImplementations =
