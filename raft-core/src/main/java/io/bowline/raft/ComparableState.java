@@ -24,8 +24,8 @@ public interface ComparableState {
    * everything that is local to a replica, including the library's records of a {@link
    * DurableState}. Called between two calls of {@code apply}, which waits, so it must be quick. The
    * view is written on a background thread, possibly while a snapshot is written too, and is closed
-   * before a restore starts. For a {@link DurableState}, the scrubber also writes such a view once
-   * in each pass, so two may be open at once.
+   * before a restore starts. The {@linkplain #scrubbingView scrubber's view} may be open at the
+   * same time.
    *
    * @return a view of the state after the last applied command
    * @throws Exception if the state cannot be captured; this replica is then left out of the
@@ -41,4 +41,17 @@ public interface ComparableState {
    * @return any number that identifies the form
    */
   int canonicalVersion();
+
+  /**
+   * Returns the view that the scrubber writes in each pass over a {@link DurableState}, to find
+   * damage. It is called like {@link #canonicalForm}, but need not be consistent, because the bytes
+   * are only counted to keep the scrubber's rate. Override this if the database can verify its own
+   * files: write as many bytes as were verified, and throw a storage error for damage.
+   *
+   * @return the canonical form by default
+   * @throws Exception if the pass cannot start; the next one tries again
+   */
+  default StateSnapshot scrubbingView() throws Exception {
+    return canonicalForm();
+  }
 }

@@ -118,6 +118,11 @@ record StateMachineAdapter<C, R>(
         adapt(machine.canonicalForm(), "ComparableState.canonicalForm"));
   }
 
+  @Override
+  public Captured scrubbingView() throws Exception {
+    return adapt(((ComparableState) stateMachine).scrubbingView(), "ComparableState.scrubbingView");
+  }
+
   static Captured adapt(StateSnapshot taken, String source) {
     if (taken == null) {
       throw new IllegalStateException(source + " returned null instead of a StateSnapshot");

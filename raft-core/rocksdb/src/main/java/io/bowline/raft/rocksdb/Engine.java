@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.StateRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -69,6 +70,11 @@ interface Engine extends AutoCloseable {
 
   /** Replaces the tables and the records by empty ones, without reading them. Closes all views. */
   void recreate();
+
+  /** Implements {@link io.bowline.raft.ComparableState#scrubbingView}, if there are files. */
+  default Optional<StateSnapshot> fileVerifier() {
+    return Optional.empty();
+  }
 
   /** Estimates the total length of the tables' keys and values. */
   long estimatedBytes();

@@ -2,17 +2,20 @@ package io.bowline.raft.rocksdb;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.bowline.raft.disk.StorageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
@@ -49,6 +52,8 @@ final class GuardedDatabase {
   /** Set before a close waits for the lock, so that a long restore gives up. */
   private volatile boolean closed;
 
+  private final AtomicBoolean mergesPaused = new AtomicBoolean();
+
   @SuppressWarnings("NullAway.Init") // The engine calls open() before any other method.
   GuardedDatabase(Path directory, EngineOptions engineOptions) {
     this.directory = directory;
@@ -70,6 +75,7 @@ final class GuardedDatabase {
             handles);
     records = handles.get(1);
     tables = handles.get(2);
+    mergesPaused.set(false);
   }
 
   /** Empties the tables. The caller must hold the exclusive lock. */
@@ -122,12 +128,40 @@ final class GuardedDatabase {
       requireOpen();
       return call.run();
     } catch (RocksDBException e) {
-      throw failure(e);
+      UncheckedIOException failure = failure(e);
+      if (failure.getCause() instanceof StorageException error
+          && (error.isCorrupt() || error.isUnreadable())) {
+        setMergesPaused(true);
+      }
+      throw failure;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } finally {
       held.unlock();
     }
+  }
+
+  /**
+   * A merge that meets damage stops all writes for good (RocksDB's db/error_handler.cc), so a
+   * damaged database must not merge. RocksDB then also lifts its limits on unmerged files. The
+   * caller must hold the lock.
+   */
+  void setMergesPaused(boolean paused) {
+    if (!database.isOwningHandle() || mergesPaused.getAndSet(paused) == paused) {
+      return;
+    }
+    var options = MutableColumnFamilyOptions.builder().setDisableAutoCompactions(paused).build();
+    for (ColumnFamilyHandle family : List.of(tables, records)) {
+      try {
+        database.setOptions(family, options);
+      } catch (RocksDBException e) {
+        // Only the OPTIONS file was not written, or RocksDB has stopped already.
+      }
+    }
+  }
+
+  boolean areMergesPaused() {
+    return mergesPaused.get();
   }
 
   /** Makes all later calls fail. */

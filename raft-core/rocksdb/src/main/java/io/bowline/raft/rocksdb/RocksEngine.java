@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
@@ -55,6 +56,7 @@ final class RocksEngine implements Engine {
   private final EngineOptions engineOptions;
   private final DatabaseWriter writer;
   private final ReaderRegistry readers;
+  private final FileVerifier verifier;
 
   /**
    * Agrees with the latest state of the tables. Guarded by its own monitor, which is held across
@@ -68,7 +70,7 @@ final class RocksEngine implements Engine {
     this(directory, RocksConfig.defaults().withMemoryBytes(memoryBytes), new FileDisk());
   }
 
-  /** Opens the database. {@code disk} only reports the free space. */
+  /** Opens the database. {@code disk} reports the free space, and serves the scrubber. */
   RocksEngine(Path directory, RocksConfig config, Disk disk) throws IOException {
     this.directory = directory;
     NativeLibrary.load();
@@ -78,6 +80,7 @@ final class RocksEngine implements Engine {
     db = new GuardedDatabase(directory, engineOptions);
     writer = new DatabaseWriter(db, volume, cache, own(new WriteOptions()));
     readers = new ReaderRegistry(db, writer::deferred, cache, own(new ReadOptions()));
+    verifier = new FileVerifier(db, disk);
     open();
   }
 
@@ -234,6 +237,11 @@ final class RocksEngine implements Engine {
     } finally {
       Files.deleteIfExists(file);
     }
+  }
+
+  @Override
+  public Optional<StateSnapshot> fileVerifier() {
+    return Optional.of(verifier);
   }
 
   @Override

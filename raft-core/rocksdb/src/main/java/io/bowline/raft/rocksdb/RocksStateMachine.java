@@ -287,6 +287,11 @@ public sealed class RocksStateMachine<C, R>
     return SnapshotFormat.VERSION;
   }
 
+  @Override
+  public StateSnapshot scrubbingView() {
+    return engine.fileVerifier().orElseGet(this::canonicalForm);
+  }
+
   private StateSnapshot capture(Runnable beforeWriting) {
     Engine.View view = engine.openView();
     return new StateSnapshot() {

@@ -150,6 +150,11 @@ public interface Applier {
     throw new UnsupportedOperationException("the state machine has no canonical form");
   }
 
+  /** Returns a view that verifies the database while it is written. Called between batches. */
+  default Captured scrubbingView() throws Exception {
+    return canonicalForm().view();
+  }
+
   /** A view of the state, which is comparable with views of the same version. */
   record CanonicalForm(int version, Captured view) {}
 

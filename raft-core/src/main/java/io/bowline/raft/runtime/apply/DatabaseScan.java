@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * One pass of the scrubber over a database, which makes the database verify its own checksums.
  *
  * <ol>
- *   <li>The apply stage reads Bowline's records, and captures the canonical form.
+ *   <li>The apply stage reads Bowline's records, and obtains the scrubbing view.
  *   <li>The {@code STATE} executor writes that view to nowhere, at the scrubber's rate.
  * </ol>
  *
@@ -77,13 +77,13 @@ public final class DatabaseScan {
     Applier.Captured view;
     try {
       var unused = database.stored();
-      view = applier.canonicalForm().view();
+      view = applier.scrubbingView();
     } catch (Exception | Error e) {
       onFailure(e);
       ended.complete(null);
       return;
     } finally {
-      UserCodeGuard.clearInterrupt("the state machine's canonicalForm");
+      UserCodeGuard.clearInterrupt("the state machine's scrubbingView");
     }
     queuedTask.set(() -> read(view));
     environment.executor(Stage.STATE).execute(this::runQueuedTask);
@@ -103,14 +103,14 @@ public final class DatabaseScan {
     } catch (Throwable e) {
       onFailure(e);
     } finally {
-      UserCodeGuard.clearInterrupt("the state machine's canonical form");
+      UserCodeGuard.clearInterrupt("the state machine's scrubbing view");
       ended.complete(null);
     }
   }
 
   private void onFailure(Throwable cause) {
     if (!throttle.isStopped() && !damage.onReadFailed(cause)) {
-      environment.guard().reportException("the scrubbing of the canonical form", cause);
+      environment.guard().reportException("the scrubbing of the database", cause);
     }
   }
 

@@ -154,12 +154,8 @@ class CorruptDatabaseTest {
     return seen.get();
   }
 
-  private List<File> coldFiles(int node) {
-    return settledTableFiles(node, 12 * DOCUMENT_BYTES);
-  }
-
   private File coldFile(int node) {
-    return coldFiles(node).get(0);
+    return settledTableFiles(node, 12 * DOCUMENT_BYTES).get(0);
   }
 
   private static void flipBit(File file, long offset) throws IOException {
@@ -173,11 +169,8 @@ class CorruptDatabaseTest {
 
   private void corruptAndAwaitHealed(int node) throws IOException {
     long before = restores(node);
-    // A cached copy hides a bad block. A leader caches some of the blocks that it reads, and a
-    // follower exactly those that the leader could not read. So flip several, and others per node.
-    for (File file : coldFiles(node)) {
-      flipBit(file, file.length() * (node + 1) / 4);
-    }
+    File file = coldFile(node);
+    flipBit(file, file.length() / 2);
     awaitHealed(node, before);
   }
 
@@ -216,6 +209,36 @@ class CorruptDatabaseTest {
     awaitEqualStates();
   }
 
+  private File file(int node, String prefix) {
+    return Stream.of(DatabaseHost.database(cluster.nodes.data(node)).toFile().listFiles())
+        .filter(file -> file.getName().startsWith(prefix))
+        .max(File::compareTo)
+        .orElseThrow();
+  }
+
+  @Test
+  void followerHealsEachKindOfFileThatAStartReadsAndIgnoresTheOthers() throws Exception {
+    start("corrupt-each-file", 3, SCRUB_RATE);
+    int follower = cluster.followerOtherThan(-1);
+
+    for (String kind : List.of("data block", "footer", "MANIFEST", "CURRENT")) {
+      long before = restores(follower);
+      File table = coldFile(follower);
+      File file = kind.equals("data block") || kind.equals("footer") ? table : file(follower, kind);
+      flipBit(file, kind.equals("footer") ? file.length() - 1 : file.length() / 2);
+      awaitHealed(follower, before);
+    }
+    for (String kind : List.of("OPTIONS", "IDENTITY", "LOG")) {
+      flipBit(file(follower, kind), 10);
+    }
+    cluster.nodes.process(follower).kill();
+    cluster.nodes.start(follower);
+
+    visit();
+    awaitEqualStates();
+    assertThat(restores(follower)).isZero();
+  }
+
   @Test
   void leaderHealsAfterAMergeHasFailed() throws IOException {
     start("corrupt-merge", 3, 0); // only a merge reads the block
@@ -251,6 +274,8 @@ class CorruptDatabaseTest {
       visit();
       assertThat(reply(client.read(DatabaseHost.SIZE, key).join())).isEqualTo(DOCUMENT_BYTES);
     }
+    putDocuments(); // would start merges
+    putDocuments();
 
     assertDoctorNamesEveryNode();
   }
