@@ -89,6 +89,7 @@ class ArchitectureTest {
           RAFT + ".logging",
           RAFT + ".model",
           RAFT + ".storage",
+          RAFT + ".storage.archive",
           RAFT + ".storage.common",
           RAFT + ".storage.log",
           RAFT + ".storage.shared",

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 
@@ -122,6 +123,14 @@ public final class CommandType<Q, A> {
   @Override
   public String toString() {
     return name.isEmpty() ? "the tick" : "command '" + name + "'";
+  }
+
+  /**
+   * Returns the command name in an encoded request, or empty if the request is not a typed command.
+   * The library's own timer command has an empty name. Does not move the buffer's position.
+   */
+  public static Optional<String> nameOf(ByteBuffer request) {
+    return NameHeader.COMMAND.nameIn(request);
   }
 
   Command decodeCommand(ByteBuffer bytes) {

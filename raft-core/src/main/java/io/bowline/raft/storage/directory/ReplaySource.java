@@ -2,11 +2,14 @@ package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.DatedEntries;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.ReadOnlyLog;
 import io.bowline.raft.storage.shared.SharedLogEditor.EntrySource;
@@ -15,6 +18,7 @@ import io.bowline.raft.storage.snapshot.BackupFormat;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +38,37 @@ record ReplaySource(
     EntrySource entries,
     Closeable files) {
   static final int READ_BYTES = 1 << 20;
+
+  /** See {@link Restoration#fromArchive}. */
+  static ReplaySource ofArchive(Disk disk, Path directory, Path backup, long lastIndex)
+      throws IOException {
+    List<Archive> folders = Archive.find(disk, directory);
+    for (Archive folder : folders) {
+      for (Archive.Backup found : folder.backups()) {
+        if (found.file().toAbsolutePath().equals(backup.toAbsolutePath())) {
+          // The group's other folders hold the terms of earlier restores and recoveries.
+          long term = 0;
+          for (Archive other : folders) {
+            term =
+                other.group().equals(folder.group()) ? Math.max(term, other.highestTerm()) : term;
+          }
+          Archive.Cursor cursor = folder.read(found.last().index() + 1, lastIndex);
+          return new ReplaySource(
+              disk, backup, folder.bootstrapId(), lastIndex, term, first -> next(cursor), () -> {});
+        }
+      }
+    }
+    throw new StorageException(backup + " is not a backup in " + directory);
+  }
+
+  private static EntryBatch next(Archive.Cursor cursor) throws StorageException {
+    try {
+      DatedEntries dated = cursor.next();
+      return dated == null ? EntryBatch.EMPTY : dated.entries();
+    } catch (IOException e) {
+      throw StorageException.of("the archive cannot be read", e);
+    }
+  }
 
   /** Locks and verifies a stopped member's directory. See {@link Restoration#fromLog}. */
   static ReplaySource ofLog(
@@ -93,7 +128,7 @@ record ReplaySource(
   }
 
   /** A recovery reuses indexes and terms, so only the bootstrap ID tells two histories apart. */
-  static StorageException otherGroup(Path source, FoundingId backup) {
+  private static StorageException otherGroup(Path source, FoundingId backup) {
     return new StorageException(
         source
             + " holds no entries of the backup's group, whose bootstrap ID is "
@@ -143,16 +178,12 @@ record ReplaySource(
                   + " member's last applied index as --applied")
               .formatted(before, path, committed, state.termAt(committed), damage));
     }
-    requireTerm(before, state.termAt(before.index()));
-    return before.index() - 1;
-  }
-
-  /** The term guards against an index that was mistyped, or taken from another history. */
-  private static void requireTerm(EntryId given, long found) throws StorageException {
-    if (given.term() != found) {
+    // The term guards against an index that was mistyped, or taken from another history.
+    if (before.term() != state.termAt(before.index())) {
       throw new StorageException(
           "there is no entry %s, but there is %d@%d: check it with bowline log dump"
-              .formatted(given, given.index(), found));
+              .formatted(before, before.index(), state.termAt(before.index())));
     }
+    return before.index() - 1;
   }
 }

@@ -162,6 +162,20 @@ public final class Restoration implements Closeable {
   }
 
   /**
+   * Plans the restore of an archived backup and the archived entries after it. The archiver may be
+   * running. The files are verified while they are copied.
+   *
+   * @param archive the directory of {@code bowline admin archive}, or one of its folders
+   * @param backup a backup file in that archive
+   * @param lastIndex the last entry to restore; at least the backup's
+   * @throws IOException if the archive is unreadable, or lacks the backup or that entry
+   */
+  public static Restoration fromArchive(Disk disk, Path archive, Path backup, long lastIndex)
+      throws IOException {
+    return new Restoration(ReplaySource.ofArchive(disk, archive, backup, lastIndex));
+  }
+
+  /**
    * Like {@link #restore}, for the planned backup and entries.
    *
    * @param progress receives the current step and its completed fraction, on the calling thread
@@ -328,6 +342,7 @@ public final class Restoration implements Closeable {
   private Importer withEntries(
       Disk disk, Wish options, RandomGenerator random, ObjDoubleConsumer<String> progress) {
     return (snapshots, self) -> {
+      FoundingId[] from = new FoundingId[1];
       SnapshotMeta meta;
       try (DiskFile backup = openBackup(progress)) {
         meta =
@@ -336,9 +351,14 @@ public final class Restoration implements Closeable {
                 disk,
                 snapshots,
                 old -> {
+                  from[0] = FoundingId.of(old.founding());
                   GroupSettings had = old.membership().membership().settings();
                   return newMetadata(old, ReplayedLog.alone(self, had), random);
                 });
+      }
+      if (!source.bootstrapId().equals(from[0]) || meta.last().index() > source.lastIndex()) {
+        throw new StorageException(
+            source.backup() + " does not belong to the entries after it: use another backup");
       }
       long term = term(options);
       ReplayedLog log =

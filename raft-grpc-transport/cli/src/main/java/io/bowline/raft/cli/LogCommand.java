@@ -1,15 +1,20 @@
 package io.bowline.raft.cli;
 
 import io.bowline.raft.disk.CorruptFileException;
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.DatedEntries;
 import io.bowline.raft.storage.directory.HostLogInspector;
 import io.bowline.raft.storage.directory.LogInspector;
 import java.io.IOException;
@@ -50,7 +55,7 @@ final class LogCommand {
       names = "--group",
       scope = ScopeType.INHERIT,
       paramLabel = "ID",
-      description = "In a host directory: the group to inspect. Required for dump.")
+      description = "In a host directory or an archive: the group to inspect. Required for dump.")
   @Nullable String selectedGroup;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -107,9 +112,12 @@ final class LogCommand {
 
   @Command(
       mixinStandardHelpOptions = true,
-      description = "Prints the index, term, type, time and size of each entry.")
+      description =
+          "Prints the index, term, type, time and size of each entry, its command name, and in"
+              + " an archive its date.")
   int dump(
-      @Parameters(paramLabel = "DIR", description = "The node's data directory.") Path directory,
+      @Parameters(paramLabel = "DIR", description = "The node's data directory, or an archive.")
+          Path directory,
       @Option(
               names = "--from",
               description = "First index to print. Default: the start of the log.")
@@ -121,6 +129,9 @@ final class LogCommand {
           long to,
       @Option(names = "--payload", description = "Include each payload in Base64.")
           boolean payload) {
+    if (isArchive(directory)) {
+      return dumpArchive(directory, from, to, payload);
+    }
     return read(
         directory,
         true,
@@ -131,11 +142,50 @@ final class LogCommand {
             EntryBatch batch = log.read(next, READ_BATCH_BYTES);
             EntryBatch.Cursor entry = batch.cursor();
             while (entry.next() && entry.index() <= last) {
-              print(entry, payload);
+              describe(entry, payload).printLine(json);
             }
             next = batch.lastIndex() + 1;
           }
         });
+  }
+
+  private static boolean isArchive(Path directory) {
+    try {
+      return Archive.isArchive(new FileDisk(), directory);
+    } catch (IOException unreadable) {
+      return false; // reading it as a log reports the error
+    }
+  }
+
+  private int dumpArchive(Path directory, long from, long to, boolean withPayload) {
+    List<Archive> folders;
+    try {
+      folders = RestoreTarget.folders(directory, selectedGroup);
+    } catch (IOException e) {
+      printError(e);
+      return UNREADABLE;
+    }
+    try {
+      for (Archive folder : folders) {
+        Archive.Cursor cursor = folder.read(from, to);
+        for (DatedEntries dated = cursor.next(); dated != null; dated = cursor.next()) {
+          for (EntryBatch.Cursor entry = dated.entries().cursor(); entry.next(); ) {
+            ResultFields facts =
+                describe(entry, withPayload).add("date", dated.dateOf(entry.index()));
+            if (dated.estimated()) {
+              facts.add("estimated", true);
+            }
+            if (folders.size() > 1) { // their indexes overlap
+              facts.add("founding", folder.bootstrapId());
+            }
+            facts.printLine(json);
+          }
+        }
+      }
+      return INTACT;
+    } catch (IOException e) {
+      return reportFailure(e);
+    }
   }
 
   @Command(
@@ -204,7 +254,7 @@ final class LogCommand {
         .printLine(json);
   }
 
-  private void print(EntryBatch.Cursor entry, boolean withPayload) {
+  private static ResultFields describe(EntryBatch.Cursor entry, boolean withPayload) {
     ByteBuffer payload = entry.payload();
     ResultFields facts =
         new ResultFields()
@@ -215,13 +265,17 @@ final class LogCommand {
             .add("bytes", payload.remaining());
     if (entry.type() == EntryType.MEMBERSHIP) {
       facts.add("members", Membership.decode(payload.slice()).members());
+    } else if (entry.type() == EntryType.COMMAND || entry.type() == EntryType.SESSION_COMMAND) {
+      int header = entry.type() == EntryType.COMMAND ? 0 : SessionHeader.BYTES;
+      CommandType.nameOf(payload.slice().position(header))
+          .ifPresent(name -> facts.add("command", name.isEmpty() ? "(timers)" : name));
     }
     if (withPayload) {
       byte[] bytes = new byte[payload.remaining()];
       payload.slice().get(bytes);
       facts.add("payload", Base64.getEncoder().encodeToString(bytes));
     }
-    facts.printLine(json);
+    return facts;
   }
 
   /** An action on a log that has passed verification. */

@@ -185,17 +185,20 @@ final class RecoverCommand implements Callable<Integer> {
           note,
           lostIds,
           minTerm,
-          stopBefore == null ? null : parseEntry(stopBefore),
+          stopBefore == null ? null : parseEntry("--stop-before", stopBefore),
           keepsDatabases);
     } catch (IllegalArgumentException e) {
       throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
     }
   }
 
-  private static EntryId parseEntry(String text) {
+  static EntryId parseEntry(String option, String text) {
     if (!text.matches("\\d{1,18}@\\d{1,18}")) {
       throw new IllegalArgumentException(
-          "--stop-before '" + text + "' is invalid: copy INDEX@TERM from the halt message");
+          option
+              + " '"
+              + text
+              + "' is invalid: copy INDEX@TERM from the halt message or from bowline log dump");
     }
     int at = text.indexOf('@');
     return new EntryId(

@@ -3,17 +3,24 @@ package io.bowline.raft.cli;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.examples.view.LiveView;
+import io.bowline.raft.logging.ProgressLines;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
 import io.bowline.raft.storage.directory.HostLogInspector;
 import io.bowline.raft.storage.directory.Restoration;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.ObjDoubleConsumer;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -26,7 +33,8 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description = {
-      "Restores a backup as a new single-member group that other nodes can join.",
+      "Restores a backup or an archive as a new single-member group that other nodes can join.",
+      "To undo a wrong command, see docs/operations/undo.md.",
       "Exit code: 0 restored, 1 refused (no data is left behind), 2 wrong usage or "
           + "unreadable file."
     })
@@ -35,10 +43,14 @@ final class RestoreCommand implements Callable<Integer> {
   private static final int REFUSED = 1;
   private static final int FAILED = 2;
 
+  private final FileDisk disk = new FileDisk();
+
   @Parameters(
       index = "0",
       paramLabel = "BACKUP",
-      description = "A file written by bowline admin backup or RaftAdmin.backup.")
+      description =
+          "A file written by bowline admin backup or RaftAdmin.backup, or the directory of"
+              + " bowline admin archive.")
   Path backup = Path.of("");
 
   @Parameters(
@@ -48,6 +60,8 @@ final class RestoreCommand implements Callable<Integer> {
   Path directory = Path.of("");
 
   @CommandLine.Mixin RestoreOptions newGroup = new RestoreOptions();
+
+  @CommandLine.Mixin RestoreTarget target = new RestoreTarget();
 
   @Option(names = "--group", required = true, description = "ID of the new group.")
   String group = "";
@@ -78,7 +92,8 @@ final class RestoreCommand implements Callable<Integer> {
       paramLabel = "TERM",
       description =
           "Lead only in higher terms than this, so that fencing tokens do not repeat. Give at least"
-              + " the highest term of the old group.")
+              + " the highest term of the old group. With an archive or --log, 0 means a million"
+              + " above the highest term in it.")
   long minTerm;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -86,19 +101,22 @@ final class RestoreCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Restoration.Wish options = options();
-    String duplicateError = newGroup.duplicateRestoreError(backup, group);
-    if (duplicateError != null) {
-      return refuse(duplicateError);
-    }
     try {
-      Restoration.Result done = restore(options);
+      boolean isArchive = Files.isDirectory(backup);
+      List<Archive> folders = isArchive ? RestoreTarget.folders(backup, group) : List.of();
+      // All backups and folders of an archived group share one receipt.
+      Path source =
+          isArchive
+              ? folders.get(0).folder().resolveSibling(folders.get(0).group().value())
+              : backup;
+      String duplicateError = newGroup.duplicateRestoreError(source, group);
+      if (duplicateError != null) {
+        return refuse(duplicateError);
+      }
+      ResultFields result = isArchive ? restoreArchive(folders, options) : restoreBackup(options);
       newGroup.writeReceipt(
-          backup, group, node + " at " + address, line -> EscapingPrinter.printError(spec, line));
-      ResultFields.of(done.identity())
-          .add("founding", String.valueOf(done.identity().founding().id()))
-          .add("from", done.from())
-          .add("index", done.last().index())
-          .add("tokens", describeTokens(done))
+          source, group, node + " at " + address, line -> EscapingPrinter.printError(spec, line));
+      result
           .add(
               "next",
               "move this group's old databases aside; start this node, and the others without"
@@ -114,12 +132,63 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private String describeTokens(Restoration.Result done) {
-    return "the group leads in terms above "
-        + Math.max(done.last().term(), minTerm)
-        + (minTerm > 0
-            ? ""
-            : ". If the old group did too, its fencing tokens repeat; --min-term prevents that");
+  private ResultFields restoreArchive(List<Archive> folders, Restoration.Wish options)
+      throws IOException {
+    spec.commandLine().getErr().println("verifying the backup");
+    Archive.Target chosen = target.locate(folders);
+    Path file = chosen.backup().file();
+    return write(Restoration.fromArchive(disk, backup, file, chosen.last().index()), options)
+        .add("backup", file)
+        .add("date", chosen.date())
+        .add("estimated", chosen.estimated());
+  }
+
+  private ResultFields restoreBackup(Restoration.Wish options) throws IOException {
+    if (target.log != null) {
+      spec.commandLine().getErr().println("verifying the backup and the log");
+      return write(
+          Restoration.fromLog(disk, backup, target.log, target.before(), target.applied), options);
+    }
+    try (InputStream in = ProgressBars.read("restore", backup)) {
+      Restoration.Result done =
+          isHostDirectory()
+              ? Restoration.restoreIntoHost(in, disk, directory, options, new SecureRandom())
+              : Restoration.restore(in, disk, directory, options, new SecureRandom());
+      String warning =
+          minTerm > 0
+              ? ""
+              : ". If the old group did too, its fencing tokens repeat; --min-term prevents that";
+      return describe(done, Math.max(done.last().term(), minTerm), warning);
+    }
+  }
+
+  private ResultFields write(Restoration plan, Restoration.Wish options) throws IOException {
+    Map<String, ProgressLines> steps = new HashMap<>();
+    ObjDoubleConsumer<String> progress =
+        (step, fraction) ->
+            steps
+                .computeIfAbsent(
+                    step, any -> new ProgressLines(spec.commandLine().getErr()::println))
+                .update(step, fraction, "");
+    try (plan) {
+      Restoration.Result done =
+          isHostDirectory()
+              ? plan.writeToHost(disk, directory, options, new SecureRandom(), progress)
+              : plan.writeTo(disk, directory, options, new SecureRandom(), progress);
+      return describe(done, plan.term(options), "");
+    }
+  }
+
+  private boolean isHostDirectory() {
+    return createsHostDirectory || HostLogInspector.isHostDirectory(directory);
+  }
+
+  private static ResultFields describe(Restoration.Result done, long term, String warning) {
+    return ResultFields.of(done.identity())
+        .add("founding", String.valueOf(done.identity().founding().id()))
+        .add("from", done.from())
+        .add("index", done.last().index())
+        .add("tokens", "the group leads in terms above " + term + warning);
   }
 
   private boolean isJson() {
@@ -135,17 +204,9 @@ final class RestoreCommand implements Callable<Integer> {
     return REFUSED;
   }
 
-  private Restoration.Result restore(Restoration.Wish options) throws IOException {
-    try (InputStream in = ProgressBars.read("restore", backup)) {
-      return createsHostDirectory || HostLogInspector.isHostDirectory(directory)
-          ? Restoration.restoreIntoHost(in, new FileDisk(), directory, options, new SecureRandom())
-          : Restoration.restore(in, new FileDisk(), directory, options, new SecureRandom());
-    }
-  }
-
   private Restoration.Wish options() {
     try {
-
+      target.validate(Files.isDirectory(backup));
       return new Restoration.Wish(
           ClusterId.of(newGroup.cluster),
           GroupId.of(group),

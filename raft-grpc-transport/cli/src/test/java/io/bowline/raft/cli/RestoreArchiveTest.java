@@ -1,0 +1,218 @@
+package io.bowline.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.model.AppliedEntries;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.model.SnapshotId;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.storage.archive.Archiver;
+import io.bowline.raft.storage.snapshot.BackupFormat;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.SnapshotPace;
+import io.bowline.raft.storage.snapshot.SnapshotReader;
+import io.bowline.raft.storage.snapshot.SnapshotWriter;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Tests {@code restore} and {@code log dump} on an archive. It has a backup at entry 10, and the
+ * entries 11 to 15 of term 3, of which entry N was applied N seconds after 09:00.
+ */
+class RestoreArchiveTest {
+  private static final Instant START = Instant.parse("2027-01-05T09:00:00Z");
+  private static final Membership MEMBERS =
+      Membership.of(Member.voter(NodeId.of("old"), "old:1").named(new Incarnation(1, 2)));
+
+  @TempDir Path root;
+  private Path archive;
+  private Path data;
+
+  @BeforeEach
+  void writeArchive() throws IOException {
+    archive = root.resolve("archive");
+    data = root.resolve("data");
+    Duration day = Duration.ofDays(1);
+    try (Archiver archiver =
+        new Archiver(new FileDisk(), archive, GroupId.of("orders"), day, day)) {
+      append(archiver, 10, EntryBatch.EMPTY);
+      backUp(archiver);
+      for (long index = 11; index <= 15; index++) {
+        append(archiver, index, command(index, index == 14 ? "deleteAll" : "put"));
+      }
+    }
+  }
+
+  private static long millis(long index) {
+    return START.plusSeconds(index).toEpochMilli();
+  }
+
+  private static void append(Archiver archiver, long index, EntryBatch entries) throws IOException {
+    AppliedEntries reply = new AppliedEntries(entries, millis(index), index);
+    archiver.append(new Outcome.Committed<>(FoundingId.of(MEMBERS), index, reply), millis(index));
+  }
+
+  private static EntryBatch command(long index, String name) {
+    CommandType<String, String> type = CommandType.of(name, Codec.utf8(), Codec.utf8());
+    byte[] bytes = type.requests().encode("row-" + index);
+    return EntryBatch.builder(new EntryId(index, 3), 1, SessionHeader.BYTES + bytes.length, index)
+        .add(
+            EntryType.SESSION_COMMAND,
+            new SessionHeader(1, new SessionKey(1, 1), index, 1),
+            Payload.of(bytes))
+        .build();
+  }
+
+  private void backUp(Archiver archiver) throws IOException {
+    EntryId last = new EntryId(10, 3);
+    SnapshotFiles files =
+        new SnapshotFiles(new FileDisk(), Files.createDirectory(root.resolve("snapshots")), 0);
+    SnapshotMeta meta =
+        new SnapshotMeta(
+            new SnapshotId(1, 1), last, 10, MEMBERS, new MembershipAt(EntryId.ZERO, MEMBERS));
+    try (SnapshotWriter writer = files.create(meta, SnapshotPace.FREE)) {
+      writer.state(0).write(7);
+      writer.publish();
+    }
+    try (SnapshotReader reader = files.open(last, SnapshotPace.FREE);
+        Archiver.PendingBackup backup = archiver.beginBackup(millis(10))) {
+      BackupFormat.write(reader, backup::write);
+      backup.publish(millis(10));
+    }
+  }
+
+  private CommandOutput restore(Path source, String group, String options) {
+    List<String> words = new ArrayList<>(List.of("restore", source.toString(), data.toString()));
+    String all = "--cluster=shop --node=n1 --address=n1:1 --group=" + group + " " + options;
+    words.addAll(List.of(all.split(" ")));
+    return CommandOutput.of(words.toArray(String[]::new));
+  }
+
+  private Path file(String suffix) throws IOException {
+    try (Stream<Path> files = Files.walk(archive)) {
+      return files.filter(file -> file.toString().endsWith(suffix)).findFirst().orElseThrow();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--before=14@3, 13",
+    "--before=11@3, 10",
+    "--until=2027-01-05T09:00:12.900Z, 12",
+    "--until=2027-01-05T10:00:13+01:00 --host-directory, 13",
+    "'', 15"
+  })
+  void restoresUpToTheTarget(String options, long last) {
+    CommandOutput done = restore(archive, "orders", options);
+
+    assertThat(done.exit()).as(done.err()).isZero();
+    assertThat(done.out().lines())
+        .contains(
+            "index        " + last,
+            "date         " + START.plusSeconds(last),
+            "tokens       the group leads in terms above 1000003");
+    assertThat(done.err()).contains("copy entries: 100%");
+    assertThat(CommandOutput.of("log", "dump", "--group=orders", data.toString()).out().lines())
+        .hasSize((int) last - 9)
+        .last()
+        .asString()
+        .contains("index " + (last + 1) + "  term 1000003  type MEMBERSHIP", "n1:1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "orders, --until=2027-01-05T09:00:12, 2, write 2027-01-05T09:00:12Z for UTC",
+    "orders, --until=yesterday, 2, 'yesterday'' is invalid'",
+    "orders, --until=2027-01-05T09:01:00Z, 1, Nearest possible: 2027-01-05T09:00:15Z",
+    "orders, --until=2027-01-05T08:00:00Z, 1, Nearest possible: 2027-01-05T09:00:10Z",
+    "orders, --before=14@2, 1, 14@3",
+    "orders, --before=14, 2, INDEX@TERM",
+    "orders, --before=14@3 --until=2027-01-05T09:00:12Z, 2, either --until or --before",
+    "orders, --applied=14, 2, needs --log",
+    "stock, '', 1, holds the groups [orders]"
+  })
+  void refusesBadTargetAndChangesNothing(String group, String options, int exit, String message) {
+    CommandOutput refused = restore(archive, group, options);
+
+    assertThat(refused.err()).contains(message);
+    assertThat(refused.exit()).isEqualTo(exit);
+    assertThat(data).doesNotExist();
+    assertThat(archive).isDirectoryNotContaining("glob:**.restored");
+  }
+
+  @Test
+  void refusesDirectoryThatIsNoArchive() {
+    assertThat(restore(root, "orders", "").err()).contains("is not an archive");
+  }
+
+  @Test
+  void backupFileAloneCannotReachATarget() throws IOException {
+    assertThat(restore(file(".backup"), "orders", "--before=14@3").err())
+        .contains("--before needs an archive or --log");
+  }
+
+  @Test
+  void keepsOneReceiptForAllTargetsAndFolders() throws IOException {
+    Path folder = file(".backup").getParent();
+    assertThat(restore(archive, "orders", "--before=14@3").exit()).isZero();
+    data = root.resolve("second");
+
+    assertThat(restore(folder, "orders", "--before=13@3").err()).contains(".restored");
+    assertThat(restore(folder, "renamed", "--before=13@3").exit()).isZero();
+  }
+
+  @Test
+  void corruptEntryIsRefusedWithTheNearestTarget() throws IOException {
+    Path segment = file(".open");
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("row-13")] ^= 1;
+    Files.write(segment, bytes);
+
+    CommandOutput refused = restore(archive, "orders", "--before=15@3");
+
+    assertThat(refused.err()).contains("Nearest possible", "entry 12");
+    assertThat(refused.exit()).isEqualTo(1);
+    assertThat(data).doesNotExist();
+  }
+
+  @Test
+  void dumpShowsCommandNamesAndDates() {
+    CommandOutput dump = CommandOutput.of("log", "dump", "--from=13", archive.toString());
+
+    assertThat(dump.exit()).as(dump.err()).isZero();
+    assertThat(dump.out().lines())
+        .hasSize(3)
+        .element(1)
+        .asString()
+        .startsWith("index 14  term 3")
+        .endsWith("command deleteAll  date 2027-01-05T09:00:14Z");
+  }
+}
