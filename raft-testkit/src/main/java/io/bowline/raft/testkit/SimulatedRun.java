@@ -139,9 +139,12 @@ public final class SimulatedRun {
     simulation.observe(observer);
     Prng database = simulation.random("database");
     FaultSchedule given = plan.schedule();
+    long tightLogBytes = given == null ? 0 : Nemesis.snapshotLogBytesOnTightVolumes(given);
+    boolean isTight = tightLogBytes > 0;
     boolean usesDatabase =
         served instanceof Ledger
             && (database.nextInt(DATABASE_ONE_IN) == 0
+                || isTight
                 || (given != null && Nemesis.needsDatabase(given)));
     this.served = served;
     int drawn = SIZES[simulation.random("voters").nextInt(SIZES.length)];
@@ -154,11 +157,12 @@ public final class SimulatedRun {
     ClusterSettings initialSettings =
         ClusterSettings.draw(simulation.random("settings"), nodes, plan.clients(), commandBytes);
     StorageLayout layout = plan.layout();
-    if (usesDatabase && database.nextBoolean()) {
+    if (usesDatabase && (isTight || database.nextBoolean())) {
       initialSettings = initialSettings.withFeatureLevel(Membership.FEATURE_LEVEL);
     }
     if (served instanceof Ledger) {
-      initialSettings = initialSettings.withAge(ClusterAge.ofSeed(plan.seed()));
+      initialSettings =
+          initialSettings.withAge(isTight ? ClusterAge.NEW : ClusterAge.ofSeed(plan.seed()));
     } else if (layout == null) {
       layout = StorageLayout.GROUP_DIRECTORY;
     }
@@ -172,7 +176,8 @@ public final class SimulatedRun {
     if (usesAutopilot) {
       initialSettings = initialSettings.withAutopilot(simulation.random("spares"), commandBytes);
     } else if (given != null && Nemesis.needsGenerousSettings(given)) {
-      initialSettings = initialSettings.withGenerousLimits(simulation.random("generous limits"));
+      initialSettings =
+          initialSettings.withGenerousLimits(simulation.random("generous limits"), tightLogBytes);
     } else if (plan.areas().contains(FaultArea.OPERATOR) && !hosts.rebuilds()) {
       initialSettings = initialSettings.withDrawnSpares(simulation.random("spares"), commandBytes);
     }
@@ -180,7 +185,7 @@ public final class SimulatedRun {
     observer.machines(settings.nodes().size());
     this.cluster = new Cluster(simulation, settings, served);
     if (usesDatabase) {
-      cluster.service().useSimulatedDatabase();
+      cluster.service().useSimulatedDatabase(isTight ? Nemesis.TIGHT_STATE_BYTES : 0);
     }
     if (plan.startsWithPreviousVersion()) {
       cluster.service().startRandomUpgrade();

@@ -25,7 +25,7 @@ class DatabaseSimTest {
             .orElseThrow();
     ServiceRunContext<?, ?> service =
         new ServiceRunContext<>(new Simulation(1), timed, Names.GROUP);
-    service.useSimulatedDatabase();
+    service.useSimulatedDatabase(0);
 
     for (int start = 0; start < 2; start++) {
       Replica<?, ?> replica = service.replica(0);

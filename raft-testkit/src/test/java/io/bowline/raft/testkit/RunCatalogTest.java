@@ -53,7 +53,7 @@ class RunCatalogTest {
   void groupServesDuringEachLastingFault() {
     Set<String> seen = new TreeSet<>();
     for (String name : RunCatalog.names()) {
-      for (long seed : seedsOf(name).limit(4).toArray()) {
+      for (long seed : seedsOf(name).limit(name.startsWith("tight_") ? 1 : 4).toArray()) {
         FaultSchedule faults = RunPlan.of(seed).resolve().schedule();
         if (faults != null && Nemesis.needsGenerousSettings(faults)) {
           RunReport report = new SimulatedRun(RunPlan.of(seed), RunObserver.NONE).run();

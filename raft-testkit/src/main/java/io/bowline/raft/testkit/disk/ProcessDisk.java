@@ -158,15 +158,15 @@ public final class ProcessDisk implements Disk {
   }
 
   /**
-   * Returns 0 or unlimited free space. A full disk reports 0 only half of the time, to simulate a
-   * disk that fills up between this query and the next write.
+   * Returns the free space. A disk that a fault has filled reports 0 only half of the time, to
+   * simulate a disk that fills up between this query and the next write.
    */
   @Override
   public long usableBytes(Path directory) {
     requireAlive();
     boolean seen = disk.isFull() && disk.random().nextBoolean();
     disk.counts().snapshotsPostponed += seen ? 1 : 0;
-    return seen ? 0 : Long.MAX_VALUE;
+    return seen ? 0 : disk.freeBytes();
   }
 
   @Override
@@ -204,7 +204,8 @@ public final class ProcessDisk implements Disk {
     @Override
     public long roomToGrow() throws IOException {
       requireOpen();
-      if (disk.writeUnit() == 1) {
+      // The margin that a growing file must leave exceeds a whole scaled-down volume.
+      if (disk.writeUnit() == 1 || disk.freeBytes() < Long.MAX_VALUE) {
         return -1;
       }
       return disk.isFull() ? 0 : Long.MAX_VALUE;

@@ -135,4 +135,8 @@ final class SimulatedDirectory {
     files.addAll(onDisk.values());
     pending.forEach(change -> files.add(change.file()));
   }
+
+  long cachedBytes() {
+    return cached.values().stream().mapToLong(SimulatedFile::size).sum();
+  }
 }

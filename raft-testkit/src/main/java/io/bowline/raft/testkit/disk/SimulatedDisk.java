@@ -94,6 +94,7 @@ public final class SimulatedDisk {
   private @Nullable String garbledName;
   private Consumer<Path> beforeRename = path -> {};
   private boolean full;
+  private long capacity = Long.MAX_VALUE;
   private boolean handlesExhausted;
   private boolean atomicPages;
   private int writeUnit = 1;
@@ -164,6 +165,25 @@ public final class SimulatedDisk {
   /** Sets whether the disk is full, in which case files cannot grow or be created. */
   public void full(boolean isFull) {
     full = isFull;
+  }
+
+  /** Shrinks the volume until so many bytes are free; {@link Long#MAX_VALUE} removes the limit. */
+  public void leaveFree(long bytes) {
+    capacity = bytes == Long.MAX_VALUE ? bytes : usedBytes() + bytes;
+  }
+
+  /** Returns the space within the volume's capacity, or {@link Long#MAX_VALUE} if it has none. */
+  long freeBytes() {
+    return capacity == Long.MAX_VALUE ? capacity : Math.max(0, capacity - usedBytes());
+  }
+
+  /** A deletion frees its space at once, although a power cut could bring the file back. */
+  private long usedBytes() {
+    return directories.values().stream().mapToLong(SimulatedDirectory::cachedBytes).sum();
+  }
+
+  private void requireSpace(SimulatedFile file, long end) throws IOException {
+    failIfFull(end > file.size() && (full || end - file.size() > freeBytes()));
   }
 
   boolean isFull() {
@@ -423,7 +443,7 @@ public final class SimulatedDisk {
   }
 
   void write(SimulatedFile file, ByteBuffer source, long position) throws IOException {
-    failIfFull(full && position + source.remaining() > file.size());
+    requireSpace(file, position + source.remaining());
     int known = file.unchangedPrefixBytes(source, position);
     FailedWrite failed = lastFailedWrite;
     if (failed != null && failed.file() == file) {
@@ -469,7 +489,7 @@ public final class SimulatedDisk {
    * written.
    */
   void writeTorn(SimulatedFile file, ByteBuffer source, long position) throws IOException {
-    failIfFull(full && position + source.remaining() > file.size());
+    requireSpace(file, position + source.remaining());
     file.write(source, position, random);
   }
 

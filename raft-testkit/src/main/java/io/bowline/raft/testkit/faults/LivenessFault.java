@@ -62,6 +62,25 @@ sealed interface LivenessFault extends Fault {
   }
 
   /**
+   * Leaves little free space on every volume of a group with a large database. It may be combined
+   * with a backup, an absent member and a damaged database. Every call must succeed ({@code
+   * WRITES_RESUME}).
+   *
+   * @param freePercent the free space, relative to the size of the state
+   * @param logBytes the log growth between snapshots
+   * @param recoverySeconds when every replica must be intact and up to date ({@code
+   *     REPLICAS_RECOVER}), or 0 if the space need not suffice for that
+   */
+  record TightVolumes(int freePercent, long logBytes, int recoverySeconds)
+      implements LivenessFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      return LivenessScenario.begin(
+          cluster, scenario -> scenario.shrinkVolumes(freePercent, recoverySeconds));
+    }
+  }
+
+  /**
    * Limits all links, and writes a command that takes eight election timeouts to cross one. It must
    * commit without an election, and other calls must succeed ({@code LARGE_COMMAND_COMMITS}).
    *

@@ -5,9 +5,11 @@ import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.checks.calls.AvailabilityChecks;
+import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
 import io.bowline.raft.testkit.checks.coverage.LivenessCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
+import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.faults.LivenessFault.Defect;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.service.Ledger;
@@ -227,6 +229,29 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
     leaderCheck = "LARGE_COMMAND_COMMITS";
     requireClientsSucceed("LARGE_COMMAND_COMMITS");
     cluster.node(leader).write(1, 8 * bytesPerSecond);
+  }
+
+  void shrinkVolumes(int freePercent, int recoverySeconds) {
+    for (SimulatedNode node : cluster.nodes()) {
+      node.disk().leaveFree(Nemesis.TIGHT_STATE_BYTES / 100L * freePercent);
+      undo.add(() -> node.disk().leaveFree(Long.MAX_VALUE));
+    }
+    requireClientsSucceed("WRITES_RESUME");
+    if (recoverySeconds > 0) {
+      steps.schedule(recoverySeconds * SECOND, this::requireReplicasRecovered);
+    }
+  }
+
+  private void requireReplicasRecovered() {
+    for (int slot = 0; slot < cluster.size(); slot++) {
+      SimulatedDatabase<?, ?> database = cluster.service().database(slot);
+      boolean isDamaged = database != null && database.isCorrupt();
+      if (cluster.node(slot).isUp() && (isDamaged || lagsEvidently(slot))) {
+        String problem = isDamaged ? "is still damaged" : "still lags far behind";
+        throw cluster.protocol().fail("REPLICAS_RECOVER", slot, problem + " on its tight volume");
+      }
+    }
+    marks.hit(LivenessCoverage.RECOVERED_ON_TIGHT_VOLUMES);
   }
 
   void fillAllDisks() {

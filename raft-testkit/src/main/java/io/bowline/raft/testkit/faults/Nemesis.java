@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * FaultGenerator}, records them, and undoes each when it expires. Owned by the simulation thread.
  */
 public final class Nemesis {
+  /** The size of the state in a run on tight volumes. */
+  public static final int TIGHT_STATE_BYTES = 4 << 20;
+
   /**
    * A fault that lasts at least this many nanoseconds is treated as permanent. It is left out when
    * counting how many faults are active at once.
@@ -87,6 +90,16 @@ public final class Nemesis {
   /** Returns whether the schedule has a fault during which every call must succeed. */
   public static boolean needsGenerousSettings(FaultSchedule schedule) {
     return schedule.strikes().stream().anyMatch(strike -> strike.fault() instanceof LivenessFault);
+  }
+
+  /** Returns the snapshot interval that the schedule's tight volumes need, or 0 if it has none. */
+  public static long snapshotLogBytesOnTightVolumes(FaultSchedule schedule) {
+    return schedule.strikes().stream()
+        .mapToLong(
+            strike ->
+                strike.fault() instanceof LivenessFault.TightVolumes tight ? tight.logBytes() : 0)
+        .max()
+        .orElse(0);
   }
 
   /** Returns the number of injections per fault kind. */

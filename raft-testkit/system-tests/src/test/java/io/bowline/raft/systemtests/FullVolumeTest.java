@@ -70,7 +70,7 @@ class FullVolumeTest {
   private final List<Long> acknowledged = new ArrayList<>();
   private final SplittableRandom random = new SplittableRandom(1);
 
-  private static boolean run(String... command) throws Exception {
+  static boolean run(String... command) throws Exception {
     return new ProcessBuilder(command).inheritIO().start().waitFor() == 0;
   }
 

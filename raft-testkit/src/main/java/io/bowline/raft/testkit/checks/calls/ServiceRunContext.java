@@ -81,6 +81,7 @@ public final class ServiceRunContext<C, R> {
 
   private @Nullable ReadChecks reads;
   private boolean usesSimulatedDatabase;
+  private int databasePaddingBytes;
   private @Nullable Boolean recoversAfterCrash;
 
   public ServiceRunContext(Simulation simulation, Served<C, R> application, GroupId group) {
@@ -241,13 +242,18 @@ public final class ServiceRunContext<C, R> {
     if (!usesSimulatedDatabase) {
       return application.replica();
     }
-    SimulatedDatabase<C, R> database = new SimulatedDatabase<>(application::replica);
+    SimulatedDatabase<C, R> database =
+        new SimulatedDatabase<>(application::replica, databasePaddingBytes);
     databases.put(slot, database);
     return database.withAllInterfaces();
   }
 
-  /** Gives every node a {@link SimulatedDatabase}. Call this before any node starts. */
-  public void useSimulatedDatabase() {
+  /**
+   * Gives every node a {@link SimulatedDatabase}, with padded snapshots. Call this before any node
+   * starts.
+   */
+  public void useSimulatedDatabase(int paddingBytes) {
+    databasePaddingBytes = paddingBytes;
     usesSimulatedDatabase = true;
   }
 

@@ -13,6 +13,7 @@ import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
@@ -47,8 +48,13 @@ public final class SimulatedDatabase<C, R>
     /** A block of the node's records, which only {@link #stored} reads. */
     RECORDS,
     /** A merge has read a corrupt block, so every write and sync fails too. */
-    MERGE
+    MERGE,
+    /** Like {@link #MERGE}, but the device failed the read. */
+    BAD_SECTOR
   }
+
+  /** A node halts instead of healing more bad sectors than this. */
+  private static final int MAX_BAD_SECTORS = 3;
 
   /** A committed transaction. {@code state} is null if it changed only records. */
   private record Transaction(
@@ -57,6 +63,7 @@ public final class SimulatedDatabase<C, R>
   private final Supplier<? extends Replica<C, R>> emptyMachine;
   private final Deque<Transaction> unsynced = new ArrayDeque<>();
   private final Map<byte[], StateRecord> durableRecords = new TreeMap<>(Arrays::compare);
+  private final int paddingBytes;
   private Replica<C, R> machine;
   private @Nullable StateSnapshot durableState;
   private long lastTransaction;
@@ -66,11 +73,19 @@ public final class SimulatedDatabase<C, R>
 
   private @Nullable Corruption corruption;
   private Runnable beforeRecreate = () -> {};
+  private int badSectors;
+  private boolean failsAsUnreadable;
   private boolean isFull;
 
   /** Creates an empty database. The supplier's state machines must be {@link Snapshottable}. */
   public SimulatedDatabase(Supplier<? extends Replica<C, R>> emptyMachine) {
+    this(emptyMachine, 0);
+  }
+
+  /** Creates a database whose full snapshots are larger by {@code paddingBytes}. */
+  SimulatedDatabase(Supplier<? extends Replica<C, R>> emptyMachine, int paddingBytes) {
     this.emptyMachine = emptyMachine;
+    this.paddingBytes = paddingBytes;
     this.machine = emptyMachine.get();
   }
 
@@ -81,7 +96,9 @@ public final class SimulatedDatabase<C, R>
 
   /** Corrupts the database. {@code check} runs just before the node discards it. */
   public void corrupt(Corruption kind, Runnable check) {
-    corruption = kind;
+    boolean isUnreadable = kind == Corruption.BAD_SECTOR;
+    failsAsUnreadable = isUnreadable && ++badSectors <= MAX_BAD_SECTORS;
+    corruption = isUnreadable ? Corruption.MERGE : kind;
     beforeRecreate = check;
   }
 
@@ -112,7 +129,10 @@ public final class SimulatedDatabase<C, R>
   private void failOn(Corruption... kinds) {
     if (Arrays.asList(kinds).contains(corruption)) {
       throw new UncheckedIOException(
-          StorageException.corrupt("injected corruption: " + corruption));
+          failsAsUnreadable
+              ? StorageException.unreadable(
+                  "injected bad sector", new IOException("Input/output error"))
+              : StorageException.corrupt("injected corruption: " + corruption));
     }
   }
 
@@ -160,7 +180,12 @@ public final class SimulatedDatabase<C, R>
 
   @Override
   public StateSnapshot snapshot() throws Exception {
-    return checked(((Snapshottable) machine).snapshot());
+    StateSnapshot view = ((Snapshottable) machine).snapshot();
+    return checked(
+        out -> {
+          out.write(new byte[paddingBytes]);
+          view.writeTo(out);
+        });
   }
 
   @Override
@@ -182,6 +207,7 @@ public final class SimulatedDatabase<C, R>
 
   @Override
   public void restore(InputStream state) throws Exception {
+    state.skipNBytes(paddingBytes);
     ((Snapshottable) machine).restore(state);
     commit(((Snapshottable) machine).snapshot(), List.of());
     unsyncedRestore = lastTransaction;
@@ -234,7 +260,7 @@ public final class SimulatedDatabase<C, R>
 
   @Override
   public long estimatedSnapshotBytes() {
-    return 4_096;
+    return 4_096L + paddingBytes;
   }
 
   /** Loses some of the newest unsynced transactions, and returns whether it lost any. */

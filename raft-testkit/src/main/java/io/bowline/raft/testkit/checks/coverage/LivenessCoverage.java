@@ -11,7 +11,8 @@ public enum LivenessCoverage implements Mark {
   FAULTY_LEADER_REPLACED,
   REMOVAL_REFUSED_DURING_FAULT,
   REMOVAL_DONE_DURING_FAULT,
-  READ_WITH_ALL_DISKS_FULL;
+  READ_WITH_ALL_DISKS_FULL,
+  RECOVERED_ON_TIGHT_VOLUMES;
 
   @Override
   public List<FaultArea> needs() {

@@ -143,14 +143,16 @@ public record ClusterSettings(
   /**
    * Returns a copy in which no limit or timeout can make a call fail. It keeps the numbers of nodes
    * and clients and the feature level.
+   *
+   * @param snapshotLogBytes the log growth between snapshots, or 0 for a random one on each node
    */
-  public ClusterSettings withGenerousLimits(Prng random) {
+  public ClusterSettings withGenerousLimits(Prng random, long snapshotLogBytes) {
     GroupSettings usual =
         GroupSettings.defaults().withLevels(group.featureLevel(), group.applicationLevel());
     return new ClusterSettings(
         new NetworkSettings(
             random.nextBoolean(), 250_000, random.logUniform(250_000, 5_000_000), 16 << 20),
-        nodes.stream().map(any -> NodeSettings.drawGenerous(random)).toList(),
+        nodes.stream().map(any -> NodeSettings.drawGenerous(random, snapshotLogBytes)).toList(),
         clients.stream().map(any -> ClientSettings.patient()).toList(),
         random.nextBoolean() ? withLeases(usual, random) : usual,
         false,

@@ -65,11 +65,11 @@ public record NodeSettings(
   }
 
   /** Draws default timeouts and generous limits, with segments that a full disk soon exhausts. */
-  static NodeSettings drawGenerous(Prng random) {
+  static NodeSettings drawGenerous(Prng random, long snapshotLogBytes) {
     return generous(
         MIN_SEGMENT_BYTES,
         random.logUniform(MILLI / 10, 5 * MILLI),
-        random.logUniform(32 << 10, 1 << 20));
+        snapshotLogBytes > 0 ? snapshotLogBytes : random.logUniform(32 << 10, 1 << 20));
   }
 
   private static NodeSettings generous(long segmentBytes, long fsyncNanos, long snapshotLogBytes) {

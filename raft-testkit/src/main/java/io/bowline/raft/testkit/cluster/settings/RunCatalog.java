@@ -37,7 +37,7 @@ public final class RunCatalog {
   public static final String HUNG_HOST = "hung_host";
 
   private static final List<String> MULTI_GROUP = List.of(GROUPS, RESTORED_HOST, HUNG_HOST);
-  private static final Pattern RANDOM_NUMBER = Pattern.compile("\\?(\\d*)");
+  private static final Pattern RANDOM_NUMBER = Pattern.compile("\\?(?:(\\d+)-)?(\\d*)");
   private static final Map<String, String> CASES = readCases();
   private static final List<String> CASE_NAMES = List.copyOf(CASES.keySet());
 
@@ -94,9 +94,10 @@ public final class RunCatalog {
         .matcher(plan)
         .replaceAll(
             match -> {
+              int min = match.group(1) == null ? 1 : Integer.parseInt(match.group(1));
               int max =
-                  match.group(1).isEmpty() ? Integer.MAX_VALUE : Integer.parseInt(match.group(1));
-              return Integer.toString(1 + random.nextInt(max));
+                  match.group(2).isEmpty() ? Integer.MAX_VALUE : Integer.parseInt(match.group(2));
+              return Integer.toString(min + random.nextInt(max - min + 1));
             });
   }
 }

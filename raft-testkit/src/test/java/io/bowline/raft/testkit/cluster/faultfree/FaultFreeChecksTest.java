@@ -202,7 +202,7 @@ class FaultFreeChecksTest {
   /** The replica keeps up with the log, and no query reveals the damage that it must heal. */
   @Test
   void phaseDoesNotStartWhileADatabaseWouldFailQueries() {
-    cluster.service().useSimulatedDatabase();
+    cluster.service().useSimulatedDatabase(0);
     cluster.history().limit(0);
     enterFaultFreePhase();
     cluster.faultFreePhases().end();
