@@ -1,6 +1,7 @@
 package io.bowline.raft;
 
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.StateRecord;
@@ -70,6 +71,28 @@ public interface DurableState extends Snapshottable {
    *     {@linkplain #isOutOfDiskSpace shortage}
    */
   default void replaceDamagedDatabase() throws Exception {}
+
+  /**
+   * Returns whether {@link #reopenDatabase} cures an error that has failed a batch, a sync or a
+   * restore. Never return true after a failed fsync. Called on any thread; it must not throw.
+   *
+   * @param error the first storage error in the exception's cause chain
+   * @return true to have the database reopened instead of halting the node; false by default
+   */
+  default boolean needsReopening(StorageException error) {
+    return false;
+  }
+
+  /**
+   * Closes the database and opens it again. Like a crash, this may lose the newest writes, so also
+   * discard anything in memory that was derived from them. The node calls this after a backoff,
+   * while no view is open. It then calls {@link #stored}, and applies the lost entries again.
+   *
+   * @throws Exception if the database cannot be opened; the node repeats the call after a
+   *     {@linkplain StorageException#retryable retryable} storage error, and otherwise heals or
+   *     halts
+   */
+  default void reopenDatabase() throws Exception {}
 
   /**
    * Stores records in a separate transaction, which must be durable when this method returns. The

@@ -31,6 +31,7 @@ import io.bowline.raft.runtime.NodeSetup.BootstrapMode;
 import io.bowline.raft.runtime.apply.ReplicatedState;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.HealingGate;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
@@ -76,6 +77,9 @@ public final class GroupBuilder<C, R> {
 
   /** Whether the host has taken the node, which then closes the factory's state machine. */
   private boolean nodeRegistered;
+
+  /** Whether the factory's database could not be opened, and waits for a snapshot. */
+  private boolean healsDatabase;
 
   private @Nullable Codec<C> commands;
   private @Nullable Codec<R> replies;
@@ -451,10 +455,6 @@ public final class GroupBuilder<C, R> {
           || !(storageProvider(newEnvironment()) instanceof SegmentedStorage files)) {
         return opener.open();
       }
-      Map<NodeId, String> peers = new TreeMap<>();
-      if (hints != null) {
-        hints.members().forEach(member -> peers.put(member.id(), member.address()));
-      }
       GroupDirectoryLayout layout =
           new GroupDirectoryLayout(
               host.cluster(),
@@ -465,10 +465,18 @@ public final class GroupBuilder<C, R> {
               directory,
               files);
       return host.rebuilder.open(
-          new DirectoryRebuilder.Target(directory, group, peers, layout), opener);
+          new DirectoryRebuilder.Target(directory, group, addresses(hints), layout), opener);
     } catch (HostException e) {
       throw RaftException.of(e);
     }
+  }
+
+  private static Map<NodeId, String> addresses(@Nullable Membership hints) {
+    Map<NodeId, String> peers = new TreeMap<>();
+    if (hints != null) {
+      hints.members().forEach(member -> peers.put(member.id(), member.address()));
+    }
+    return peers;
   }
 
   private StoragePrecheck inspectStorage() throws HostException {
@@ -619,15 +627,21 @@ public final class GroupBuilder<C, R> {
       return openNode(call, found, opener, given, mode);
     }
     StateMachine<C, R> machine;
+    DirectoryRebuilder.DatabaseGate gate = host.rebuilder.new DatabaseGate(group, addresses(given));
+    // A database next to an empty log is not this replica's.
+    HealingGate.CURRENT.set(host.rebuilder.isEnabled() && !found.isEmpty() ? gate : null);
     try {
       machine = factory.open(ServiceDirectory.database(Objects.requireNonNull(home)));
     } catch (IOException e) {
       // Wrap the cause, or a corrupt database would be taken for a corrupt log and rebuild it.
       throw HostException.of(
           new IOException("cannot open the state machine: " + e.getMessage(), e));
+    } finally {
+      HealingGate.CURRENT.remove();
     }
     try {
       stateMachine = machine;
+      healsDatabase = gate.hasApproved();
       nodeRegistered = false;
       Problems problems = new Problems("group '" + group + "'");
       checkStateMachine(problems);
@@ -762,6 +776,9 @@ public final class GroupBuilder<C, R> {
         ReplicatedState.invalidateDurableState(adapter, opened);
       }
       NodeRuntime runtime = new NodeRuntime(setup);
+      if (healsDatabase) {
+        runtime.damage().requireSnapshotAt(opened.storedCommitIndex());
+      }
       if (stateMachine instanceof QueryableStateMachine<C, R> queryable) {
         queryable.attachClock(runtime::estimateReplicatedTime);
       }

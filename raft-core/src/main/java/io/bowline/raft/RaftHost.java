@@ -794,7 +794,8 @@ public final class RaftHost implements AutoCloseable {
      * two voters and empty disks are never rebuilt. See docs/operations/damaged-log.md.
      *
      * <p>A running replica also replaces the corrupt database of a {@link DurableState} by the
-     * leader's snapshot. See docs/operations/damaged-database.md.
+     * leader's snapshot. So does a replica whose {@link StateMachineFactory} finds RocksDB corrupt,
+     * after the same wait. See docs/operations/damaged-database.md.
      *
      * @param maxWait how long the call blocks before it fails with {@link
      *     RaftException.Reason#REBUILD_NOT_AGREED}; zero to one day. The host keeps asking for

@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.call.ClientRequestBatch;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
@@ -63,6 +64,16 @@ record StateMachineAdapter<C, R>(
       @Override
       public void recreate() throws Exception {
         machine.replaceDamagedDatabase();
+      }
+
+      @Override
+      public boolean needsReopening(StorageException error) {
+        return machine.needsReopening(error);
+      }
+
+      @Override
+      public void reopen() throws Exception {
+        machine.reopenDatabase();
       }
 
       @Override

@@ -53,8 +53,8 @@ class LeaderTaskTest {
 
   /** Makes the sole voter step down, after which it wins the next term. */
   private static void depose(RaftNode<?, ?> node) {
-    node.runtime().mailbox().post(new Input.StateLost(true));
-    node.runtime().mailbox().post(new Input.StateLost(false));
+    node.runtime().mailbox().post(new Input.StateLost(true, 0));
+    node.runtime().mailbox().post(new Input.StateLost(false, 0));
   }
 
   @Test
@@ -180,7 +180,7 @@ class LeaderTaskTest {
             });
     assertThat(failures(node)).hasSize(1);
 
-    node.runtime().mailbox().post(new Input.StateLost(true));
+    node.runtime().mailbox().post(new Input.StateLost(true, 0));
     environment.run();
 
     assertThat(failures(node)).isEmpty();

@@ -61,7 +61,7 @@ final class CoreState {
    */
   private final long snapshotTime;
 
-  private boolean hasLostState;
+  private Input.StateLost loss = new Input.StateLost(false, 0);
   private Input.DatabaseDamaged damage = new Input.DatabaseDamaged(false, false);
   private long applied;
   private boolean isStateMachineOverloaded;
@@ -228,12 +228,17 @@ final class CoreState {
    * Records whether the state machine cannot be rebuilt locally, because the log is compacted and
    * no snapshot is intact (durability.md rule P6).
    */
-  void setStateLost(boolean lost) {
-    hasLostState = lost;
+  void setStateLost(Input.StateLost report) {
+    loss = report;
+  }
+
+  /** Returns the lowest index at which a snapshot can replace a lost or damaged state. */
+  long minSnapshotIndex() {
+    return Math.max(log.terms().before().index(), loss.atLeast());
   }
 
   boolean hasLostState() {
-    return hasLostState;
+    return loss.lost();
   }
 
   void setDatabaseDamage(Input.DatabaseDamaged report) {
@@ -246,7 +251,7 @@ final class CoreState {
 
   /** Returns whether this replica needs a snapshot even if its log matches the leader's. */
   boolean wantsSnapshot() {
-    return hasLostState || damage.wantsSnapshot();
+    return loss.lost() || damage.wantsSnapshot();
   }
 
   /**

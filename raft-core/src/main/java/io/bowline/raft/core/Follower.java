@@ -287,7 +287,7 @@ final class Follower implements Role {
    * been raised (protocol.md rule 44).
    */
   private void requestSnapshot(Peer sender, int replication) {
-    long atLeast = state.log.terms().before().index();
+    long atLeast = state.minSnapshotIndex();
     if (!state.config.canReplayHistory() && !state.members.isCommittedMembershipLost()) {
       EntryBatch.MembershipAt latest = state.members.committed();
       if (latest.membership().settings().applicationLevel()

@@ -151,8 +151,10 @@ public sealed interface Input {
   /**
    * Reports that the state machine cannot be rebuilt because the log is compacted and no snapshot
    * is intact, or that a leader's snapshot has repaired this (durability.md rule P6).
+   *
+   * @param atLeast a committed index that the snapshot must reach, or 0
    */
-  record StateLost(boolean lost) implements Input {}
+  record StateLost(boolean lost, long atLeast) implements Input {}
 
   /**
    * The first {@code offset} bytes of an incoming snapshot are stored, and the runtime can queue

@@ -136,7 +136,7 @@ public final class RaftCore {
         follower.onSnapshotReceived(in);
       }
     } else if (input instanceof Input.StateLost in) {
-      state.setStateLost(in.lost());
+      state.setStateLost(in);
       if (in.lost() && !(role instanceof Follower)) {
         // a node that has lost its state machine's data cannot lead
         become(new Follower(state, null));

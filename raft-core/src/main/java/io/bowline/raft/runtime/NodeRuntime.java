@@ -701,7 +701,7 @@ public final class NodeRuntime {
 
   private void onStateLost(boolean lost) {
     boolean isDamaged = damage().isDamaged();
-    stateLoss.onStateLost(lost, isDamaged);
+    stateLoss.onStateLost(lost, isDamaged, damage().minSnapshotIndex());
     if (lost && isDamaged) {
       mailbox.execute(reads::onHealingStarted);
     }

@@ -60,9 +60,10 @@ final class StateLossHandler {
    * Called with true when the state is lost, and with false once it is restored.
    *
    * @param isDamaged whether the cause is a damaged database, which has been reported already
+   * @param atLeast the index that the leader's snapshot must reach, or 0
    */
-  void onStateLost(boolean lost, boolean isDamaged) {
-    mailbox.post(new Input.StateLost(lost));
+  void onStateLost(boolean lost, boolean isDamaged, long atLeast) {
+    mailbox.post(new Input.StateLost(lost, atLeast));
     if (lost) {
       mailbox.execute(() -> haltOrAwaitSnapshot(isDamaged));
     }

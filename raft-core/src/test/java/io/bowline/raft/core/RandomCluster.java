@@ -212,7 +212,7 @@ final class RandomCluster {
     node.start();
     checker.restarted(node);
     if (node.hasLostState) {
-      step(node, new Input.StateLost(true));
+      step(node, new Input.StateLost(true, 0));
     }
     step(node, new Input.Wake());
     connect(node);
@@ -336,7 +336,7 @@ final class RandomCluster {
             if (node.up && node.bootCount == bootCount) {
               step(node, snapshots.received(node, e, chunk));
               if (snapshots.tryRestoreState(node)) {
-                step(node, new Input.StateLost(false));
+                step(node, new Input.StateLost(false, 0));
               }
             }
           });

@@ -1,12 +1,16 @@
 package io.bowline.raft.rocksdb;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -29,7 +33,8 @@ final class DatabaseOwnership {
   /**
    * Prepares the directory for opening, and creates it if necessary.
    *
-   * @throws IOException if it holds a database that is not Bowline's; nothing was changed
+   * @throws IOException if it holds a database that is not Bowline's, or whose manifest is corrupt;
+   *     nothing was changed
    */
   static void claim(Path directory) throws IOException {
     FileDisk disk = new FileDisk();
@@ -40,11 +45,14 @@ final class DatabaseOwnership {
       Files.write(directory.resolve(MARKER), new byte[0]);
       disk.syncDirectory(directory);
     } else if (!disk.exists(directory.resolve(MARKER)) && !hasBowlineFamily(directory)) {
-      throw new IOException(
+      if (disk.exists(directory.resolve("CURRENT")) && optionsNameBowlineFamily(disk, directory)) {
+        throw manifestError(directory);
+      }
+      throw new StorageException(
           "cannot open the database in "
               + directory
               + ": it has none of Bowline's column families, so it belongs to another program, or"
-              + " its CURRENT or MANIFEST file is unreadable. Nothing was changed. Check the path,"
+              + " its CURRENT file is missing. Nothing was changed. Check the path,"
               + " and see docs/guide/database.md");
     }
   }
@@ -70,6 +78,37 @@ final class DatabaseOwnership {
       }
       disk.syncDirectory(directory);
     }
+  }
+
+  /** RocksDB lists the column families again in its newest OPTIONS file. */
+  private static boolean optionsNameBowlineFamily(FileDisk disk, Path directory)
+      throws IOException {
+    Optional<String> newest =
+        disk.list(directory).stream()
+            .filter(name -> name.matches("OPTIONS-[0-9]+"))
+            .max(Comparator.comparing(String::length).thenComparing(Comparator.naturalOrder()));
+    return newest.isPresent()
+        && Files.readString(directory.resolve(newest.get()), ISO_8859_1)
+            .contains("[CFOptions \"" + FAMILY_PREFIX);
+  }
+
+  /**
+   * Finds out why the manifest lists no column family, because {@code listColumnFamilies} hides its
+   * errors. An ordinary open could take a corrupt manifest for a short one, and delete the tables.
+   */
+  private static StorageException manifestError(Path directory) {
+    String what = "cannot open the database in " + directory + ": ";
+    String advice = ". Nothing was changed; see docs/operations/damaged-database.md";
+    try (Options options = new Options()) {
+      RocksDB.openReadOnly(options, directory.toString()).close();
+    } catch (RocksDBException e) {
+      StorageException error = RocksErrors.translate(what + e.getMessage() + advice, e);
+      // CURRENT has no checksum, so after a flipped bit it names a file that does not exist.
+      if (!error.isCorrupt() && !String.valueOf(e.getMessage()).contains("No such file")) {
+        return error;
+      }
+    }
+    return StorageException.corrupt(what + "its CURRENT or MANIFEST file is corrupt" + advice);
   }
 
   private static boolean hasBowlineFamily(Path directory) throws IOException {

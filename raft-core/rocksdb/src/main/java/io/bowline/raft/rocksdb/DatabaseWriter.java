@@ -118,7 +118,10 @@ final class DatabaseWriter {
   }
 
   private void requireTemporary(RocksDBException e) throws StorageException {
-    if (!RocksErrors.isTemporary(e)) {
+    if (RocksErrors.lacksDescriptors(e)) {
+      // Retryable, so that it is not taken for damage. RocksDB stays stopped until it is reopened.
+      throw RocksErrors.translate(db.describe(e), e);
+    } else if (!RocksErrors.isTemporary(e)) {
       throw RocksErrors.permanent(db.describe(e), e);
     }
   }
@@ -241,6 +244,7 @@ final class DatabaseWriter {
         return;
       } catch (StorageException e) {
         if (!e.retryable()
+            || RocksErrors.lacksDescriptors(e)
             || volume.space().compareTo(Space.LOW) >= 0
             || System.nanoTime() - start > RESUME_PATIENCE_NANOS) {
           throw e;

@@ -76,6 +76,11 @@ interface Engine extends AutoCloseable {
     return Optional.empty();
   }
 
+  /** Returns to the last durable write, as a restart would. Closes all views. */
+  default void reopen() {
+    throw new UnsupportedOperationException("this engine has no files");
+  }
+
   /** Estimates the total length of the tables' keys and values. */
   long estimatedBytes();
 

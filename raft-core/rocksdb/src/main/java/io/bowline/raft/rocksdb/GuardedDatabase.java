@@ -54,14 +54,37 @@ final class GuardedDatabase {
 
   private final AtomicBoolean mergesPaused = new AtomicBoolean();
 
-  @SuppressWarnings("NullAway.Init") // The engine calls open() before any other method.
+  /** Why there is no instance, or null if there is one. The accessors of the handles throw it. */
+  private volatile @Nullable StorageException absence;
+
+  @SuppressWarnings("NullAway.Init") // The handles are set before absence is first cleared.
   GuardedDatabase(Path directory, EngineOptions engineOptions) {
     this.directory = directory;
     this.engineOptions = engineOptions;
+    this.absence = notOpen();
   }
 
   /** Opens or creates the database. Any earlier instance must be closed. */
-  void open() throws RocksDBException, IOException {
+  void open() throws StorageException {
+    try {
+      DatabaseOwnership.claim(directory);
+      openInstance();
+      DatabaseOwnership.onOpened(directory);
+    } catch (RocksDBException | IOException e) {
+      closeInstance();
+      String what = "cannot open the database in " + directory;
+      StorageException error =
+          e instanceof IOException other
+              ? StorageException.of(what, other)
+              : RocksErrors.translate(
+                  what + ": " + e.getMessage() + ". See docs/guide/database.md",
+                  (RocksDBException) e);
+      absence = error;
+      throw error;
+    }
+  }
+
+  private void openInstance() throws RocksDBException, IOException {
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     database =
         RocksDB.open(
@@ -76,26 +99,51 @@ final class GuardedDatabase {
     records = handles.get(1);
     tables = handles.get(2);
     mergesPaused.set(false);
+    absence = null;
+  }
+
+  /** Closes any instance without a flush. The caller must hold the exclusive lock. */
+  void closeInstance() {
+    if (hasInstance()) {
+      absence = notOpen();
+      database.close(); // also frees the column family handles
+    }
+  }
+
+  private StorageException notOpen() {
+    return new StorageException("the database in " + directory + " is not open");
+  }
+
+  boolean hasInstance() {
+    return absence == null;
+  }
+
+  private <T> T live(T handle) {
+    StorageException reason = absence;
+    if (reason != null) {
+      throw new UncheckedIOException(reason);
+    }
+    return handle;
   }
 
   /** Empties the tables. The caller must hold the exclusive lock. */
   void recreateTables() throws RocksDBException {
-    ColumnFamilyHandle old = tables;
+    ColumnFamilyHandle old = tables();
     database.dropColumnFamily(old);
     tables = database.createColumnFamily(new ColumnFamilyDescriptor(TABLES, engineOptions.tables));
     database.destroyColumnFamilyHandle(old);
   }
 
   RocksDB rocks() {
-    return database;
+    return live(database);
   }
 
   ColumnFamilyHandle records() {
-    return records;
+    return live(records);
   }
 
   ColumnFamilyHandle tables() {
-    return tables;
+    return live(tables);
   }
 
   /** Runs an action under the shared lock. */
@@ -147,7 +195,7 @@ final class GuardedDatabase {
    * caller must hold the lock.
    */
   void setMergesPaused(boolean paused) {
-    if (!database.isOwningHandle() || mergesPaused.getAndSet(paused) == paused) {
+    if (!hasInstance() || mergesPaused.getAndSet(paused) == paused) {
       return;
     }
     var options = MutableColumnFamilyOptions.builder().setDisableAutoCompactions(paused).build();

@@ -6,6 +6,8 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.rocksdb.DatabaseVolume.Space;
+import io.bowline.raft.rocksdb.GuardedDatabase.NativeAction;
+import io.bowline.raft.runtime.exec.HealingGate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,6 +19,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.EnvOptions;
 import org.rocksdb.IngestExternalFileOptions;
@@ -66,6 +69,11 @@ final class RocksEngine implements Engine {
 
   private volatile Compression compression = new Compression(0, 1);
 
+  /**
+   * The gate that has approved a healing, until the old files go. Guarded by the exclusive lock.
+   */
+  private @Nullable HealingGate healing;
+
   RocksEngine(Path directory, long memoryBytes) throws IOException {
     this(directory, RocksConfig.defaults().withMemoryBytes(memoryBytes), new FileDisk());
   }
@@ -74,35 +82,35 @@ final class RocksEngine implements Engine {
   RocksEngine(Path directory, RocksConfig config, Disk disk) throws IOException {
     this.directory = directory;
     NativeLibrary.load();
-    DatabaseOwnership.claim(directory);
     engineOptions = new EngineOptions(config);
     volume = new DatabaseVolume(disk, directory, engineOptions.bufferBytes);
     db = new GuardedDatabase(directory, engineOptions);
     writer = new DatabaseWriter(db, volume, cache, own(new WriteOptions()));
     readers = new ReaderRegistry(db, writer::deferred, cache, own(new ReadOptions()));
     verifier = new FileVerifier(db, disk);
-    open();
+    try {
+      openOrAwaitHealing();
+    } catch (IOException | RuntimeException | Error e) {
+      free();
+      throw e;
+    }
   }
 
-  /** Opens or creates the database. A failure closes the engine. */
-  private void open() throws IOException {
-    try {
-      db.open();
-    } catch (RocksDBException e) {
-      free();
-      throw RocksErrors.translate(
-          "cannot open the database in "
-              + directory
-              + ": "
-              + e.getMessage()
-              + ". See docs/guide/database.md",
-          e);
-    }
-    try {
-      DatabaseOwnership.onOpened(directory);
-    } catch (IOException e) {
-      close();
-      throw e;
+  /** After an approval, the engine has no instance until {@link #recreate}. */
+  private void openOrAwaitHealing() throws IOException {
+    HealingGate gate = HealingGate.CURRENT.get();
+    // Read twice, because a faulty cable or memory can garble one read of intact data.
+    for (int attempt = 1; !db.hasInstance() && healing == null; attempt++) {
+      try {
+        db.open();
+      } catch (StorageException e) {
+        if (gate == null || !(e.isCorrupt() || e.isUnreadable())) {
+          throw e;
+        } else if (attempt == 2) {
+          gate.awaitApproval(directory, e);
+          healing = gate;
+        }
+      }
     }
   }
 
@@ -155,7 +163,7 @@ final class RocksEngine implements Engine {
 
   @Override
   public boolean isOutOfSpace() {
-    return writer.isOutOfSpace();
+    return db.hasInstance() ? writer.isOutOfSpace() : volume.measure() == Space.EXHAUSTED;
   }
 
   @Override
@@ -183,24 +191,38 @@ final class RocksEngine implements Engine {
 
   @Override
   public void recreate() {
-    // Only a new instance forgets a background error, and the files that caused it.
+    replaceInstance(
+        () -> {
+          try {
+            if (healing != null) {
+              healing.recordHealing(directory);
+              healing = null;
+            }
+            DatabaseOwnership.discard(directory);
+          } catch (IOException e) {
+            throw StorageException.of("cannot delete the database in " + directory, e);
+          }
+        });
+  }
+
+  @Override
+  public void reopen() {
+    replaceInstance(() -> {});
+  }
+
+  /** Only a new instance forgets a background error. The node may repeat a call that fails. */
+  private void replaceInstance(NativeAction whileClosed) {
     db.runExclusively(
         () -> {
           if (volume.measure() == Space.EXHAUSTED) {
-            // The node can repeat this call, but not after a failure to open.
             throw writer.noSpace();
           }
           readers.releaseViews();
           clearCache();
           writer.discardDeferred();
-          db.rocks().close();
-          try {
-            DatabaseOwnership.discard(directory);
-            open();
-          } catch (IOException | RuntimeException | Error e) {
-            free();
-            throw e;
-          }
+          db.closeInstance();
+          whileClosed.run();
+          db.open();
         });
   }
 
@@ -275,6 +297,9 @@ final class RocksEngine implements Engine {
   public Map<String, Long> metrics() {
     return db.call(
         () -> {
+          if (!db.hasInstance()) {
+            return Map.of("stalled", 1L);
+          }
           boolean stalled =
               db.rocks().getLongProperty("rocksdb.is-write-stopped") > 0
                   || db.rocks().getLongProperty("rocksdb.actual-delayed-write-rate") > 0;
@@ -314,7 +339,7 @@ final class RocksEngine implements Engine {
   private void failStalledWrite() {
     db.lock.readLock().lock();
     try {
-      if (!owned.isEmpty()) {
+      if (db.hasInstance()) {
         db.rocks().cancelAllBackgroundWork(false);
       }
     } finally {
@@ -325,9 +350,11 @@ final class RocksEngine implements Engine {
   private void flushAndFree() throws RocksDBException, StorageException {
     readers.releaseViews();
     try {
-      writer.flushOnceResumed();
+      if (db.hasInstance()) {
+        writer.flushOnceResumed();
+      }
     } finally {
-      db.rocks().close(); // also frees the column family handles
+      db.closeInstance();
       free();
     }
   }

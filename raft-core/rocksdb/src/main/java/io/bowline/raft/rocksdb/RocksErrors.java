@@ -17,6 +17,10 @@ final class RocksErrors {
       Pattern.compile(
           "While (pread|reading file).*: (Input/output error|I/O error|No data available)");
 
+  /** {@code EMFILE} and {@code ENFILE}, in glibc and musl. */
+  private static final Pattern NO_DESCRIPTORS =
+      Pattern.compile(": (Too many open files|No file descriptors available)");
+
   private RocksErrors() {}
 
   /**
@@ -29,7 +33,7 @@ final class RocksErrors {
     }
     Status status = error.getStatus();
     IOException cause =
-        status != null && status.getCode() == Status.Code.Corruption
+        status != null && status.getCode() == Status.Code.Corruption && !lacksDescriptors(error)
             ? new CorruptFileException(String.valueOf(error.getMessage()))
             : new IOException(error.getMessage());
     return new StorageException(message, cause.initCause(error));
@@ -39,6 +43,13 @@ final class RocksErrors {
   static boolean isTemporary(RocksDBException error) {
     Status status = error.getStatus();
     return isStall(error) || (status != null && status.getSubCode() == Status.SubCode.NoSpace);
+  }
+
+  /** Returns whether RocksDB has failed to open a file, because the process has too many open. */
+  static boolean lacksDescriptors(Throwable error) {
+    return error instanceof RocksDBException
+        ? NO_DESCRIPTORS.matcher(String.valueOf(error.getMessage())).find()
+        : error.getCause() != null && lacksDescriptors(error.getCause());
   }
 
   /** Returns whether a write was refused only because it would have had to wait. */

@@ -9,6 +9,7 @@ import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.SyncableState;
 import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
@@ -235,6 +236,17 @@ public sealed class RocksStateMachine<C, R>
   public void replaceDamagedDatabase() {
     timerGaps.clear();
     engine.recreate();
+  }
+
+  @Override
+  public boolean needsReopening(StorageException error) {
+    return RocksErrors.lacksDescriptors(error);
+  }
+
+  @Override
+  public void reopenDatabase() {
+    timerGaps.clear();
+    engine.reopen();
   }
 
   @Override

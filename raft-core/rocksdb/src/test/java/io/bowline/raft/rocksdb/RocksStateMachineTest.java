@@ -312,6 +312,35 @@ class RocksStateMachineTest {
   }
 
   @Test
+  void corruptManifestIsToldFromAnotherProgramsAndRefusedUnchanged() throws Exception {
+    try (var state = Scripts.open(directory)) {
+      Scripts.apply(state, fill(1));
+    }
+    // RocksDB takes a record that seems to end beyond the file for an interrupted write.
+    flipLengthOfFirstManifestRecord();
+    Map<Path, ByteBuffer> before = files();
+
+    assertThatThrownBy(() -> Scripts.open(directory))
+        .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.isCorrupt()).isTrue());
+    assertThat(files()).isEqualTo(before);
+  }
+
+  @Test
+  void corruptDatabaseOfAnotherProgramIsRefusedUnchanged() throws Exception {
+    createPlainDatabase();
+    flipLengthOfFirstManifestRecord();
+
+    assertRefusedUnchanged();
+  }
+
+  private void flipLengthOfFirstManifestRecord() throws IOException {
+    Path manifest = directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
+    byte[] bytes = Files.readAllBytes(manifest);
+    bytes[5] ^= 0x40;
+    Files.write(manifest, bytes);
+  }
+
+  @Test
   void databaseThatLostItsCurrentFileIsRefusedUnchanged() throws Exception {
     try (var state = Scripts.open(directory)) {
       Scripts.apply(state, fill(1));

@@ -179,6 +179,8 @@ public sealed interface HostMessage {
    * @param problem why a requested replacement was refused; otherwise empty
    * @param bootstrapId tells groups of the same name apart; null from older releases
    * @param isPlaced whether autopilot places the group on the sender
+   * @param hasServingQuorum whether this leader sees a majority of the voters, without the
+   *     receiver, serve from undamaged databases; false from older releases
    */
   record MembershipReport(
       Nonce nonce,
@@ -190,7 +192,8 @@ public sealed interface HostMessage {
       long index,
       Membership membership,
       @Nullable FoundingId bootstrapId,
-      boolean isPlaced)
+      boolean isPlaced,
+      boolean hasServingQuorum)
       implements Replacement {}
 
   /** Asks a leader to replace the sender's lost replica with the one that the sender now runs. */

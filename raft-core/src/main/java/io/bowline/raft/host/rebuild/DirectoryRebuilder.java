@@ -6,6 +6,7 @@ import io.bowline.raft.host.rebuild.ReplacementService.Placement;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.HealingGate;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.common.DirectoryLock;
 import io.bowline.raft.storage.common.LostReplica;
@@ -22,6 +23,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -157,17 +159,7 @@ public final class DirectoryRebuilder {
         interrupted.replacer().stop();
       }
       RebuildJournal journal = journal(target);
-      int recent = journal.countSince(environment.currentTimeMillis() - REBUILD_PERIOD.toMillis());
-      if (recent >= MAX_REBUILDS) {
-        throw new StorageException(
-            "it has been rebuilt "
-                + recent
-                + " times already in "
-                + REBUILD_PERIOD.toDays()
-                + " days. Replace the disk, or move "
-                + journal.root()
-                + " away to allow further rebuilds");
-      }
+      requireFewRebuilds(journal);
       log(target)
           .warn(
               null,
@@ -176,7 +168,12 @@ public final class DirectoryRebuilder {
                       .replace(StorageException.WAYS_OUT, "")
                       .strip());
       RebuildDecision.Contents contents = target.layout().inspect().including(journal.replicas());
-      RebuildDecision decision = awaitDecision(target, contents);
+      RebuildDecision decision =
+          awaitDecision(
+              target.path(),
+              target.group(),
+              target.peers(),
+              poll -> RebuildDecision.of(self, contents, poll, service.placement() != null));
       if (decision.obstacle() != null) {
         throw notRebuilt(HostException.Reason.REBUILD_NOT_AGREED, damage, decision.obstacle());
       }
@@ -197,6 +194,20 @@ public final class DirectoryRebuilder {
     }
   }
 
+  private void requireFewRebuilds(RebuildJournal journal) throws IOException {
+    int recent = journal.countSince(environment.currentTimeMillis() - REBUILD_PERIOD.toMillis());
+    if (recent >= MAX_REBUILDS) {
+      throw new StorageException(
+          "it has been rebuilt "
+              + recent
+              + " times already in "
+              + REBUILD_PERIOD.toDays()
+              + " days. Replace the disk, or move "
+              + journal.root()
+              + " away to allow further rebuilds");
+    }
+  }
+
   private static HostException notRebuilt(
       HostException.Reason reason, HostException damage, String why) {
     HostException refusal =
@@ -206,18 +217,21 @@ public final class DirectoryRebuilder {
     return refusal;
   }
 
-  private RebuildDecision awaitDecision(Target target, RebuildDecision.Contents contents) {
+  private RebuildDecision awaitDecision(
+      Path path,
+      @Nullable GroupId group,
+      Map<NodeId, String> peers,
+      Function<MembershipPoll, RebuildDecision> decide) {
     inquiries.values().removeIf(inquiry -> inquiry.poll().isStopped());
-    Inquiry inquiry = inquiries.computeIfAbsent(target.path(), path -> startInquiry(target));
+    Inquiry inquiry = inquiries.computeIfAbsent(path, any -> startInquiry(group, peers));
     // Count the pauses instead of reading the clock. A simulated thread cannot block, so there the
     // wait ends at once and the caller opens the directory again later.
     long checks = Objects.requireNonNull(maxWait).toNanos() / CHECK_INTERVAL_NANOS;
     for (long check = 1; ; check++) {
       inquiry.lastUsedNanos().set(environment.nanoTime());
-      RebuildDecision decision =
-          RebuildDecision.of(self, contents, inquiry.poll(), service.placement() != null);
+      RebuildDecision decision = decide.apply(inquiry.poll());
       if (decision.obstacle() == null) {
-        inquiries.remove(target.path());
+        inquiries.remove(path);
         inquiry.poll().stop();
         return decision;
       }
@@ -225,18 +239,18 @@ public final class DirectoryRebuilder {
         return decision;
       }
       if (check % CHECKS_PER_LOG_LINE == 0) {
-        log(target).info("still waiting to rebuild: " + decision.obstacle());
+        logger.withContext(self, group).info("still waiting to rebuild: " + decision.obstacle());
       }
       environment.pause(CHECK_INTERVAL_NANOS);
     }
   }
 
-  private Inquiry startInquiry(Target target) {
+  private Inquiry startInquiry(@Nullable GroupId group, Map<NodeId, String> peers) {
     AtomicLong lastUsed = new AtomicLong(environment.nanoTime());
     MembershipPoll poll =
         service.askLeaders(
-            target.group(), () -> environment.nanoTime() - lastUsed.get() > KEEP_ASKING_NANOS);
-    target.peers().forEach(poll::addPeer);
+            group, () -> environment.nanoTime() - lastUsed.get() > KEEP_ASKING_NANOS);
+    peers.forEach(poll::addPeer);
     return new Inquiry(poll, lastUsed);
   }
 
@@ -312,6 +326,51 @@ public final class DirectoryRebuilder {
               "cannot delete the replaced files; will retry at the next start",
               "in",
               journal.root());
+    }
+  }
+
+  /**
+   * Applies the confirmation and the bound of a rebuild to one opening of a group's database. The
+   * journal in the database's directory only counts, because no file is set aside.
+   */
+  public final class DatabaseGate implements HealingGate {
+    private final GroupId group;
+    private final Map<NodeId, String> peers;
+    private boolean hasApproved;
+
+    public DatabaseGate(GroupId group, Map<NodeId, String> peers) {
+      this.group = group;
+      this.peers = peers;
+    }
+
+    public boolean hasApproved() {
+      return hasApproved;
+    }
+
+    @Override
+    public void awaitApproval(Path directory, StorageException damage) throws IOException {
+      String refusal = damage.getMessage() + ". It cannot heal, because ";
+      try {
+        requireFewRebuilds(new RebuildJournal(environment.disk(), directory));
+      } catch (IOException e) {
+        throw new IOException(refusal + e.getMessage(), damage);
+      }
+      logger.withContext(self, group).warn(damage, "asking the leader to approve a healing");
+      String obstacle =
+          awaitDecision(directory, group, peers, poll -> RebuildDecision.ofDatabase(self, poll))
+              .obstacle();
+      if (obstacle != null) {
+        throw new IOException(refusal + obstacle, damage);
+      }
+      hasApproved = true;
+    }
+
+    @Override
+    public void recordHealing(Path directory) throws IOException {
+      RebuildJournal journal = new RebuildJournal(environment.disk(), directory);
+      journal.begin(List.of());
+      journal.markReplaced();
+      journal.recordEndTimes(environment.currentTimeMillis());
     }
   }
 

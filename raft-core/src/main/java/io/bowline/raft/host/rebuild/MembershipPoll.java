@@ -51,12 +51,15 @@ public final class MembershipPoll {
    *
    * @param leader the host that recently reported that it leads, if any
    * @param hasQuorum whether that leader confirmed its quorum under this membership
+   * @param hasServingQuorum whether the other voters that serve from undamaged databases are a
+   *     quorum too
    * @param bootstrapId null if an older release reported the group
    */
   record GroupReport(
       Membership membership,
       @Nullable NodeId leader,
       boolean hasQuorum,
+      boolean hasServingQuorum,
       @Nullable FoundingId bootstrapId) {}
 
   private record LeaderClaim(NodeId leader, MembershipReport report) {}
@@ -251,10 +254,15 @@ public final class MembershipPoll {
     }
     LeaderClaim claim = history.claim;
     if (claim == null || now - claim.report().nonce().issuedNanos() > REPORT_LIFETIME_NANOS) {
-      return new GroupReport(newest.membership(), null, false, bootstrapId);
+      return new GroupReport(newest.membership(), null, false, false, bootstrapId);
     }
     boolean hasQuorum = claim.report().hasQuorum() && claim.report().index() == newest.index();
-    return new GroupReport(newest.membership(), claim.leader(), hasQuorum, bootstrapId);
+    return new GroupReport(
+        newest.membership(),
+        claim.leader(),
+        hasQuorum,
+        hasQuorum && claim.report().hasServingQuorum(),
+        bootstrapId);
   }
 
   /**

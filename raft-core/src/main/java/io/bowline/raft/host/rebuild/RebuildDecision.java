@@ -101,6 +101,18 @@ public record RebuildDecision(List<LostReplica> replicas, @Nullable String obsta
         : new RebuildDecision(lost, null);
   }
 
+  /** Decides whether the replica of the polled group may replace a database that cannot open. */
+  static RebuildDecision ofDatabase(NodeId self, MembershipPoll poll) {
+    // Any incarnation will do, because only a member receives the snapshot that deletes the files.
+    RebuildDecision decision = of(self, new Contents(any -> true, Map.of(), true), poll, false);
+    return decision.obstacle() != null
+            || poll.reports().values().stream().allMatch(GroupReport::hasServingQuorum)
+        ? decision
+        : blockedBy(
+            "the other voters that serve, and are neither damaged nor drained, are no majority,"
+                + " or their leader runs an older release");
+  }
+
   private static RebuildDecision blockedBy(String obstacle) {
     return new RebuildDecision(List.of(), obstacle);
   }

@@ -21,6 +21,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.request.AdminRequests;
 import io.bowline.raft.runtime.request.Query;
+import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -149,8 +150,24 @@ final class ReplacementResponder {
                       index,
                       core.committed().membership(),
                       replica.runtime().bootstrapId(),
-                      placed != null && placed.isPlaced(replica.group())));
+                      placed != null && placed.isPlaced(replica.group()),
+                      hasQuorum && hasServingQuorum(replica, core, to)));
             });
+  }
+
+  /** A leader cannot tell a damaged follower from a drained one, so neither counts. */
+  private static boolean hasServingQuorum(Replica leader, CoreStatus core, NodeId asking) {
+    List<Member> voters =
+        core.effective().members().stream().filter(member -> member.role().votes()).toList();
+    Set<NodeId> serving = new HashSet<>();
+    if (core.leaderProblem() == null && !leader.runtime().damage().isDamaged()) {
+      serving.add(core.self());
+    }
+    core.peers().stream()
+        .filter(peer -> peer.problem() == null)
+        .forEach(peer -> serving.add(peer.to().id()));
+    serving.remove(asking); // it may have stopped only a moment ago
+    return voters.stream().map(Member::id).filter(serving::contains).count() > voters.size() / 2;
   }
 
   void onReplace(NodeId from, ReplaceReplica request) {

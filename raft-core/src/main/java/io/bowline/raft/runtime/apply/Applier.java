@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.apply;
 
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.StateRecord;
 import java.io.Closeable;
 import java.io.InputStream;
@@ -107,6 +108,14 @@ public interface Applier {
 
     /** Replaces a damaged database by an empty one, just before a restore. */
     default void recreate() throws Exception {}
+
+    /** Whether {@link #reopen} cures the error. Thread-safe. */
+    default boolean needsReopening(StorageException error) {
+      return false;
+    }
+
+    /** Returns the database to what a restart would find. */
+    default void reopen() throws Exception {}
   }
 
   /** Returns the sync operations of a durable state machine, or null if it has none. */

@@ -210,6 +210,7 @@ public final class ApplyPipeline extends Actor {
   /** Whether the state is invalid, or older than it has been before. Thread-safe. */
   public boolean isRecovering() {
     return (!condition.isContentValid() && state.damage().isDamaged())
+        || condition.mustReopen()
         || lastApplied < condition.replayIndex();
   }
 
@@ -363,6 +364,7 @@ public final class ApplyPipeline extends Actor {
         && !condition.isLost()
         && !isRestoreBlocked()
         && (condition.mustRestore()
+            || condition.mustReopen()
             || lastApplied < target
             || reads.hasWork()
             || state.isSnapshotRequested()
@@ -386,6 +388,12 @@ public final class ApplyPipeline extends Actor {
       return; // the restore runs on its own executor
     }
     boolean restores = condition.mustRestore();
+    if (!restores && condition.mustReopen()) {
+      // The state is not reported as lost, because the log has every write and no peer is needed.
+      state.requestRestore(this::wake);
+      space.backOff();
+      return;
+    }
     if (restores && views.openViews() > 0) {
       views.cancelAll(new Refusal.Unconfirmed("the node is restoring a snapshot"), this::wake);
       return;
@@ -439,16 +447,21 @@ public final class ApplyPipeline extends Actor {
           condition.needsSnapshot(lastApplied)
               || (lastApplied < needed && isMissingFromLog(lastApplied + 1));
     } catch (Exception | Error e) {
-      repeats = !stopped && !condition.isContentValid() && state.damage().shortage(e) != null;
-      if (repeats) {
+      boolean isShort = state.damage().shortage(e) != null;
+      boolean reopens = state.damage().tryReopen(e) || (isShort && condition.mustReopen());
+      repeats = !stopped && (reopens || (isShort && !condition.isContentValid()));
+      if (repeats && reopens) {
+        space.backOff();
+      } else if (repeats) {
         space.onRestoreFailed(e);
       } else if (!stopped) {
         stop();
         String remedy =
-            condition.isContentValid()
+            condition.isContentValid() && !condition.mustReopen()
                 ? ""
                 : ApplyFailureMessages.databaseRemedy(state.damage(), e);
-        node.halt("the state cannot be restored from a snapshot: " + e + remedy, e);
+        String what = condition.mustReopen() ? "reopened: " : "restored from a snapshot: ";
+        node.halt("the state cannot be " + what + e + remedy, e);
       }
     } finally {
       if (!repeats && state.finishRestore(lastApplied, isLost)) {
@@ -460,7 +473,7 @@ public final class ApplyPipeline extends Actor {
   /** Whether applying could continue after a snapshot at this index. */
   private boolean logReaches(long index) {
     try {
-      return index >= state.initialCompactedIndex()
+      return index >= Math.max(state.initialCompactedIndex(), state.damage().minSnapshotIndex())
           && (index >= Math.max(target, lastApplied) || !isMissingFromLog(index + 1));
     } catch (StorageException e) {
       return false; // the scrubber repairs the log
@@ -665,6 +678,9 @@ public final class ApplyPipeline extends Actor {
   /** Handles a failed batch. Skipping an entry could make the replicas diverge permanently. */
   private void healOrHalt(EntryBatch batch, ApplyCursor cursor, Throwable thrown) {
     DatabaseDamage damage = state.damage();
+    if (damage.tryReopen(thrown)) {
+      return;
+    }
     if (state.canRestore()
         && condition.hasPassedCorruptBatch(lastApplied)
         && damage.tryHeal(thrown)) {

@@ -12,6 +12,7 @@ import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,10 @@ public final class DatabaseDamage {
   /** Confined to the apply stage. */
   private int badSectorHealings;
 
+  // Set before the node starts.
+  private Predicate<StorageException> needsReopening = error -> false;
+  private long minSnapshotIndex;
+
   public DatabaseDamage(
       boolean hasDatabase,
       boolean rebuildsFromPeers,
@@ -98,12 +103,12 @@ public final class DatabaseDamage {
   }
 
   /**
-   * Heals or halts, because a later sync could succeed without the lost writes (durability.md rule
-   * D-e). Returns a description of the failure.
+   * Reopens, heals or halts, because a later sync could succeed without the lost writes
+   * (durability.md rule D-e). Returns a description of the failure.
    */
   String onSyncFailed(Throwable thrown, HaltHandler halt) {
     String reason = "the state machine failed to sync its database: " + thrown;
-    if (!tryHeal(thrown)) {
+    if (!tryReopen(thrown) && !tryHeal(thrown)) {
       halt.halt(reason + ApplyFailureMessages.databaseRemedy(this, thrown), thrown);
     }
     return reason;
@@ -170,6 +175,33 @@ public final class DatabaseDamage {
     return isLost;
   }
 
+  void reopenIf(Predicate<StorageException> test) {
+    needsReopening = test;
+  }
+
+  /** Asks the apply stage to reopen the database if that cures the error, and returns whether. */
+  boolean tryReopen(Throwable thrown) {
+    StorageException error = storageError(thrown);
+    boolean reopens = error != null && needsReopening.test(error);
+    if (reopens) {
+      condition.setMustReopen(true);
+      guard.reportFailure("the database has failed, and will be reopened", thrown);
+    }
+    return reopens;
+  }
+
+  /**
+   * Rules out older snapshots for a database that could not be opened. Today's code may apply the
+   * commands after them differently than the other replicas once did (protocol.md rule 43).
+   */
+  public void requireSnapshotAt(long commitIndex) {
+    minSnapshotIndex = commitIndex;
+  }
+
+  public long minSnapshotIndex() {
+    return minSnapshotIndex;
+  }
+
   /** Starts or stops asking for a snapshot, because the number of voters may have changed. */
   synchronized void reconsiderHealing() {
     if (isDamaged() && !isUnusable()) {
@@ -234,6 +266,10 @@ public final class DatabaseDamage {
 
   boolean wantsSnapshot() {
     return condition.database().wantsSnapshot();
+  }
+
+  boolean mustStopApplying() {
+    return isUnusable() || condition.mustReopen();
   }
 
   boolean isUnusable() {

@@ -18,12 +18,17 @@ final class DatabaseSpaceMonitor {
   /** A failed restore frees space, so the disk can seem to have room right afterwards. */
   private static final int POLLS_AFTER_FAILED_RESTORE = 25;
 
+  /** A backoff doubles if the previous one began less than this long ago. */
+  private static final long BACKOFF_MEMORY_NANOS = 30_000_000_000L;
+
   private final Applier.@Nullable Durable database;
   private final ReplicaCondition condition;
   private final GuardedEnvironment environment;
   private final WakeupTimer timer;
   private Consumer<Boolean> onSpaceChanged = available -> {};
   private int pollsToSkip;
+  private int backoffPolls;
+  private long backoffResetsAt = Long.MIN_VALUE;
 
   DatabaseSpaceMonitor(
       Applier.@Nullable Durable database,
@@ -61,6 +66,16 @@ final class DatabaseSpaceMonitor {
   void onRestoreFailed(Throwable thrown) {
     environment.guard().reportFailure("no space to restore a snapshot; will retry", thrown);
     pollsToSkip = POLLS_AFTER_FAILED_RESTORE;
+    update(true);
+  }
+
+  /** Treats the disk as full before a reopening, for longer if failures repeat. */
+  void backOff() {
+    long now = environment.nanoTime();
+    backoffPolls =
+        now < backoffResetsAt ? Math.min(2 * backoffPolls, POLLS_AFTER_FAILED_RESTORE) : 1;
+    backoffResetsAt = now + BACKOFF_MEMORY_NANOS;
+    pollsToSkip = backoffPolls;
     update(true);
   }
 

@@ -119,6 +119,11 @@ final class DatabaseSyncer implements Applier.Syncable {
     beginSync().call();
   }
 
+  /** Forgets a failure, because the writes that it lost will be repeated. No sync is pending. */
+  void onReopened() {
+    failure = null;
+  }
+
   /** Schedules a sync, unless one is scheduled. Thread-safe. */
   synchronized void onCommandsApplied() {
     if (cancelTimer == null && !stopped) {
@@ -141,7 +146,7 @@ final class DatabaseSyncer implements Applier.Syncable {
 
   /** Thread-safe. */
   boolean isDue() {
-    return hasTimerFired && pending == null && !damage.isUnusable();
+    return hasTimerFired && pending == null && !damage.mustStopApplying();
   }
 
   /** Called between batches. */
@@ -241,7 +246,7 @@ final class DatabaseSyncer implements Applier.Syncable {
         UserCodeGuard.clearInterrupt("the state machine's sync");
         end(environment.nanoTime() - started);
       }
-      if (hasTimerFired || damage.isUnusable()) {
+      if (hasTimerFired || damage.mustStopApplying()) {
         wake.run();
       }
     }

@@ -1,5 +1,7 @@
 package io.bowline.raft.runtime.apply;
 
+import static java.util.Objects.requireNonNull;
+
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
@@ -241,6 +243,24 @@ final class DurableStateRecords {
               + ": "
               + REMEDY);
     }
+  }
+
+  /** Loads the records again, after the database has lost its newest writes. */
+  SnapshotRestorer.Restored reload() throws Exception {
+    List<StateRecord> stored = machine.stored();
+    Membership first = requireNonNull(storage.identity().founding().record());
+    membership = new MembershipAt(EntryId.ZERO, first);
+    membershipUnsaved = false;
+    changes.drain();
+    SnapshotMeta meta = position(stored);
+    if (meta == null && !stored.isEmpty()) {
+      throw new StorageException("the reopened database has lost a restore: restart the node");
+    }
+    return new SnapshotRestorer.Restored(
+        meta != null
+            ? meta
+            : new SnapshotMeta(new SnapshotId(0, 0), EntryId.ZERO, 0, first, membership),
+        SessionTable.load(membership.membership().settings(), stored, changes));
   }
 
   /** The session table loaded from the records. */

@@ -62,7 +62,10 @@ final class ReplicaCondition {
 
   enum Phase {
     APPLYING,
-    /** A local snapshot must be restored before more entries can be applied. */
+    /**
+     * A local snapshot must be restored, or the database reopened, before more entries can be
+     * applied.
+     */
     RESTORING,
     /** No local snapshot is recent enough, so the replica waits for the leader's. */
     LOST,
@@ -101,6 +104,9 @@ final class ReplicaCondition {
 
   /** Whether a snapshot has arrived for a damaged database, and no restore has tried it yet. */
   private volatile boolean hasReplacement;
+
+  /** True from an error that reopening cures until the database is open and reloaded. */
+  private volatile boolean mustReopen;
 
   private volatile boolean isDiskFull;
   private volatile long replayIndex;
@@ -143,9 +149,19 @@ final class ReplicaCondition {
   }
 
   void onHealingStarted(long applied) {
-    replayIndex = Math.max(replayIndex, applied);
+    onRewinding(applied);
     isContentValid = false;
     on(PhaseEvent.HEALING_STARTED);
+  }
+
+  /** Call it before the state may return to an earlier index. */
+  void onRewinding(long applied) {
+    replayIndex = Math.max(replayIndex, applied);
+  }
+
+  /** Any thread may set the flag. The apply stage clears it while no sync is pending. */
+  void setMustReopen(boolean must) {
+    mustReopen = must;
   }
 
   /** Returns whether the Raft stage must be told, because {@code isLost} is news to it. */
@@ -184,6 +200,10 @@ final class ReplicaCondition {
     return current == Phase.RESTORING || current == Phase.RESTORING_LOST;
   }
 
+  boolean mustReopen() {
+    return mustReopen;
+  }
+
   boolean isLost() {
     return phase == Phase.LOST;
   }
@@ -217,8 +237,8 @@ final class ReplicaCondition {
   }
 
   /**
-   * The applied index before the latest healing, whose snapshot may be older. No read is answered
-   * below it, so that this replica's reads never go back in time.
+   * The applied index before the latest healing or reopening. No read is answered below it, so that
+   * this replica's reads never go back in time.
    */
   long replayIndex() {
     return replayIndex;

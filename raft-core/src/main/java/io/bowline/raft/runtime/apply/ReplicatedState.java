@@ -104,6 +104,9 @@ public final class ReplicatedState {
     this.syncer =
         syncable == null ? null : new DatabaseSyncer(syncable, syncLimiter, environment, damage);
     this.durable = applier.durable();
+    if (durable != null && storage.snapshots() != null) {
+      damage.reopenIf(durable::needsReopening);
+    }
     this.stored = durable == null ? null : loadRecords(durable, storage, initial, damage);
     this.sessions = stored == null ? new SessionTable(initial.settings()) : stored.sessions();
     this.initialCompactedIndex = storage.log().before().index();
@@ -421,12 +424,21 @@ public final class ReplicatedState {
 
   /**
    * Restores the newest intact snapshot beyond {@code applied}. A damaged database accepts an older
-   * one too, if the log holds the entries after it.
+   * one too, if the log holds the entries after it. A database that only had to be reopened returns
+   * its own position instead.
    *
    * @return its metadata, or null if there is no such snapshot
    * @throws Exception if the state machine or the storage fails
    */
   @Nullable SnapshotMeta restore(long applied, LongPredicate logReaches) throws Exception {
+    if (condition.mustReopen()) {
+      condition.onRewinding(applied);
+      SnapshotMeta position = damage.isUnusable() ? null : reopen();
+      condition.setMustReopen(false);
+      if (position != null) {
+        return position;
+      }
+    }
     condition.onReplacementTried();
     if (!damage.isDamaged()) {
       try {
@@ -438,6 +450,33 @@ public final class ReplicatedState {
       }
     }
     return restoreNewest(logReaches);
+  }
+
+  /**
+   * Reopens the database (durability.md rule D-e). Returns its position, or null if it needs a
+   * snapshot, because it has turned out corrupt or the error had interrupted a restore.
+   */
+  private @Nullable SnapshotMeta reopen() throws Exception {
+    SnapshotRestorer.Restored reloaded;
+    try {
+      requireNonNull(durable).reopen();
+      if (!condition.isContentValid()) {
+        return null;
+      }
+      reloaded = requireNonNull(stored).reload();
+    } catch (Exception e) {
+      if (damage.tryHeal(e)) {
+        return null;
+      }
+      throw e;
+    }
+    if (syncer != null) {
+      syncer.onReopened();
+    }
+    setTime(reloaded.meta().replicatedTime());
+    sessions = reloaded.sessions();
+    requireNonNull(snapshotCreator).onRestored(reloaded.meta());
+    return reloaded.meta();
   }
 
   private @Nullable SnapshotMeta restoreNewest(LongPredicate isRecentEnough) throws Exception {

@@ -400,7 +400,7 @@ final class SnapshotCreator {
       restartExpiry();
     }
     notifyReceivers(served, outcome);
-    if ((!plan.kind().isFull() && isRequested()) || damage.isUnusable()) {
+    if ((!plan.kind().isFull() && isRequested()) || damage.mustStopApplying()) {
       wake.run();
     }
   }

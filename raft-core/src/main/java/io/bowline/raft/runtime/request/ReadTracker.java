@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadTracker {
   private static final Refusal HEALING =
-      new Refusal.Unconfirmed("this replica is replacing its damaged database: use another member");
+      new Refusal.Unconfirmed(
+          "this replica is replacing or reopening its database: use another member");
 
   private record IndexedRead(Query query, long index) {}
 

@@ -69,6 +69,7 @@ class HostMessageCodecTest {
               7,
               Membership.of(Member.voter(N1, "h:1")),
               null,
+              false,
               false),
           new HostMessage.MembershipReport(
               NONCE,
@@ -80,6 +81,7 @@ class HostMessageCodecTest {
               7,
               Membership.of(Member.voter(N1, "h:1")),
               new FoundingId(5, 6),
+              false,
               true),
           new HostMessage.CheckReplica(1, GROUP, true),
           hashes(null, 0),
@@ -182,14 +184,15 @@ class HostMessageCodecTest {
     byte[] oldReport =
         bytes(
             new HostMessage.MembershipReport(
-                NONCE, GROUP, 1, true, true, "", 7, members, null, false));
+                NONCE, GROUP, 1, true, true, "", 7, members, null, false, false));
 
     assertThat(oldReport).endsWith(members.encode());
     assertThat(
             bytes(
                 new HostMessage.MembershipReport(
-                    NONCE, GROUP, 1, true, true, "", 7, members, id, true)))
-        .startsWith(oldReport);
+                    NONCE, GROUP, 1, true, true, "", 7, members, id, false, true)))
+        .startsWith(oldReport)
+        .endsWith(6, 0, 1); // the last release reads only the 0, as "not placed"
     assertThat(
             HexFormat.of()
                 .formatHex(
