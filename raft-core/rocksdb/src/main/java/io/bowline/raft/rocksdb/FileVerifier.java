@@ -150,7 +150,7 @@ final class FileVerifier implements StateSnapshot {
       return 0;
     }
     CRC32C crc = new CRC32C();
-    crc.update(blocks.array(), start + HEADER_BYTES - 1, bytes - HEADER_BYTES + 1);
+    crc.update(blocks.slice(start + HEADER_BYTES - 1, bytes - HEADER_BYTES + 1));
     int masked = Integer.rotateRight((int) crc.getValue(), CRC_ROTATION) + CRC_DELTA;
     return masked == blocks.getInt(start) ? bytes : 0;
   }
