@@ -3,6 +3,7 @@ package io.bowline.raft;
 import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.SingleNodeFixture.committed;
 import static io.bowline.raft.SingleNodeFixture.outcome;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,7 +22,9 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Restoration;
+import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.storage.shared.SharedLogInspection;
 import java.io.ByteArrayOutputStream;
@@ -216,6 +219,24 @@ class RestoreWithEntriesTest {
   }
 
   @Test
+  void corruptLogIsRestoredOnlyUpToAnExplicitTarget() throws Exception {
+    runOldGroup(OLD, false);
+    for (Path file : disk.files()) {
+      byte[] bytes = disk.content(file);
+      int at = new String(bytes, ISO_8859_1).indexOf("later");
+      if (at >= 0) {
+        bytes[at] ^= 1;
+        disk.overwrite(file, bytes);
+      }
+    }
+
+    assertThatThrownBy(() -> plan(null, 0)).hasMessageEndingWith("give --before " + wrong);
+    try (Restoration plan = plan(wrong, 0)) {
+      assertThat(write(plan, disk, false).last().index()).isEqualTo(wrong.index() - 1);
+    }
+  }
+
+  @Test
   void refusesLogThatStartsAfterTheBackup() throws Exception {
     runOldGroup(OLD, false);
     try (Restoration plan = plan(wrong, wrong.index())) {
@@ -256,6 +277,32 @@ class RestoreWithEntriesTest {
       assertThat(target.files()).noneMatch(file -> file.toString().endsWith(".snapshot"));
     } else {
       assertThat(target.used()).isZero();
+    }
+  }
+
+  @Test
+  void powerCutLeavesRestoreCompleteOrRepeatable() throws Exception {
+    runOldGroup(OLD, false);
+
+    try (Restoration plan = plan(wrong, wrong.index())) {
+      CrashDisk whole = new CrashDisk();
+      write(plan, whole, false);
+      for (int cut = 0; cut < whole.operations(); cut++) {
+        CrashDisk crashed = new CrashDisk();
+        crashed.cutBefore(cut);
+        assertThatThrownBy(() -> write(plan, crashed, false))
+            .isInstanceOf(CrashDisk.PowerCut.class);
+        CrashDisk left = crashed.afterPowerCut(cut % 2 == 0);
+        SegmentedStorage storage =
+            new SegmentedStorage(left, NEW, StorageFixture.SMALL, Runnable::run);
+        if (!storage.exists() || storage.owner().fenced()) {
+          write(plan, left, false);
+        }
+        try (RaftStorage resumed = storage.resume(CLUSTER, GROUP, OPTIONS.node(), random)) {
+          assertThat(resumed.log().last())
+              .isEqualTo(new EntryId(wrong.index(), plan.term(OPTIONS)));
+        }
+      }
     }
   }
 }

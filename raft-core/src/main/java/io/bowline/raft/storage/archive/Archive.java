@@ -291,6 +291,20 @@ public final class Archive {
     return matches.get(0);
   }
 
+  /** Chooses the last entry that can be restored, unless corruption may hide later ones. */
+  public Target locateLast() throws IOException {
+    long last = ranges.stream().mapToLong(Range::lastIndex).max().orElse(0);
+    for (long number : openNumbers) {
+      if (folder.readOpen(number).corrupt()) {
+        throw StorageException.corrupt(
+            folder.openFile(number)
+                + " is corrupt, so the last entries may be missing"
+                + nearest(List.of(this), last, Range::firstIndex, Range::lastIndex));
+      }
+    }
+    return locate(last);
+  }
+
   /** Chooses the newest intact backup from which the state after the entry can be restored. */
   public Target locate(long index) throws IOException {
     Range range = rangeOf(index);

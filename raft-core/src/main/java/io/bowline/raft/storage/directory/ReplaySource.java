@@ -52,22 +52,29 @@ record ReplaySource(
             term =
                 other.group().equals(folder.group()) ? Math.max(term, other.highestTerm()) : term;
           }
-          Archive.Cursor cursor = folder.read(found.last().index() + 1, lastIndex);
+          EntrySource entries = entriesOf(folder, found.last().index() + 1, lastIndex);
           return new ReplaySource(
-              disk, backup, folder.bootstrapId(), lastIndex, term, first -> next(cursor), () -> {});
+              disk, backup, folder.bootstrapId(), lastIndex, term, entries, () -> {});
         }
       }
     }
     throw new StorageException(backup + " is not a backup in " + directory);
   }
 
-  private static EntryBatch next(Archive.Cursor cursor) throws StorageException {
-    try {
-      DatedEntries dated = cursor.next();
-      return dated == null ? EntryBatch.EMPTY : dated.entries();
-    } catch (IOException e) {
-      throw StorageException.of("the archive cannot be read", e);
-    }
+  /** Reads in order, and starts over if the restore is repeated. */
+  private static EntrySource entriesOf(Archive folder, long firstIndex, long lastIndex) {
+    Archive.Cursor[] cursor = {folder.read(firstIndex, lastIndex)};
+    return next -> {
+      if (next == firstIndex) {
+        cursor[0] = folder.read(firstIndex, lastIndex);
+      }
+      try {
+        DatedEntries dated = cursor[0].next();
+        return dated == null ? EntryBatch.EMPTY : dated.entries();
+      } catch (IOException e) {
+        throw StorageException.of("the archive cannot be read", e);
+      }
+    };
   }
 
   /** Locks and verifies a stopped member's directory. See {@link Restoration#fromLog}. */
@@ -163,20 +170,27 @@ record ReplaySource(
               .formatted(applied, path, end, damage));
     }
     long committed = Math.max(Math.max(state.commit(), applied), backup.index());
-    if (before == null) {
+    if (before == null && damage.isEmpty()) {
       return committed;
+    }
+    if (before == null || before.index() - 1 > committed || before.index() > end) {
+      long nearest = Math.min(committed + 1, end);
+      throw new StorageException(
+          ("the last entry that %s shows to be committed is %d@%d%s. Use another member's log, give"
+                  + " this member's last applied index as --applied, or %s")
+              .formatted(
+                  path,
+                  committed,
+                  state.termAt(committed),
+                  damage,
+                  damage.isEmpty()
+                      ? "omit --before to restore up to that entry"
+                      : "give --before " + new EntryId(nearest, state.termAt(nearest))));
     }
     if (before.index() <= backup.index()) {
       throw new StorageException(
           "the backup ends at %s, so it already includes entry %d: use an older backup"
               .formatted(backup, before.index()));
-    }
-    if (before.index() - 1 > committed || before.index() > end) {
-      throw new StorageException(
-          ("cannot restore up to %s: the last entry that %s shows to be committed is %d@%d%s. Omit"
-                  + " --before to restore up to that entry, use another member's log, or give this"
-                  + " member's last applied index as --applied")
-              .formatted(before, path, committed, state.termAt(committed), damage));
     }
     // The term guards against an index that was mistyped, or taken from another history.
     if (before.term() != state.termAt(before.index())) {

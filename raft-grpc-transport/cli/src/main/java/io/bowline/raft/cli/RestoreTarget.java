@@ -108,8 +108,6 @@ final class RestoreTarget {
     if (entry != null) {
       return Archive.locateBefore(folders, entry);
     }
-    Archive newest = folders.get(folders.size() - 1);
-    return newest.locate(
-        newest.ranges().stream().mapToLong(Archive.Range::lastIndex).max().orElse(0));
+    return folders.get(folders.size() - 1).locateLast();
   }
 }

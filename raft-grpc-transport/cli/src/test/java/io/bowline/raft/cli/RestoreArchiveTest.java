@@ -42,6 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests {@code restore} and {@code log dump} on an archive. It has a backup at entry 10, and the
@@ -189,14 +190,15 @@ class RestoreArchiveTest {
     assertThat(restore(folder, "renamed", "--before=13@3").exit()).isZero();
   }
 
-  @Test
-  void corruptEntryIsRefusedWithTheNearestTarget() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"--before=15@3", ""})
+  void corruptEntryIsRefusedWithTheNearestTarget(String target) throws IOException {
     Path segment = file(".open");
     byte[] bytes = Files.readAllBytes(segment);
     bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("row-13")] ^= 1;
     Files.write(segment, bytes);
 
-    CommandOutput refused = restore(archive, "orders", "--before=15@3");
+    CommandOutput refused = restore(archive, "orders", target);
 
     assertThat(refused.err()).contains("Nearest possible", "entry 12");
     assertThat(refused.exit()).isEqualTo(1);
