@@ -133,3 +133,42 @@ spec:
           volumeMounts: [ { name: tls, mountPath: /mnt/tls, readOnly: true } ]
       volumes:
         - { name: tls, projected: { defaultMode: 288, sources: [ { secret: { name: visits-admin } } ] } }
+---
+# Choose a storage class that survives the loss of the cluster.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: visits-archive }
+spec: { accessModes: [ ReadWriteOnce ], resources: { requests: { storage: 50Gi } } }
+---
+# Archives the group, so that it can be restored to any moment of the last week.
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: visits-archiver }
+spec:
+  strategy: { type: Recreate } # Only one archiver can lock the archive.
+  selector: { matchLabels: { app: visits-archiver } }
+  template:
+    metadata: { labels: { app: visits-archiver } }
+    spec:
+      securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
+      containers:
+        - name: archiver
+          image: bowline-visits:local
+          imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ ALL ] } }
+          # It waits up to an hour for the group to be formed.
+          command: [ java, -Xmx256m, -jar, /srv/tools.jar, admin, archive, /mnt/archive, --group, main, --keep, 7d, --within, 1h ]
+          env:
+            - { name: BOWLINE_NODES, value: "visits-1.visits-peers:4000,visits-2.visits-peers:4000,visits-3.visits-peers:4000" }
+            - { name: BOWLINE_TLS, value: /mnt/tls }
+          resources: { requests: { cpu: 100m, memory: 768Mi }, limits: { memory: 768Mi } }
+          readinessProbe: # Alert if this pod is not ready.
+            exec: { command: [ java, -Xmx128m, -XX:TieredStopAtLevel=1, -jar, /srv/tools.jar, archive, list, /mnt/archive, --max-age, 5m ] }
+            periodSeconds: 60
+            timeoutSeconds: 30
+          volumeMounts:
+            - { name: archive, mountPath: /mnt/archive }
+            - { name: tls, mountPath: /mnt/tls, readOnly: true }
+      volumes:
+        - { name: archive, persistentVolumeClaim: { claimName: visits-archive } }
+        - { name: tls, projected: { defaultMode: 288, sources: [ { secret: { name: visits-admin } } ] } }

@@ -221,6 +221,16 @@ final class AdminCommand extends MembershipChangeCommands {
     }
   }
 
+  @Command(
+      description =
+          "Continuously copies the entries and backups of --group ID[,ID...] to DIR, until stopped."
+              + " Safe to kill and restart.",
+      footer =
+          "Exit code: 1 nothing could be archived within --within of the start, 2 wrong usage.")
+  int archive(@Mixin ArchiverOptions options) throws IOException, InterruptedException {
+    return options.run(remote, timeout);
+  }
+
   @Command(description = "Restores a backup as the new group --group on the first node in --nodes.")
   int restore(
       @Parameters(paramLabel = "FILE", description = "The backup file.") Path file,

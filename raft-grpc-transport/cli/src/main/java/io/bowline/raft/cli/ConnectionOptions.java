@@ -114,16 +114,22 @@ final class ConnectionOptions {
   }
 
   Survey survey(GrpcAdmin admin, String ofGroup) {
+    return survey(admin, ofGroup, List.of());
+  }
+
+  /** Also starts from {@code known} addresses, which may outlive those in {@code --nodes}. */
+  Survey survey(GrpcAdmin admin, String ofGroup, List<String> known) {
     if (only) {
       return Survey.only(admin, nodes(), ofGroup, STATUS_TIMEOUT);
     }
-    Survey survey = Survey.of(admin, nodes(), ofGroup, STATUS_TIMEOUT);
+    Set<String> addresses = new LinkedHashSet<>(nodes());
+    addresses.addAll(known);
+    Survey survey = Survey.of(admin, addresses, ofGroup, STATUS_TIMEOUT);
     if (ofGroup.isEmpty() || survey.hosts().isEmpty() || !survey.groups().isEmpty()) {
       return survey;
     }
     // The given nodes do not run this group, but their other groups may lead to hosts that do.
-    Set<String> addresses = new LinkedHashSet<>(nodes());
-    Survey.of(admin, nodes(), "", STATUS_TIMEOUT).answers().stream()
+    Survey.of(admin, addresses, "", STATUS_TIMEOUT).answers().stream()
         .filter(answer -> answer.host() != null)
         .forEach(answer -> addresses.add(answer.address()));
     return Survey.of(admin, addresses, ofGroup, STATUS_TIMEOUT);

@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
       AdminCommand.class,
       BootstrapStateCommand.class,
       SnapshotCommand.class,
+      ArchiveCommand.class,
       LogCommand.class,
       RenewIncarnationCommand.class,
       ConfirmCommand.class,

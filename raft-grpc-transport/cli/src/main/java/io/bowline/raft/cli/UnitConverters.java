@@ -26,6 +26,19 @@ final class UnitConverters {
     }
   }
 
+  /** At least a second, with a unit, because a bare 7 for "7d" would discard a week of data. */
+  static final class LongPeriod implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      Duration period = duration(text.strip(), TimeUnit.SECONDS);
+      if (text.strip().matches("[-+]?\\d+") || period.toSeconds() < 1) {
+        throw new TypeConversionException(
+            "'" + text + "': give at least one second, with a unit, such as 24h or 7d");
+      }
+      return period;
+    }
+  }
+
   /** A size, in bytes if it has no unit. */
   static final class Bytes implements ITypeConverter<Long> {
     @Override

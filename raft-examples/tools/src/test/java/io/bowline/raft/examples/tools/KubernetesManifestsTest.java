@@ -155,6 +155,34 @@ class KubernetesManifestsTest {
   }
 
   @Test
+  void archiverWritesToItsVolumeAndIsReadyOnlyWhileTheArchiveIsCurrent() throws IOException {
+    List<Object> all = read(text(VISITS));
+    var archiver = ((Deployment) all.get(7)).getSpec();
+    PodSpec pod = archiver.getTemplate().getSpec();
+    Container container = pod.getContainers().get(0);
+    Path volume = Path.of(container.getVolumeMounts().get(0).getMountPath());
+    CommandLine.ParseResult run = subcommand(container.getCommand());
+    CommandLine.ParseResult probe =
+        subcommand(container.getReadinessProbe().getExec().getCommand());
+
+    assertThat(archiver.getStrategy().getType()).isEqualTo("Recreate");
+    assertThat(pod.getVolumes().get(0).getPersistentVolumeClaim().getClaimName())
+        .isEqualTo(((PersistentVolumeClaim) all.get(6)).getMetadata().getName());
+    assertThat(run.commandSpec().qualifiedName()).endsWith("admin archive");
+    assertThat(List.of(run, probe))
+        .allMatch(command -> command.matchedPositionalValue(0, Path.of("")).equals(volume));
+    assertThat(probe.hasMatchedOption("--max-age")).isTrue();
+  }
+
+  private static CommandLine.ParseResult subcommand(List<String> java) {
+    List<String> words = java.subList(java.indexOf("/srv/tools.jar") + 1, java.size());
+    return ToolsMain.commandLine()
+        .parseArgs(words.toArray(String[]::new))
+        .subcommand()
+        .subcommand();
+  }
+
+  @Test
   void rejectsMisspelledField() throws IOException {
     assertThatThrownBy(() -> read(text(VISITS).replace("preStop", "beforeStop")))
         .hasMessageContaining("beforeStop");
@@ -205,7 +233,9 @@ class KubernetesManifestsTest {
 
   private static PodSpec pod(String file) throws IOException {
     List<Object> resources =
-        read(text(file)).stream().filter(one -> !(one instanceof Deployment)).toList();
+        read(text(file)).stream()
+            .filter(one -> one instanceof Job || one instanceof StatefulSet)
+            .toList();
     Object last = resources.get(resources.size() - 1);
     return last instanceof Job job
         ? job.getSpec().getTemplate().getSpec()

@@ -172,10 +172,12 @@ public final class AdminService {
                       + "': use status to list its groups"));
         } else if (request.hasEvents()) {
           groups.forEach(this::subscribeToEvents);
+        } else if (request.hasReadApplied()) {
+          // Not logged, because an archiver asks several times a second.
+          appliedEntries.send(
+              groups.values().iterator().next().admin(), request.getReadApplied(), stream);
         } else {
-          if (!request.hasReadApplied()) { // an archiver asks several times a second
-            logRequest(named);
-          }
+          logRequest(named);
           execute(groups.values().iterator().next().admin());
         }
       } catch (IllegalArgumentException e) {
@@ -261,7 +263,6 @@ public final class AdminService {
                         stream.backupOutput(request.getBackupOffset()),
                         request.getResumeBackup().toByteArray())
                     .thenApply(AdminCodec::toProto);
-            case READ_APPLIED -> appliedEntries.run(admin, request.getReadApplied(), stream);
             case HASH_STATE_AFTER ->
                 StateHashRunner.run(admin, request.getHashStateAfter(), stream);
             case CANCEL -> {

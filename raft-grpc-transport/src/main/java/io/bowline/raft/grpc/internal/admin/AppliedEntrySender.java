@@ -20,14 +20,14 @@ final class AppliedEntrySender {
   /** A reply holds a permit, and so its memory is bounded, until it has left this host. */
   private final Semaphore replies = new Semaphore(MAX_REPLIES);
 
-  CompletableFuture<AdminOutcome.Builder> run(
-      RaftAdmin admin, ReadAppliedRequest request, AdminReplyStream stream) {
+  void send(RaftAdmin admin, ReadAppliedRequest request, AdminReplyStream stream) {
     FoundingId expected =
         request.getBootstrapId().isEmpty() ? null : FoundingId.parse(request.getBootstrapId());
     if (!replies.tryAcquire()) {
-      return CompletableFuture.completedFuture(
+      stream.finish(
           AdminCodec.refused(
               "OVERLOADED", "the node is sending entries for " + MAX_REPLIES + " other requests"));
+      return;
     }
     CompletableFuture<Outcome<AppliedEntries>> read;
     try {
@@ -36,8 +36,8 @@ final class AppliedEntrySender {
       replies.release();
       throw e;
     }
-    CompletableFuture<?> unused = read.runAfterBoth(stream.closed(), replies::release);
-    return read.thenApply(AppliedEntrySender::toProto);
+    var unusedRelease = read.runAfterBoth(stream.closed(), replies::release);
+    var unusedReply = read.thenApply(AppliedEntrySender::toProto).thenAccept(stream::finish);
   }
 
   private static AdminOutcome.Builder toProto(Outcome<AppliedEntries> outcome) {
