@@ -169,7 +169,8 @@ public final class Archiver implements Closeable {
     boolean clocksAgree = Math.abs(nodeClock - now) <= MAX_DATING_SKEW_MILLIS;
     long clock = clocksAgree || tail == null ? nodeClock : plausibleClock(tail.until(), now);
     clock = Math.max(0, Math.min(clock, Fields.MOST));
-    clockOffset = clocksAgree ? Math.max(0, clock - now) : clock - now;
+    // A reply that was merely delayed must not make a backup seem older than it is.
+    clockOffset = now - clock > MAX_PRUNING_SKEW_MILLIS ? clock - now : Math.max(0, clock - now);
     // Dates never decrease, unless both clocks were set back.
     boolean continues =
         tail != null && after == tail.last() && clock >= tail.until() - MAX_DATING_SKEW_MILLIS;

@@ -19,11 +19,14 @@ import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.ArchiveFixture;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -149,6 +152,29 @@ class GoldenFilesTest {
     CrashDisk disk = new CrashDisk();
     RestorationTest.restore(load(GOLDEN.resolve("backup.hex")), disk);
     RestorationTest.requireRestored(disk);
+  }
+
+  @Test
+  void archiveMatchesGoldenFileAndIsReadable() throws Exception {
+    CrashDisk disk = new CrashDisk();
+    ArchiveFixture fixture = new ArchiveFixture(disk).begin(7, 1_000);
+    fixture.appendUpTo(8, 1_500);
+    fixture.appendUpTo(10, 9_000);
+    requireGolden("archive", disk.content(ArchiveFixture.FOLDER.resolve("0000000001.open")));
+
+    // The names are part of the format.
+    CrashDisk stored = new CrashDisk();
+    stored.createDirectories(ArchiveFixture.FOLDER);
+    stored.overwrite(
+        ArchiveFixture.FOLDER.resolve("0000000001-7-10-1000-9000-984.entries"),
+        load(GOLDEN.resolve("archive.hex")));
+    stored.overwrite(
+        ArchiveFixture.FOLDER.resolve("00000000000000000007-3-1000-1-1.backup"),
+        load(GOLDEN.resolve("backup.hex")));
+    List<Archive> found = Archive.find(stored, ArchiveFixture.DIRECTORY);
+
+    assertThat(found.get(0).verify(done -> {})).isEmpty();
+    assertThat(Archive.locate(found, Instant.ofEpochSecond(8)).last()).isEqualTo(new EntryId(9, 3));
   }
 
   @Test
