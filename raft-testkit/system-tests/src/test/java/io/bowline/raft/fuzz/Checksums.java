@@ -16,7 +16,7 @@ import java.util.zip.CRC32C;
  */
 final class Checksums {
   /** Matches the start of each structure that has a checksum. */
-  static final Pattern MAGIC = Pattern.compile("BOW[A-Z]{4}1|BBLK|SEAL|BHB1|bowline rebuil");
+  static final Pattern MAGIC = Pattern.compile("BOW[A-Z]{4}1|BBLK|SEAL|BHB1|BARC|bowline rebuil");
 
   private Checksums() {}
 
@@ -31,6 +31,10 @@ final class Checksums {
       case "BBLK" -> {
         in.putInt(104, frames(range(in, 128, in.getInt(92))));
         following(in, 124);
+      }
+      case "BARC" -> {
+        frames(range(in, 88, in.getInt(12)));
+        following(in, 84);
       }
       case "BHB1" -> {
         records(range(in, 48, in.getInt(4)));

@@ -13,6 +13,7 @@ public enum ParserFamily {
   SNAPSHOTS,
   DATABASE_SNAPSHOTS,
   BACKUPS,
+  ARCHIVES,
   LEGACY_DIRECTORIES,
   SESSIONS,
   CREDENTIALS,
@@ -32,6 +33,7 @@ public enum ParserFamily {
       case SNAPSHOTS -> new StoredFileTarget("(group|synced)/snapshots/.*");
       case DATABASE_SNAPSHOTS -> new DatabaseSnapshotTarget();
       case BACKUPS -> new StoredFileTarget("backup");
+      case ARCHIVES -> new StoredFileTarget("archive/.*\\.(entries|open)");
       case LEGACY_DIRECTORIES -> new StoredFileTarget("legacy/.*");
       case SESSIONS -> new SessionTarget();
       case CREDENTIALS -> new CredentialTarget();

@@ -4,18 +4,25 @@ import static io.bowline.raft.fuzz.FuzzTarget.allowIoException;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.model.AppliedEntries;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome.Committed;
+import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.StoredFile;
+import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.Archiver;
 import io.bowline.raft.storage.common.RebuildJournal;
 import io.bowline.raft.storage.directory.HostSalvage;
 import io.bowline.raft.storage.directory.Migration;
@@ -37,6 +44,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -55,6 +64,8 @@ final class SampleDirectories {
   private static final ClusterId CLUSTER = ClusterId.of("golden");
   private static final GroupId GROUP = GroupId.of("journal");
   private static final NodeId NODE = NodeId.of("n1");
+  private static final Restoration.Wish RESTORED =
+      new Restoration.Wish(CLUSTER, GROUP, NODE, "n1:1", GroupSettings.defaults());
   private static final StorageOptions OPTIONS =
       StorageOptions.defaults().withSegmentBytes(64 << 10);
 
@@ -77,6 +88,47 @@ final class SampleDirectories {
     }
     files.put("host/boots", WholeFile.read(disk, host.resolve("boots"), 1 << 20));
     addSyncedGroup();
+    addArchive();
+  }
+
+  /** Archives the backup and some entries after it, in one sealed and one open segment. */
+  private void addArchive() throws IOException {
+    Disk disk = diskWith("backup");
+    SnapshotMeta meta = BackupFormat.verify(disk, ROOT.resolve("backup"));
+    FoundingId id = FoundingId.of(meta.founding());
+    byte[] membership = meta.membership().membership().encode();
+    for (int second = 1; second <= 2; second++) {
+      try (Archiver archiver = newArchiver(disk)) {
+        archiver.append(reply(id, EntryBatch.EMPTY, meta.last().index(), 0), 0);
+        try (Archiver.PendingBackup backup = archiver.beginBackup(0)) {
+          backup.write(files.get("backup"));
+          backup.publish(0);
+        }
+        for (long clock = 2_000L * second; clock <= 2_000L * second + 500; clock += 500) {
+          EntryId first = new EntryId(archiver.nextIndex(), meta.last().term());
+          EntryBatch entries =
+              EntryBatch.builder(first, 2, 3L + membership.length, meta.replicatedTime())
+                  .add(EntryType.COMMAND, new byte[] {1, 2, 3})
+                  .add(EntryType.MEMBERSHIP, membership)
+                  .build();
+          archiver.append(reply(id, entries, entries.lastIndex(), clock), clock);
+        }
+      }
+    }
+    Path folder = Archive.find(disk, ROOT.resolve("archive")).get(0).folder();
+    for (String name : disk.list(folder)) {
+      Path file = folder.resolve(name);
+      files.put(ROOT.relativize(file).toString(), WholeFile.read(disk, file, 1 << 20));
+    }
+  }
+
+  private static Archiver newArchiver(Disk disk) {
+    return new Archiver(disk, ROOT.resolve("archive"), GROUP, Duration.ofHours(1), Duration.ZERO);
+  }
+
+  private static Committed<AppliedEntries> reply(
+      FoundingId id, EntryBatch entries, long applied, long clock) {
+    return new Committed<>(id, applied, new AppliedEntries(entries, clock, 0));
   }
 
   /** Copies the group directory, and replaces its newest snapshot by a metadata snapshot. */
@@ -118,6 +170,7 @@ final class SampleDirectories {
     switch (name) {
       case "group", "synced" -> readGroup(disk, path);
       case "host" -> readHost(disk, path);
+      case "archive" -> allowIoException(() -> readArchive(disk, path));
       case "backup" -> {
         allowIoException(() -> BackupFormat.verify(disk, path));
         allowIoException(() -> restore(disk, content));
@@ -140,6 +193,34 @@ final class SampleDirectories {
 
   private static Disk newDisk() {
     return SimulatedDisk.standalone(new Prng(1)).process();
+  }
+
+  /** Lists, verifies and restores an archive, and then lets an archiver repair and continue it. */
+  private static void readArchive(Disk disk, Path path) throws Exception {
+    List<Archive> found = Archive.find(disk, path);
+    Archive archive = found.get(0);
+    allowIoException(() -> archive.verify(done -> {}));
+    for (long millis = 0; millis <= 5_000; millis += 1_000) {
+      Instant time = Instant.ofEpochMilli(millis);
+      allowIoException(() -> Archive.locate(found, time));
+    }
+    for (Archive.Range range : archive.ranges()) {
+      allowIoException(() -> Archive.locate(found, range.until()));
+      allowIoException(() -> restore(disk, path, archive.locate(range.lastIndex())));
+    }
+    try (Archiver archiver = newArchiver(disk)) {
+      archiver.append(reply(archive.bootstrapId(), EntryBatch.EMPTY, 0, 6_000), 6_000);
+      archiver.skipGap();
+      archiver.append(reply(archive.bootstrapId(), EntryBatch.EMPTY, 1 << 20, 6_000), 6_000);
+      archiver.prune(6_000);
+    }
+  }
+
+  private static void restore(Disk disk, Path archive, Archive.Target target) throws Exception {
+    long last = target.last().index();
+    try (Restoration plan = Restoration.fromArchive(disk, archive, target.backup().file(), last)) {
+      plan.writeTo(newDisk(), ROOT, RESTORED, new SplittableRandom(1), (step, done) -> {});
+    }
   }
 
   private static void readGroup(Disk disk, Path path) throws Exception {
@@ -220,7 +301,7 @@ final class SampleDirectories {
         new ByteArrayInputStream(backup),
         disk,
         ROOT.resolve("restored"),
-        new Restoration.Wish(CLUSTER, GROUP, NODE, "n1:1", GroupSettings.defaults()),
+        RESTORED,
         new SplittableRandom(1));
   }
 
