@@ -16,9 +16,11 @@ import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.LeadershipTransferOperator;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
+import io.bowline.raft.testkit.cluster.SimulatedArchiver;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.UpgradeOperator;
 import io.bowline.raft.testkit.cluster.faultfree.FaultFreeChecks;
+import io.bowline.raft.testkit.cluster.healed.ArchiveChecks;
 import io.bowline.raft.testkit.cluster.healed.ConvergenceChecks;
 import io.bowline.raft.testkit.cluster.healed.HealingChecks;
 import io.bowline.raft.testkit.cluster.healed.IdleResourceChecks;
@@ -319,6 +321,10 @@ public final class SimulatedRun {
     UpgradeOperator upgrade =
         plan.startsWithPreviousVersion() ? new UpgradeOperator(cluster, length) : null;
     simulation.run(cluster::start);
+    SimulatedArchiver archiver = usesArchiver() ? new SimulatedArchiver(cluster) : null;
+    if (archiver != null) {
+      archiver.start();
+    }
     simulation.run(length);
     nemesis.stop();
     if (settings.hosts().rebuilds()) {
@@ -337,6 +343,9 @@ public final class SimulatedRun {
     }
     settle();
     finishWatches();
+    if (archiver != null) {
+      new ArchiveChecks(cluster, archiver).check();
+    }
 
     if (served instanceof Application<?, ?> application) {
       cluster.service().requireAnAnsweredQuery();
@@ -363,6 +372,14 @@ public final class SimulatedRun {
       healing.restartAll();
       await("recover from its repaired files", () -> isSettled() && isSecondGroupSettled());
     }
+  }
+
+  private boolean usesArchiver() {
+    FaultSchedule given = plan.schedule();
+    return served instanceof Ledger
+        && plan.areas().contains(FaultArea.OPERATOR)
+        && RunCatalog.archivesIn(plan.seed())
+        && (given == null || !Nemesis.needsGenerousSettings(given));
   }
 
   /**

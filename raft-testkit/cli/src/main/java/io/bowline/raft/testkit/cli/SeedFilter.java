@@ -31,6 +31,7 @@ record SeedFilter(LongPredicate selects, boolean isAimed) {
         "corruption",
         new SeedFilter(
             rebuilds.and(seed -> RunCatalog.nameOf(seed).equals(RunCatalog.MAIN)), true));
+    all.put("archive", new SeedFilter(RunCatalog::archivesIn, true));
     return all;
   }
 

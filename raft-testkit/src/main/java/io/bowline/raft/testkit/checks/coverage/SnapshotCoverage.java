@@ -60,6 +60,12 @@ public enum SnapshotCoverage implements Mark {
   DATABASE_RECREATED(FaultArea.DISK),
   /** A node learned that the disk of its database is full. */
   DATABASE_FULL(FaultArea.DISK),
+  /** The archiver deleted old files. */
+  ARCHIVE_PRUNED(FaultArea.OPERATOR),
+  /** An archive had a gap between two ranges that can be restored. */
+  ARCHIVE_GAP(FaultArea.OPERATOR),
+  /** A node was restored from an archive, and had the reference model's state. */
+  ARCHIVE_RESTORED(FaultArea.OPERATOR),
   /** The executor that writes and restores snapshots was blocked by an injected fault. */
   STATE_STOOD(FaultArea.FOREIGN);
 

@@ -193,6 +193,16 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
         + (reply == null ? "(no longer retained)" : reply);
   }
 
+  /** Returns the state's hash after an entry, or {@code initial} if no command precedes it. */
+  public long stateAfter(long index, long initial) {
+    for (long command = Math.min(index, lastIndex); command > baseIndex; command--) {
+      if (entries[at(command)] != 0) {
+        return states[at(command)];
+      }
+    }
+    return initial;
+  }
+
   /** Checks that a state restored from a snapshot has the hash recorded for its index. */
   public void restored(int slot, long index, long state) {
     if (index > lastIndex || (index > 0 && states[at(index)] != state)) {

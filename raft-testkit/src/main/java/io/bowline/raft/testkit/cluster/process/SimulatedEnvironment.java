@@ -112,6 +112,11 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public long currentTimeMillis() {
+    return simulation.now() / 1_000_000;
+  }
+
+  @Override
   public Runnable schedule(long deadlineNanos, Runnable task) {
     long time = clock.trueTimeOf(deadlineNanos, simulation.now());
     // The timer is scheduled slightly late, because real timers never fire exactly on time.

@@ -79,6 +79,12 @@ public final class RunCatalog {
     return share < 39 ? AUTOPILOT : MAIN;
   }
 
+  /** Returns whether an archiver follows the group: in one of four runs with random faults. */
+  public static boolean archivesIn(long seed) {
+    return List.of(MAIN, AUTOPILOT).contains(nameOf(seed))
+        && new Prng(seed).split("archives").nextInt(4) == 0;
+  }
+
   public static boolean hasManyGroups(long seed) {
     return MULTI_GROUP.contains(nameOf(seed)) || nameOf(seed).equals(PLACEMENT);
   }
