@@ -64,10 +64,17 @@ final class GuardedDatabase {
     this.absence = notOpen();
   }
 
-  /** Opens or creates the database. Any earlier instance must be closed. */
-  void open() throws StorageException {
+  /**
+   * Opens or creates the database. Any earlier instance must be closed.
+   *
+   * @param claims false if the directory is known to be Bowline's. The check can mistake a passing
+   *     lack of descriptors for corruption
+   */
+  void open(boolean claims) throws StorageException {
     try {
-      DatabaseOwnership.claim(directory);
+      if (claims) {
+        DatabaseOwnership.claim(directory);
+      }
       openInstance();
       DatabaseOwnership.onOpened(directory);
     } catch (RocksDBException | IOException e) {

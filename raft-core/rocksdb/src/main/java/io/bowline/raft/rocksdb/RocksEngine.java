@@ -102,7 +102,7 @@ final class RocksEngine implements Engine {
     // Read twice, because a faulty cable or memory can garble one read of intact data.
     for (int attempt = 1; !db.hasInstance() && healing == null; attempt++) {
       try {
-        db.open();
+        db.open(/* claims= */ true);
       } catch (StorageException e) {
         if (gate == null || !(e.isCorrupt() || e.isUnreadable())) {
           throw e;
@@ -222,7 +222,7 @@ final class RocksEngine implements Engine {
           writer.discardDeferred();
           db.closeInstance();
           whileClosed.run();
-          db.open();
+          db.open(/* claims= */ false);
         });
   }
 

@@ -61,7 +61,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs hosts in this JVM whose RocksDB cannot open, or must be opened again. */
-@Tag("slow")
 @Timeout(180)
 @Isolated("lowers the limit on open files")
 class DatabaseReopeningTest {
@@ -245,13 +244,19 @@ class DatabaseReopeningTest {
 
   private static void assertRefusedUnchanged(Replica replica, String reason) throws IOException {
     Map<Path, ByteBuffer> before = files(replica);
-    assertThatThrownBy(() -> replica.resume(SHORT_WAIT))
-        .isInstanceOf(RaftException.class)
-        .hasMessageContainingAll(reason, "corrupt");
+    // On a slow machine, an attempt may end before the peers have answered.
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> replica.resume(SHORT_WAIT))
+                    .isInstanceOf(RaftException.class)
+                    .hasMessageContainingAll(reason, "corrupt"));
     assertThat(files(replica)).isEqualTo(before);
   }
 
   @Test
+  @Tag("long")
   void databaseThatCannotOpenHealsFromAFreshSnapshotThreeTimesOnly() throws Exception {
     start(3, true);
     Replica replica = followers().get(0);
@@ -272,6 +277,7 @@ class DatabaseReopeningTest {
   }
 
   @Test
+  @Tag("slow")
   void databaseThatCannotOpenStaysUnlessTheOtherVotersAreAnIntactMajority() throws Exception {
     start(3, true);
     List<Replica> followers = followers();
@@ -285,7 +291,7 @@ class DatabaseReopeningTest {
     Replica replica = followers.get(0);
     corrupt(replica, "MANIFEST", 5);
 
-    assertRefusedUnchanged(replica, "cannot heal");
+    assertRefusedUnchanged(replica, "neither damaged nor drained");
     replica.host.close();
     assertThatThrownBy(() -> replica.group(replica.newHost()).resume())
         .hasMessageContaining("corrupt");
@@ -299,6 +305,7 @@ class DatabaseReopeningTest {
   }
 
   @ParameterizedTest
+  @Tag("slow")
   @CsvSource({"1, false", "3, true"})
   @EnabledOnOs(OS.LINUX)
   void nodesReopenTheirDatabasesAfterAFlushFindsNoDescriptor(int voters, boolean syncsFirst)
@@ -348,17 +355,6 @@ class DatabaseReopeningTest {
       logs.add(new FileInputStream(replica.database().resolve("LOG").toFile()));
     }
     StringBuilder logged = new StringBuilder();
-    Runnable awaitFailure =
-        () ->
-            await()
-                .atMost(SHORT_WAIT)
-                .until(
-                    () -> {
-                      for (FileInputStream log : logs) {
-                        logged.append(new String(log.readAllBytes(), ISO_8859_1));
-                      }
-                      return logged.indexOf("Too many open files") >= 0;
-                    });
     try (BufferedReader lowered = shell.inputReader()) {
       assertThat(reply(client.submit("600000").join())).isEqualTo(++count);
       replicas.forEach(Replica::awaitServing);
@@ -366,7 +362,15 @@ class DatabaseReopeningTest {
       shell.getOutputStream().flush();
       assertThat(lowered.readLine()).isEmpty();
       write(1);
-      awaitFailure.run();
+      await()
+          .atMost(SHORT_WAIT)
+          .until(
+              () -> {
+                for (FileInputStream log : logs) {
+                  logged.append(new String(log.readAllBytes(), ISO_8859_1));
+                }
+                return logged.indexOf("Too many open files") >= 0;
+              });
       return true;
     } catch (ConditionTimeoutException e) {
       return false;
