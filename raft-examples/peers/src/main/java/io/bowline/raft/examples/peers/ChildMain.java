@@ -3,17 +3,19 @@ package io.bowline.raft.examples.peers;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.peers.adapter.Adapter;
+import io.bowline.raft.examples.peers.adapter.BowlineServer;
+import io.bowline.raft.examples.peers.adapter.Certificates;
 import io.bowline.raft.examples.peers.adapter.Client;
 import io.bowline.raft.examples.peers.adapter.Endpoints;
-import io.bowline.raft.examples.peers.adapter.KeySpace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Function;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server or client process: {@code SYSTEM PORTS KEYS ETCD}, followed by {@code NUMBER DIRECTORY}
- * for a server. It answers the commands of a {@link Deployment}, and exits when its input closes.
+ * A server or client process: {@code SYSTEM PORTS KEYS ETCD CERTIFICATES}, followed by {@code
+ * NUMBER DIRECTORY} for a server. It answers the commands of a {@link Deployment}, and exits when
+ * its input closes.
  */
 final class ChildMain {
   private ChildMain() {}
@@ -28,11 +30,21 @@ final class ChildMain {
               System.exit(1);
             });
     Endpoints endpoints = Endpoints.parse(args[1]);
-    KeySpace keys = new KeySpace(Integer.parseInt(args[2]));
-    Adapter adapter = Peer.valueOf(args[0]).adapter(keys, args[3]);
-    if (args.length > 4) {
-      closeAtExit(adapter.startServer(Integer.parseInt(args[4]), Path.of(args[5]), endpoints));
-      serve(adapter, command -> "ready=1");
+    Certificates certificates = new Certificates(Path.of(args[4]));
+    Adapter adapter =
+        Peer.valueOf(args[0]).adapter(Integer.parseInt(args[2]), args[3], certificates);
+    if (args.length > 5) {
+      AutoCloseable server =
+          adapter.startServer(Integer.parseInt(args[5]), Path.of(args[6]), endpoints);
+      closeAtExit(server);
+      serve(
+          adapter,
+          resumed -> {
+            if (server instanceof BowlineServer store) {
+              store.restoreLeader();
+            }
+            return "ready=1";
+          });
     } else {
       Client client = adapter.connect(endpoints);
       closeAtExit(client);

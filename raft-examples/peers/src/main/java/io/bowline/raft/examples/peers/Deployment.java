@@ -5,6 +5,7 @@ import io.bowline.raft.examples.bench.measure.SystemStats;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.examples.peers.adapter.Certificates;
 import io.bowline.raft.examples.peers.adapter.Endpoints;
 import java.io.File;
 import java.io.IOException;
@@ -17,13 +18,15 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 
 /**
  * The three server processes and the client process of one system. Each system has its own client
  * JVM, so that it has its own libraries and its own JIT profile.
  *
  * <p>A deployment stays up while others are measured. After each load it waits for its background
- * work to end, so that this work does not slow the next system.
+ * work to end, so that this work does not slow the next system. Some of a store's work never ends,
+ * such as scrubbing, so a store's processes are also suspended until its next window.
  */
 final class Deployment implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -40,11 +43,16 @@ final class Deployment implements AutoCloseable {
   private static final double SETTLE_STEP_SECONDS = 0.15;
   private static final int MAX_SETTLE_STEPS = 60;
 
+  /** Time for a resumed store to run its overdue timers, and to begin an election. */
+  private static final double RESUME_SECONDS = 0.3;
+
   final Peer system;
   private final Path directory;
 
   /** The servers, and then the client. */
   private final List<NodeProcess> processes = new ArrayList<>();
+
+  private volatile boolean suspended;
 
   Deployment(Peer system, Path directory) {
     this.system = system;
@@ -63,7 +71,12 @@ final class Deployment implements AutoCloseable {
     flags.add(SystemStats.KEEP_COMPILER_THREADS);
     // RocksDB unpacks its native library there, and a killed process would leave it behind.
     flags.add("-Djava.io.tmpdir=" + Files.createDirectories(directory));
-    List<String> arguments = List.of(system.name(), Endpoints.free().format(), "" + keys, etcd);
+    Path certificates = directory.resolve("certificates");
+    if (system.usesTls()) {
+      new Certificates(certificates).issue();
+    }
+    List<String> arguments =
+        List.of(system.name(), Endpoints.free().format(), "" + keys, etcd, certificates.toString());
     List<String> client = LocalCluster.java(flags, ChildMain.class.getName(), arguments);
     int classPath = client.lastIndexOf("-cp") + 1;
     for (Path library : libraries) {
@@ -77,6 +90,7 @@ final class Deployment implements AutoCloseable {
     setResting(false); // Waits until the servers listen, so that the client need not back off.
     processes.add(NodeProcess.start(client, log(Endpoints.SERVERS)));
     askClient("do=connect");
+    restoreLeader();
   }
 
   void loadKeys(int keys, IntConsumer loaded) throws IOException {
@@ -94,8 +108,8 @@ final class Deployment implements AutoCloseable {
    * @param progress receives a description of each step
    * @return whether the JIT compilers became quiet in time
    */
-  boolean warmUp(double maxSeconds, Consumer<String> progress) throws IOException {
-    List<Workload> workloads = system.workloads();
+  boolean warmUp(List<Workload> workloads, double maxSeconds, Consumer<String> progress)
+      throws IOException {
     long began = System.nanoTime();
 
     int quietSteps = 0;
@@ -117,11 +131,13 @@ final class Deployment implements AutoCloseable {
 
   /** Measures one window. Only a paced workload uses {@code perSecond}. */
   Window measure(Workload workload, int round, double seconds, long perSecond) throws IOException {
+    resume();
     setResting(false);
     Usage before = usage();
     Report result = run(workload, seconds, perSecond);
     double compilerCores = usage().compilerCoresSince(before);
     double cpuSeconds = settle().serverSeconds() - before.serverSeconds();
+    suspend();
     return new Window(
         system,
         workload,
@@ -187,12 +203,62 @@ final class Deployment implements AutoCloseable {
   private double cpuSeconds(int number) throws IOException {
     long pid = processes.get(number).pid();
     double sum = SystemStats.cpuSeconds(pid);
-    if (system == Peer.ETCD) {
+    if (system.isEtcd()) {
       for (ProcessHandle etcd : ProcessHandle.of(pid).orElseThrow().children().toList()) {
         sum += SystemStats.cpuSeconds(etcd.pid());
       }
     }
     return sum;
+  }
+
+  /** Suspends a store until the next {@link #measure}. */
+  void suspend() throws IOException {
+    if (system.isStore()) {
+      suspended = true;
+      signal("STOP");
+    }
+  }
+
+  private void resume() throws IOException {
+    if (suspended) {
+      signal("CONT");
+      suspended = false;
+      Sleeper.seconds(RESUME_SECONDS);
+      restoreLeader();
+    }
+  }
+
+  private void restoreLeader() throws IOException {
+    for (int number = 0; number < Endpoints.SERVERS; number++) {
+      ask(number, "do=restoreLeader");
+    }
+  }
+
+  /** Signals all processes and their children at once, so that none misses the others. */
+  private void signal(String name) throws IOException {
+    List<String> command = new ArrayList<>(List.of("kill", "-" + name));
+    for (NodeProcess process : processes) {
+      ProcessHandle.of(process.pid()).stream()
+          .flatMap(parent -> Stream.concat(Stream.of(parent), parent.children()))
+          .forEach(handle -> command.add("" + handle.pid()));
+    }
+    if (new ProcessBuilder(command).start().onExit().join().exitValue() != 0) {
+      throw new IOException(String.join(" ", command) + " failed");
+    }
+  }
+
+  /**
+   * Lets suspended processes run again, because they cannot notice that their parent has exited.
+   */
+  void release() {
+    if (suspended) {
+      suspended = false;
+      try {
+        signal("CONT");
+      } catch (IOException e) {
+        System.err.println("cannot resume " + system.title + ": " + e.getMessage());
+      }
+    }
   }
 
   private void setResting(boolean resting) throws IOException {
@@ -221,6 +287,7 @@ final class Deployment implements AutoCloseable {
   /** Stops the processes and deletes their data, which can take gigabytes. The logs remain. */
   @Override
   public void close() throws IOException {
+    release();
     List<CompletableFuture<Void>> closing =
         processes.stream()
             .map(p -> CompletableFuture.runAsync(p::close, task -> new Thread(task).start()))

@@ -73,7 +73,7 @@ final class LoadDriver {
     Queue<CompletableFuture<Outcome<Long>>> batches = new ArrayDeque<>();
     for (int next = first; next < end || !batches.isEmpty(); ) {
       if (next < end && batches.size() < OUTSTANDING_BATCHES) {
-        batches.add(((StoreClient) client).load(next, Math.min(end, next + KEYS_PER_BATCH)));
+        batches.add(client.load(next, Math.min(end, next + KEYS_PER_BATCH)));
         next += KEYS_PER_BATCH;
       } else if (!(batches.remove().join() instanceof Outcome.Committed)) {
         throw new IllegalStateException("the store rejected a batch of keys");

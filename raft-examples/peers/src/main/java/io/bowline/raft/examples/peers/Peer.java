@@ -2,52 +2,100 @@ package io.bowline.raft.examples.peers;
 
 import io.bowline.raft.examples.peers.adapter.Adapter;
 import io.bowline.raft.examples.peers.adapter.AeronCounter;
+import io.bowline.raft.examples.peers.adapter.BowlineBank;
 import io.bowline.raft.examples.peers.adapter.BowlineCounter;
 import io.bowline.raft.examples.peers.adapter.BowlineStore;
+import io.bowline.raft.examples.peers.adapter.Certificates;
 import io.bowline.raft.examples.peers.adapter.EtcdStore;
 import io.bowline.raft.examples.peers.adapter.JRaftCounter;
 import io.bowline.raft.examples.peers.adapter.KeySpace;
 import io.bowline.raft.examples.peers.adapter.PlainReplication;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /** A system in the comparison. Systems of the same kind run at the same time, in this order. */
 enum Peer {
-  BOWLINE("Bowline"),
-  BASELINE("Bowline baseline"),
-  GROUPS("Bowline, 64 groups"),
-  PLAIN("gRPC without Raft"),
-  JRAFT("SOFAJRaft"),
-  AERON("Aeron Cluster"),
-  METADATA("Metadata service"),
-  ETCD("etcd");
+  BOWLINE("Bowline", Kind.COUNTER),
+  BASELINE("Bowline baseline", Kind.COUNTER),
+  TLS("Bowline with TLS", Kind.COUNTER),
+  GROUPS("Bowline, 64 groups", Kind.COUNTER),
+  PLAIN("gRPC without Raft", Kind.COUNTER),
+  JRAFT("SOFAJRaft", Kind.COUNTER),
+  AERON("Aeron Cluster", Kind.COUNTER),
+  METADATA("Metadata service", Kind.METADATA),
+  ETCD("etcd", Kind.METADATA),
+  BANK("Bank with TLS", Kind.BANK),
+  ETCD_TLS("etcd with TLS", Kind.BANK);
 
-  final String title;
+  /** The service that a system provides. */
+  enum Kind {
+    COUNTER,
+    METADATA,
+    BANK;
 
-  Peer(String title) {
-    this.title = title;
+    /** The system that the others of this kind are compared with. */
+    Peer reference() {
+      return switch (this) {
+        case COUNTER -> Peer.BOWLINE;
+        case METADATA -> Peer.METADATA;
+        case BANK -> Peer.BANK;
+      };
+    }
   }
 
-  /** Whether the system is a key-value store, and not a counter. */
+  final String title;
+  final Kind kind;
+
+  Peer(String title, Kind kind) {
+    this.title = title;
+    this.kind = kind;
+  }
+
+  /** Whether the system stores keys, and is not a counter. */
   boolean isStore() {
-    return this == METADATA || this == ETCD;
+    return kind != Kind.COUNTER;
+  }
+
+  boolean isEtcd() {
+    return this == ETCD || this == ETCD_TLS;
+  }
+
+  boolean usesTls() {
+    return this == TLS || kind == Kind.BANK;
   }
 
   List<Workload> workloads() {
-    return this == GROUPS
-        ? List.of(Workload.SMALL_1024, Workload.LARGE_1024)
-        : Stream.of(Workload.values()).filter(load -> load.isForStores() == isStore()).toList();
+    return List.copyOf(
+        switch (kind) {
+          case COUNTER -> counterWorkloads();
+          case METADATA -> EnumSet.range(Workload.PUT, Workload.PACED_GET);
+          case BANK -> EnumSet.range(Workload.DEPOSIT_1, Workload.DEPOSIT_1024);
+        });
   }
 
-  Adapter adapter(KeySpace keys, String etcdProgram) {
+  private Set<Workload> counterWorkloads() {
+    Set<Workload> all =
+        EnumSet.range(this == GROUPS ? Workload.SMALL_1024 : Workload.SMALL_1, Workload.LARGE_1024);
+    if (this != BOWLINE) {
+      all.remove(Workload.SMALL_16);
+    }
+    return all;
+  }
+
+  Adapter adapter(int keyCount, String etcdProgram, Certificates certificates) {
+    KeySpace keys = new KeySpace(keyCount, kind == Kind.BANK ? Long.BYTES : KeySpace.VALUE_BYTES);
     return switch (this) {
-      case BOWLINE, BASELINE -> new BowlineCounter(1);
-      case GROUPS -> new BowlineCounter(64);
+      case BOWLINE, BASELINE -> new BowlineCounter(1, null);
+      case TLS -> new BowlineCounter(1, certificates);
+      case GROUPS -> new BowlineCounter(64, null);
       case PLAIN -> new PlainReplication();
       case JRAFT -> new JRaftCounter();
       case AERON -> new AeronCounter();
       case METADATA -> new BowlineStore(keys);
-      case ETCD -> new EtcdStore(keys, etcdProgram);
+      case ETCD -> new EtcdStore(keys, etcdProgram, null);
+      case BANK -> new BowlineBank(keys, certificates);
+      case ETCD_TLS -> new EtcdStore(keys, etcdProgram, certificates);
     };
   }
 

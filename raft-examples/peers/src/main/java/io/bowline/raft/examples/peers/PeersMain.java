@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.raft.examples.bench.cluster.Benchmark;
 import io.bowline.raft.examples.bench.measure.SystemStats;
+import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.ScratchDirectory;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,9 +37,17 @@ final class PeersMain extends Benchmark {
   @Option(
       names = "--systems",
       split = ",",
-      defaultValue = "BOWLINE,GROUPS,PLAIN,JRAFT,AERON,METADATA,ETCD",
-      description = "The systems to measure. PLAIN is replication without Raft.")
+      defaultValue = "BOWLINE,GROUPS,PLAIN,JRAFT,AERON,METADATA,ETCD,BANK,ETCD_TLS",
+      description =
+          "The systems to measure. PLAIN is replication without Raft, and BANK is the README's service. TLS and BASELINE are optional.")
   private Set<Peer> systems = Set.of();
+
+  @Option(
+      names = "--workloads",
+      split = ",",
+      showDefaultValue = CommandLine.Help.Visibility.NEVER,
+      description = "The workloads to run, by default all: ${COMPLETION-CANDIDATES}.")
+  private Set<Workload> workloads = EnumSet.allOf(Workload.class);
 
   @Option(
       names = "--baseline",
@@ -72,7 +82,7 @@ final class PeersMain extends Benchmark {
   private List<String> jvm = new ArrayList<>();
 
   private final Results results = new Results();
-  private final List<Deployment> running = new ArrayList<>();
+  private final List<Deployment> running = new CopyOnWriteArrayList<>();
   private final long beganNanos = System.nanoTime();
   private boolean failed;
 
@@ -96,6 +106,12 @@ final class PeersMain extends Benchmark {
     if (baseline != null) {
       selected.add(Peer.BASELINE);
     }
+    selected.removeIf(system -> workloadsOf(system).isEmpty());
+    require(
+        !selected.isEmpty(), "--workloads is " + workloads + ": none suits --systems " + systems);
+    require(
+        selected.stream().noneMatch(Peer::usesTls) || OpenSslCa.isAvailable(),
+        "the systems with TLS need OpenSSL 3 on the PATH: install it, or leave them out of --systems");
     for (Peer system : selected) {
       libraries(system); // Fails now, and not after minutes.
     }
@@ -104,13 +120,14 @@ final class PeersMain extends Benchmark {
         SystemStats.fileSystem(directory),
         Runtime.version(),
         Runtime.getRuntime().availableProcessors(),
-        selected.contains(Peer.ETCD) ? "; " + etcdVersion() : "");
+        selected.stream().anyMatch(Peer::isEtcd) ? "; " + etcdVersion() : "");
     ScratchDirectory.clear(directory);
-    for (boolean stores : List.of(false, true)) {
-      List<Peer> sameKind = selected.stream().filter(peer -> peer.isStore() == stores).toList();
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> running.forEach(Deployment::release)));
+    for (Peer.Kind kind : Peer.Kind.values()) {
+      List<Peer> sameKind = selected.stream().filter(peer -> peer.kind == kind).toList();
       if (!sameKind.isEmpty()) {
         compare(sameKind);
-        results.printFigures(stores);
+        results.printFigures(kind);
       }
     }
     results.printTargets();
@@ -154,14 +171,21 @@ final class PeersMain extends Benchmark {
     if (system.isStore()) {
       deployment.loadKeys(keys, count -> progress(system, count + " of " + keys + " keys loaded"));
     }
-    boolean isWarm = deployment.warmUp(warmup, step -> progress(system, "warming up, " + step));
+    boolean isWarm =
+        deployment.warmUp(
+            workloadsOf(system), warmup, step -> progress(system, "warming up, " + step));
     progress(system, isWarm ? "warm" : "the JIT compilers are still busy: raise --warmup");
     progress(system, "uses " + Math.round(100 * deployment.idleCores()) + "% of a core when idle");
+    deployment.suspend();
+  }
+
+  private List<Workload> workloadsOf(Peer system) {
+    return system.workloads().stream().filter(workloads::contains).toList();
   }
 
   private void measureAll(Workload workload, int round) throws IOException {
-    for (Deployment deployment : List.copyOf(running)) {
-      if (deployment.system.workloads().contains(workload)) {
+    for (Deployment deployment : running) {
+      if (workloadsOf(deployment.system).contains(workload)) {
         attempt(deployment, () -> measure(deployment, workload, round));
       }
     }
@@ -242,7 +266,7 @@ final class PeersMain extends Benchmark {
               + "' ("
               + e.getMessage()
               + "). Install etcd 3.4 or later, such as Debian's etcd-server or conda-forge's etcd,"
-              + " and put it on the PATH or pass --etcd=PROGRAM. Or leave ETCD out of --systems",
+              + " and put it on the PATH or pass --etcd=PROGRAM. Or leave ETCD and ETCD_TLS out of --systems",
           e);
     }
   }

@@ -33,9 +33,9 @@ final class Results {
     return all.isEmpty() ? 0 : median(all, Window::rate);
   }
 
-  /** Prints the figures of the stores or of the counters. */
-  void printFigures(boolean stores) {
-    Peer own = stores ? Peer.METADATA : Peer.BOWLINE;
+  /** Prints the figures of the systems of one kind. */
+  void printFigures(Peer.Kind kind) {
+    Peer own = kind.reference();
     System.out.printf(
         "%n| Workload | System | Calls/s | %s / system | p99 ms | Mean server CPU us/call | JIT cores"
             + " | Failed |%n|---|---|--:|--:|--:|--:|--:|--:|%n",
@@ -43,7 +43,7 @@ final class Results {
     for (Workload workload : Workload.values()) {
       for (Peer system : Peer.values()) {
         List<Window> all = of(system, workload);
-        if (system.isStore() == stores && !all.isEmpty()) {
+        if (system.kind == kind && !all.isEmpty()) {
           System.out.printf(
               Locale.ROOT,
               "| %s | %s | %s | %s | %s | %.1f | %.2f | %d |%n",
@@ -66,6 +66,9 @@ final class Results {
   /** Prints the targets whose systems were measured. */
   void printTargets() {
     System.out.printf("%n| Measure | Ratio | Target | |%n|---|--:|--:|---|%n");
+    for (Workload workload : Peer.BANK.workloads()) {
+      printRateTarget(Peer.BANK, Peer.ETCD_TLS, workload, 1);
+    }
     for (Workload workload : List.of(Workload.PUT, Workload.GET, Workload.WATCHED_PUT)) {
       printRateTarget(Peer.METADATA, Peer.ETCD, workload, 2);
     }
@@ -76,6 +79,14 @@ final class Results {
     printWorstCell();
     printRateTarget(Peer.GROUPS, Peer.BOWLINE, Workload.SMALL_1024, 0.35);
     printRateTarget(Peer.GROUPS, Peer.BOWLINE, Workload.LARGE_1024, 0.5);
+    printTarget(
+        "64 groups / one group, 32 B x 16 for each group",
+        ratios(
+            of(Peer.GROUPS, Workload.SMALL_1024),
+            of(Peer.BOWLINE, Workload.SMALL_16),
+            Window::rate),
+        1,
+        true);
     for (Workload workload : Peer.BOWLINE.workloads()) {
       printCostTarget("Server CPU time", Peer.BOWLINE, Peer.BASELINE, workload, Window::cpuMicros);
     }
@@ -155,9 +166,14 @@ final class Results {
 
   private List<Double> ratios(
       Peer system, Peer other, Workload workload, ToDoubleFunction<Window> figure) {
+    return ratios(of(system, workload), of(other, workload), figure);
+  }
+
+  private static List<Double> ratios(
+      List<Window> own, List<Window> others, ToDoubleFunction<Window> figure) {
     List<Double> ratios = new ArrayList<>();
-    for (Window first : of(system, workload)) {
-      of(other, workload).stream()
+    for (Window first : own) {
+      others.stream()
           .filter(second -> second.round() == first.round())
           .forEach(
               second -> ratios.add(figure.applyAsDouble(first) / figure.applyAsDouble(second)));

@@ -7,6 +7,8 @@ import io.bowline.raft.examples.peers.adapter.KeySpace;
  */
 enum Workload {
   SMALL_1("32 B x 1", 32, 1),
+  /** As many outstanding writes as each of 64 groups has in {@link #SMALL_1024}. */
+  SMALL_16("32 B x 16", 32, 16),
   SMALL_64("32 B x 64", 32, 64),
   SMALL_1024("32 B x 1,024", 32, 1_024),
   LARGE_1024("1 KiB x 1,024", 1_024, 1_024),
@@ -14,7 +16,10 @@ enum Workload {
   GET("reads x 64", 0, 64),
   WATCHED_PUT("writes x 64, 1,000 watchers", KeySpace.VALUE_BYTES, 64),
   PACED_PUT("paced writes", KeySpace.VALUE_BYTES, 0),
-  PACED_GET("paced reads", 0, 0);
+  PACED_GET("paced reads", 0, 0),
+  DEPOSIT_1("deposits x 1", Long.BYTES, 1),
+  DEPOSIT_64("deposits x 64", Long.BYTES, 64),
+  DEPOSIT_1024("deposits x 1,024", Long.BYTES, 1_024);
 
   final String title;
 
@@ -28,10 +33,6 @@ enum Workload {
     this.title = title;
     this.bytes = bytes;
     this.outstanding = outstanding;
-  }
-
-  boolean isForStores() {
-    return compareTo(PUT) >= 0;
   }
 
   boolean isPaced() {

@@ -5,6 +5,7 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.bench.cluster.CommandCounter;
+import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
@@ -24,18 +25,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counters on Bowline with its default settings, and its client with sessions. Several groups share
  * a host directory, and each write goes to a random one.
  *
  * <p>This class also runs on the baseline's library, so it must use only released APIs.
+ *
+ * @param certificates null for plaintext
  */
-public record BowlineCounter(int groups) implements Adapter {
+public record BowlineCounter(int groups, @Nullable Certificates certificates) implements Adapter {
+  static final ClusterId CLUSTER = ClusterId.of("peers");
+
   @Override
   public AutoCloseable startServer(int number, Path directory, Endpoints endpoints)
       throws RaftException {
-    RaftHost host = openHost(number, endpoints);
+    RaftHost host = hostBuilder(number, endpoints, certificates).open();
     if (groups == 1) {
       counter(host, group(0)).directory(directory).bootstrapOrResume(members(endpoints));
     } else {
@@ -48,24 +54,32 @@ public record BowlineCounter(int groups) implements Adapter {
     return host;
   }
 
-  static RaftHost openHost(int number, Endpoints endpoints) throws RaftException {
-    Member self = member(number, endpoints);
-    return RaftHost.builder()
-        .cluster(ClusterId.of("peers"))
-        .node(self.id())
-        .transport(GrpcTransport.builder().plaintext().listen(self.address()).build())
-        .open();
+  static RaftHost.Builder hostBuilder(
+      int number, Endpoints endpoints, @Nullable Certificates certificates) {
+    GrpcTransport.Builder transport = GrpcTransport.builder().listen(endpoints.address(number, 0));
+    if (certificates == null) {
+      transport.plaintext();
+    } else {
+      transport.tls(OpenSslCa.tls(certificates.ofServer(number)));
+    }
+    return RaftHost.builder().cluster(CLUSTER).node(node(number)).transport(transport.build());
+  }
+
+  static GrpcClientTransport.Builder clientTransport(@Nullable Certificates certificates) {
+    return certificates == null
+        ? GrpcClientTransport.builder().plaintext()
+        : GrpcClientTransport.builder().tls(OpenSslCa.tls(certificates.ofClient()));
   }
 
   static Membership members(Endpoints endpoints) {
     return Membership.of(
         IntStream.range(0, Endpoints.SERVERS)
-            .mapToObj(number -> member(number, endpoints))
+            .mapToObj(number -> Member.voter(node(number), endpoints.address(number, 0)))
             .toArray(Member[]::new));
   }
 
-  private static Member member(int number, Endpoints endpoints) {
-    return Member.voter(NodeId.of("n" + (number + 1)), endpoints.address(number, 0));
+  static NodeId node(int number) {
+    return NodeId.of("n" + (number + 1));
   }
 
   private static GroupId group(int number) {
@@ -80,7 +94,7 @@ public record BowlineCounter(int groups) implements Adapter {
 
   @Override
   public Client connect(Endpoints endpoints) {
-    GrpcClientTransport transport = GrpcClientTransport.plaintext();
+    GrpcClientTransport transport = clientTransport(certificates).build();
     List<RaftClient<byte[], Long>> clients = new ArrayList<>();
     for (int number = 0; number < groups; number++) {
       clients.add(

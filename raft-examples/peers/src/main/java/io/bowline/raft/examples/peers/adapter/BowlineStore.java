@@ -18,13 +18,14 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.slf4j.LoggerFactory;
 
 /**
  * The cookbook's metadata service on RocksDB, with default settings at the newest feature level.
@@ -32,24 +33,27 @@ import java.util.stream.IntStream;
  */
 public record BowlineStore(KeySpace keys) implements Adapter {
   private static final GroupId GROUP = GroupId.of("metadata");
-  private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
   @Override
   public AutoCloseable startServer(int number, Path directory, Endpoints endpoints)
       throws IOException, RaftException {
     var state =
         RocksStateMachine.open(directory.resolve("database"), new MetadataService(Long.MAX_VALUE));
-    RaftHost host = BowlineCounter.openHost(number, endpoints);
-    host.group(GROUP, state)
-        .commands(MetadataApi.COMMANDS)
-        .replies(MetadataApi.RESULTS)
-        .directory(directory.resolve("raft"))
-        .bootstrapOrResume(
-            BowlineCounter.members(endpoints).withFeatureLevel(Membership.FEATURE_LEVEL));
-    return () -> {
-      host.close();
-      state.close();
-    };
+    RaftHost host = BowlineCounter.hostBuilder(number, endpoints, null).open();
+    var node =
+        host.group(GROUP, state)
+            .commands(MetadataApi.COMMANDS)
+            .replies(MetadataApi.RESULTS)
+            .directory(directory.resolve("raft"))
+            .bootstrapOrResume(
+                BowlineCounter.members(endpoints).withFeatureLevel(Membership.FEATURE_LEVEL));
+    return new BowlineServer(
+        number,
+        node,
+        () -> {
+          host.close();
+          state.close();
+        });
   }
 
   @Override
@@ -89,7 +93,7 @@ public record BowlineStore(KeySpace keys) implements Adapter {
     public CompletableFuture<Outcome<Long>> load(int first, int end) {
       return CompletableFuture.allOf(
               IntStream.range(first, end)
-                  .mapToObj(number -> put(keys.key(number), KeySpace.VALUE_BYTES))
+                  .mapToObj(number -> put(keys.key(number), keys.valueBytes()))
                   .toArray(CompletableFuture<?>[]::new))
           .thenApply(done -> SUCCESS);
     }
@@ -101,7 +105,7 @@ public record BowlineStore(KeySpace keys) implements Adapter {
           .thenApply(
               outcome -> {
                 String value = outcome.orElseThrow().value();
-                return require(value != null && value.length() == KeySpace.VALUE_BYTES, outcome);
+                return require(value != null && value.length() == keys.valueBytes(), outcome);
               });
     }
 
@@ -118,44 +122,37 @@ public record BowlineStore(KeySpace keys) implements Adapter {
       long revision = applied();
       List<Watcher> watchers = new ArrayList<>();
       for (int number = 0; number < KeySpace.DIRECTORIES; number++) {
-        watchers.add(new Watcher(client, KeySpace.directory(number), events));
+        Watcher watcher = new Watcher(events, new CompletableFuture<>());
+        watchers.add(watcher);
+        Since first = new Since(KeySpace.directory(number), revision);
+        client.follow(MetadataApi.CHANGES, first, Since::after).subscribe(watcher);
       }
-      watchers.forEach(watcher -> watcher.awaitChanges(revision));
-      return () -> watchers.forEach(Watcher::stop);
+      applied(); // Waits for the watchers' first reads, as the caller of etcd waits for its
+                 // watches.
+      return () -> watchers.forEach(watcher -> watcher.subscription().join().cancel());
     }
   }
 
-  private static final class Watcher {
-    private final RaftClient<Command, Result> client;
-    private final String directory;
-    private final LongAdder events;
-    private volatile CompletableFuture<Outcome<Changes>> pending = new CompletableFuture<>();
-    private volatile boolean stopped;
-
-    Watcher(RaftClient<Command, Result> client, String directory, LongAdder events) {
-      this.client = client;
-      this.directory = directory;
-      this.events = events;
+  /** Counts the changes in one directory. The caller notices if a failure ends the subscription. */
+  private record Watcher(LongAdder events, CompletableFuture<Flow.Subscription> subscription)
+      implements Flow.Subscriber<Changes> {
+    @Override
+    public void onSubscribe(Flow.Subscription started) {
+      subscription.complete(started);
+      started.request(Long.MAX_VALUE);
     }
 
-    void awaitChanges(long revision) {
-      var call = client.await(MetadataApi.CHANGES, new Since(directory, revision), MAX_WAIT);
-      pending = call;
-      if (stopped) {
-        call.cancel(false);
-      }
-      var unused =
-          call.thenAccept(
-              outcome -> {
-                Changes changes = outcome.orElseThrow();
-                events.add(changes.events().size());
-                awaitChanges(changes.revision());
-              });
+    @Override
+    public void onNext(Changes changes) {
+      events.add(changes.events().size());
     }
 
-    void stop() {
-      stopped = true;
-      pending.cancel(false);
+    @Override
+    public void onError(Throwable failure) {
+      LoggerFactory.getLogger(BowlineStore.class).error("a watcher failed", failure);
     }
+
+    @Override
+    public void onComplete() {}
   }
 }

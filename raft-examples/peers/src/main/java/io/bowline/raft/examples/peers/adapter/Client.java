@@ -15,6 +15,14 @@ public interface Client extends AutoCloseable {
   Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes);
 
   /**
+   * Starts to write the keys with the numbers from {@code first} to before {@code end}. A counter
+   * has no keys.
+   */
+  default CompletableFuture<Outcome<Long>> load(int first, int end) {
+    throw new UnsupportedOperationException("only a store has keys");
+  }
+
+  /**
    * Returns a number in the replicated state that each applied write raises by one. It is called
    * only while no write is outstanding, and may also look for the current leader.
    */

@@ -17,7 +17,10 @@ import io.etcd.jetcd.api.WatchCreateRequest;
 import io.etcd.jetcd.api.WatchGrpc;
 import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -33,13 +36,17 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * etcd with its default settings, except for its quota and batch limit. Each server process starts
  * etcd as its child. The client calls the leader with grpc-java, and has all watchers on one
  * stream, as etcd's own client does.
+ *
+ * @param certificates null for plaintext
  */
-public record EtcdStore(KeySpace keys, String program) implements Adapter {
+public record EtcdStore(KeySpace keys, String program, @Nullable Certificates certificates)
+    implements Adapter {
   private static final int CLIENT_SLOT = 0;
   private static final int PEER_SLOT = 1;
   private static final long TIMEOUT_SECONDS = 20;
@@ -47,11 +54,12 @@ public record EtcdStore(KeySpace keys, String program) implements Adapter {
   @Override
   public AutoCloseable startServer(int number, Path directory, Endpoints endpoints)
       throws IOException {
-    String clientUrl = "http://" + endpoints.address(number, CLIENT_SLOT);
-    String peerUrl = "http://" + endpoints.address(number, PEER_SLOT);
+    String scheme = certificates == null ? "http://" : "https://";
+    String clientUrl = scheme + endpoints.address(number, CLIENT_SLOT);
+    String peerUrl = scheme + endpoints.address(number, PEER_SLOT);
     String members =
         IntStream.range(0, Endpoints.SERVERS)
-            .mapToObj(i -> "n" + i + "=http://" + endpoints.address(i, PEER_SLOT))
+            .mapToObj(i -> "n" + i + "=" + scheme + endpoints.address(i, PEER_SLOT))
             .collect(Collectors.joining(","));
     ProcessBuilder builder =
         new ProcessBuilder(
@@ -71,6 +79,19 @@ public record EtcdStore(KeySpace keys, String program) implements Adapter {
                 "--log-level=error")
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .redirectError(ProcessBuilder.Redirect.INHERIT);
+    if (certificates != null) {
+      Path own = certificates.ofServer(number);
+      for (String prefix : List.of("--", "--peer-")) {
+        builder
+            .command()
+            .addAll(
+                List.of(
+                    prefix + "cert-file=" + own.resolve("tls.crt"),
+                    prefix + "key-file=" + own.resolve("tls.key"),
+                    prefix + "trusted-ca-file=" + own.resolve("ca.crt"),
+                    prefix + "client-cert-auth"));
+      }
+    }
     // These variables could override the flags, and point etcd at a real cluster's files.
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCD_"));
     Process etcd = builder.start();
@@ -78,8 +99,18 @@ public record EtcdStore(KeySpace keys, String program) implements Adapter {
   }
 
   @Override
-  public Client connect(Endpoints endpoints) {
-    return new Caller(keys, endpoints);
+  public Client connect(Endpoints endpoints) throws IOException {
+    if (certificates == null) {
+      return new Caller(keys, endpoints, InsecureChannelCredentials.create());
+    }
+    Path own = certificates.ofClient();
+    return new Caller(
+        keys,
+        endpoints,
+        TlsChannelCredentials.newBuilder()
+            .keyManager(own.resolve("tls.crt").toFile(), own.resolve("tls.key").toFile())
+            .trustManager(own.resolve("ca.crt").toFile())
+            .build());
   }
 
   private static final class Caller implements StoreClient {
@@ -87,12 +118,12 @@ public record EtcdStore(KeySpace keys, String program) implements Adapter {
     private final List<ManagedChannel> channels = new ArrayList<>();
     private volatile KVGrpc.KVStub leader;
 
-    Caller(KeySpace keys, Endpoints endpoints) {
+    Caller(KeySpace keys, Endpoints endpoints, ChannelCredentials credentials) {
       this.keys = keys;
       for (int number = 0; number < Endpoints.SERVERS; number++) {
         channels.add(
-            NettyChannelBuilder.forAddress(endpoints.socket(number))
-                .usePlaintext()
+            NettyChannelBuilder.forAddress(
+                    Endpoints.HOST, endpoints.port(number, CLIENT_SLOT), credentials)
                 .directExecutor()
                 .build());
       }
@@ -118,7 +149,7 @@ public record EtcdStore(KeySpace keys, String program) implements Adapter {
       TxnRequest.Builder puts = TxnRequest.newBuilder();
       for (int number = first; number < end; number++) {
         puts.addSuccess(
-            RequestOp.newBuilder().setRequestPut(put(keys.key(number), KeySpace.VALUE_BYTES)));
+            RequestOp.newBuilder().setRequestPut(put(keys.key(number), keys.valueBytes())));
       }
       return Caller.<TxnResponse>call(
           reply -> leader.txn(puts.build(), reply), TxnResponse::getSucceeded);
@@ -129,8 +160,7 @@ public record EtcdStore(KeySpace keys, String program) implements Adapter {
       return Caller.<RangeResponse>call(
           reply -> leader.range(get(keys.randomKey()), reply),
           found ->
-              found.getKvsCount() == 1
-                  && found.getKvs(0).getValue().size() == KeySpace.VALUE_BYTES);
+              found.getKvsCount() == 1 && found.getKvs(0).getValue().size() == keys.valueBytes());
     }
 
     private static RangeRequest get(String key) {

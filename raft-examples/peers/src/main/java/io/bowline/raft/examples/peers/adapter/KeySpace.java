@@ -5,7 +5,7 @@ import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** The keys and values of a store. Keys with consecutive numbers are adjacent in sort order. */
-public record KeySpace(int size) {
+public record KeySpace(int size, int valueBytes) {
   public static final int DIRECTORIES = 1_000;
   public static final int VALUE_BYTES = 256;
 
@@ -26,8 +26,12 @@ public record KeySpace(int size) {
     return directory((int) ((long) number * DIRECTORIES / size)) + (1_000_000_000L + number);
   }
 
+  int randomNumber() {
+    return ThreadLocalRandom.current().nextInt(size);
+  }
+
   String randomKey() {
-    return key(ThreadLocalRandom.current().nextInt(size));
+    return key(randomNumber());
   }
 
   static String randomValue(int bytes) {

@@ -6,9 +6,6 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** The client of a key-value store, whose writes go to random keys of its {@link KeySpace}. */
 public interface StoreClient extends Client {
-  /** Starts to write the keys with the numbers from {@code first} to before {@code end}. */
-  CompletableFuture<Outcome<Long>> load(int first, int end);
-
   /** Starts a linearizable read of a random key. It fails unless it returns a whole value. */
   CompletableFuture<Outcome<Long>> read();
 
