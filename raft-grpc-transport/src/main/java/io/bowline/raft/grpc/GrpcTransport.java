@@ -19,6 +19,7 @@ import io.bowline.raft.grpc.internal.peer.PeerDialerRegistry;
 import io.bowline.raft.grpc.internal.peer.PeerStream;
 import io.bowline.raft.grpc.internal.peer.TransportContext;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.tls.CipherWarmup;
 import io.bowline.raft.grpc.internal.wire.CodecWarmup;
 import io.bowline.raft.grpc.internal.wire.Packet;
 import io.bowline.raft.logging.GuardedLogger;
@@ -112,6 +113,9 @@ public final class GrpcTransport implements Transport, ClientTransportProvider {
             timer,
             this::onInboundConnection,
             this::ensureSnapshotConnection);
+    if (!accessControl.isPlaintext()) {
+      CipherWarmup.start();
+    }
     CodecWarmup.runOnce();
     GrpcListener open;
     try {

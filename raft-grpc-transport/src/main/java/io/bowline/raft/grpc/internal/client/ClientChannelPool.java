@@ -64,9 +64,10 @@ public final class ClientChannelPool {
     private long unsentBytes;
     private volatile long lastReceivedNanos;
 
-    private SharedChannel(String address, ManagedChannel channel, Scheduler timer) {
+    private SharedChannel(
+        String address, ManagedChannel channel, boolean usesTls, Scheduler timer) {
       this.batcher = new CommandBatcher(timer);
-      this.lanes = new LaneMultiplexer(channel);
+      this.lanes = new LaneMultiplexer(channel, usesTls);
       this.address = address;
       this.channel = channel;
       this.lastReceivedNanos = System.nanoTime();
@@ -142,7 +143,10 @@ public final class ClientChannelPool {
       }
       shared =
           new SharedChannel(
-              address, GrpcChannels.open(address, maxMessageBytes, accessControl), timer);
+              address,
+              GrpcChannels.open(address, maxMessageBytes, accessControl),
+              !accessControl.isPlaintext(),
+              timer);
       channels.put(address, shared);
     }
     shared.streams++;

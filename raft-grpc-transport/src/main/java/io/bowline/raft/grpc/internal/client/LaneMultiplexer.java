@@ -4,6 +4,7 @@ import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.SlowMessageTracer;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.tls.CipherWarmup;
 import io.bowline.raft.grpc.internal.wire.ClientReplyCodec;
 import io.bowline.raft.grpc.internal.wire.EncodedBatch;
 import io.bowline.raft.grpc.internal.wire.LaneCodec;
@@ -54,14 +55,22 @@ final class LaneMultiplexer {
   private static final int MAX_AUTHORIZATION_LENGTH = 8 << 10;
 
   private final Channel channel;
+  private final boolean usesTls;
 
   /** The stream that new lanes join. */
   private @Nullable OutboundStream current;
 
   private boolean sharingUnsupported;
 
-  LaneMultiplexer(Channel channel) {
+  LaneMultiplexer(Channel channel, boolean usesTls) {
     this.channel = channel;
+    this.usesTls = usesTls;
+  }
+
+  private void countBytes(int bytes) {
+    if (usesTls) {
+      CipherWarmup.countClientBytes(bytes);
+    }
   }
 
   Lane newLane(ClientHello hello, Listener listener) {
@@ -225,7 +234,10 @@ final class LaneMultiplexer {
     private final LaneWriter writer =
         new LaneWriter(
             call::isReady,
-            call::sendMessage,
+            message -> {
+              countBytes(message.available());
+              call.sendMessage(message);
+            },
             why -> call.cancel("requests could not be sent", why));
     private final Map<Long, Lane> lanes = new ConcurrentHashMap<>();
 
@@ -288,6 +300,7 @@ final class LaneMultiplexer {
     public void onMessage(byte[] bytes) {
       // Reading never pauses, because the node only replies to these clients' requests.
       call.request(1);
+      countBytes(bytes.length);
       writer.batch(() -> receive(bytes));
     }
 
