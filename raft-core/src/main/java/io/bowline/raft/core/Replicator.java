@@ -286,12 +286,14 @@ final class Replicator {
    * Schedules a snapshot for a follower that has lost its state, even if its log matches
    * (durability.md rule P6). A follower that also declines leadership is merely damaged and still
    * serves. It waits for its turn, so that only one replica at a time stops for a restore
-   * (durability.md rule P8).
+   * (durability.md rule P8). A transfer that gets nowhere holds no turn.
    */
   void onStateLost(FollowerProgress peer, Message.StateLostReply reply) {
     if (peer.declinesLeadership() && !peer.snapshot().isRequestedByFollower(state.now())) {
       for (FollowerProgress other : slots) {
-        if (other != null && other.snapshot().isRequestedByFollower(state.now())) {
+        if (other != null
+            && other.snapshot().isRequestedByFollower(state.now())
+            && !other.snapshot().keepsFailing()) {
           return;
         }
       }

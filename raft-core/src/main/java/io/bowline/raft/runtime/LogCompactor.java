@@ -40,7 +40,7 @@ final class LogCompactor {
   /** Compacts up to the index. A database size of 0 retains nothing. Blocks on the disk. */
   void compact(long index, long databaseBytes) {
     target = new Target(index, databaseBytes);
-    if (databaseBytes == 0) {
+    if (databaseBytes == 0 && !writer.isDiskFull()) {
       writer.compact(index);
     } else {
       check();
@@ -48,7 +48,10 @@ final class LogCompactor {
   }
 
   private void check() {
-    long freeBytes = Objects.requireNonNull(setup.storage().snapshots()).freeBytes();
+    // A copy that runs out of space fails and is deleted, which must not cost the retained log.
+    long freeBytes =
+        Objects.requireNonNull(setup.storage().snapshots()).freeBytes()
+            + node.snapshots().takingBytes();
     node.statusOnRaftStage(status -> compactFor(status, target, freeBytes));
   }
 
@@ -78,7 +81,7 @@ final class LogCompactor {
       }
     }
     setup.hostLoad().retainedLogBytes().addAndGet(retainedBytes);
-    if (wasRetaining && index <= status.durableIndex()) {
+    if ((wasRetaining || writer.isDiskFull()) && index <= status.durableIndex()) {
       writer.release(index);
     } else {
       writer.compact(index);

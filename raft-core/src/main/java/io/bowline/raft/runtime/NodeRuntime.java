@@ -488,6 +488,7 @@ public final class NodeRuntime {
   public void start() {
     metrics.initialize();
     writer.watchDiskSpace();
+    state.watchLogSpace(writer::isDiskFull);
     apply.watchDatabaseSpace(writer::onDatabaseSpaceChanged);
     Founding stored = storage.identity().founding();
     Membership bootstrapped = stored.record();

@@ -531,7 +531,7 @@ public final class ApplyPipeline extends Actor {
       }
     }
     reads.answer(lastApplied < condition.replayIndex() ? -1 : lastApplied);
-    state.snapshotIfDue();
+    state.snapshotIfDue(this::logReaches);
     state.syncIfDue();
     state.scanIfRequested();
   }

@@ -34,6 +34,7 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongPredicate;
@@ -622,15 +623,22 @@ public final class ReplicatedState {
     }
   }
 
+  /** Sets the source that tells, on any thread, whether the log waits for disk space. */
+  public void watchLogSpace(BooleanSupplier isFull) {
+    if (snapshotCreator != null) {
+      snapshotCreator.watchLogSpace(isFull);
+    }
+  }
+
   /** Whether a snapshot request can be handled now. Thread-safe. */
   boolean isSnapshotRequested() {
     return snapshotCreator != null && snapshotCreator.isRequested();
   }
 
   /** Takes a snapshot if one is due or requested. Called between batches. */
-  void snapshotIfDue() {
+  void snapshotIfDue(LongPredicate logReaches) {
     if (snapshotCreator != null) {
-      snapshotCreator.takeIfDue(sessions);
+      snapshotCreator.takeIfDue(sessions, logReaches);
     }
   }
 

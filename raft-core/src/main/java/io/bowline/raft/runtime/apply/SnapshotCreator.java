@@ -19,10 +19,11 @@ import io.bowline.raft.runtime.apply.SnapshotPublisher.Capture;
 import io.bowline.raft.runtime.apply.SnapshotPublisher.Contents;
 import io.bowline.raft.runtime.apply.SnapshotPublisher.Job;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.HaltHandler;
-import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.exec.WakeupTimer;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.storage.RaftStorage;
@@ -34,7 +35,9 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +54,9 @@ import org.jspecify.annotations.Nullable;
  * snapshots, the state is written only on request, and that file is deleted once the log no longer
  * reaches it, or after {@link SnapshotPolicy#FULL_SNAPSHOT_LIFETIME_NANOS}. Every compacted entry
  * is thus in a full snapshot or in the durable database (durability.md rule F8).
+ *
+ * <p>A full disk or a quiet group applies nothing. A timer therefore ticks while a snapshot has
+ * failed or is postponed, or a full one could be deleted (durability.md rule F10).
  */
 final class SnapshotCreator {
   /** Limits the requests that accumulate while the state machine is stuck. */
@@ -63,7 +69,7 @@ final class SnapshotCreator {
   private final Applier.@Nullable Syncable syncable;
   private final RaftStorage storage;
   private final CompatibilityLevels levels;
-  private final NodeEnvironment environment;
+  private final GuardedEnvironment environment;
   private final GuardedLogger log;
   private final RandomGenerator random;
   private final SnapshotProgress progress;
@@ -73,22 +79,18 @@ final class SnapshotCreator {
   private final RuntimeConfig config;
   private final RaiseSnapshotTimer raiseTimer;
   private final Queue<Request> requests = new LinkedBlockingQueue<>(MAX_REQUESTS);
+  private final WakeupTimer ticker;
   private volatile Runnable wake = () -> {};
+  private volatile BooleanSupplier isLogFull = () -> false;
 
   /** The latest job, until the apply stage has passed its result to the policy. */
   private volatile @Nullable Job job;
-
-  // The timer that expires the full snapshots. Guarded by this.
-  private boolean expiresFullSnapshots;
-  private @Nullable Runnable cancelExpiry;
-  private boolean stopped;
 
   // Confined to the apply stage.
   private @Nullable MembershipAt membership;
   private EntryId last = EntryId.ZERO;
   private long lastTime;
   private boolean hasAdvisedRaise;
-  private boolean awaitsPeerSnapshot;
 
   /** Whether the applied membership allows metadata snapshots, but the directory does not yet. */
   private boolean awaitsNeighbours;
@@ -101,7 +103,7 @@ final class SnapshotCreator {
       Applier.@Nullable Syncable syncable,
       RaftStorage storage,
       CompatibilityLevels levels,
-      NodeEnvironment environment,
+      GuardedEnvironment environment,
       RuntimeConfig config,
       DatabaseDamage damage,
       SnapshotProgress progress,
@@ -118,6 +120,7 @@ final class SnapshotCreator {
     this.publisher = publisher;
     this.damage = damage;
     this.config = config;
+    this.ticker = new WakeupTimer(environment, SnapshotPolicy.TICK_NANOS, () -> wake.run());
     this.raiseTimer =
         new RaiseSnapshotTimer(
             files,
@@ -146,7 +149,7 @@ final class SnapshotCreator {
     files.watch(
         () -> {
           publisher.reportNewest();
-          scheduleExpiry();
+          watchFullSnapshots();
         });
     publisher.reportNewest();
     if (isFirstState && files.keptFull().isEmpty()) {
@@ -154,6 +157,10 @@ final class SnapshotCreator {
       hasAdvisedRaise = !files.kept().isEmpty();
       onMembershipApplied(bootstrap);
     }
+  }
+
+  void watchLogSpace(BooleanSupplier isFull) {
+    isLogFull = isFull;
   }
 
   // ---- following the applied state
@@ -164,6 +171,8 @@ final class SnapshotCreator {
     membership = meta.membership();
     last = meta.last();
     lastTime = meta.replicatedTime();
+    environment.guard().failures().clear(Work.HEALING);
+    measureDatabase();
     onMembershipApplied(meta.membership().membership());
     List<EntryId> older = files.kept().stream().filter(at -> at.index() <= last.index()).toList();
     older.forEach(at -> policy.onSnapshotFound(at.index(), logBytesUpToLast(at.index())));
@@ -249,10 +258,9 @@ final class SnapshotCreator {
     setUsesMetadata(!awaitsNeighbours);
   }
 
-  private synchronized void setUsesMetadata(boolean uses) {
+  private void setUsesMetadata(boolean uses) {
     policy.setUsesMetadata(uses);
-    expiresFullSnapshots = uses;
-    scheduleExpiry();
+    watchFullSnapshots();
   }
 
   /** Whether the newest snapshot of the applied state is, or is about to be, only metadata. */
@@ -267,33 +275,103 @@ final class SnapshotCreator {
         && !files.keptFull().contains(kept.get(0));
   }
 
-  /** Starts the timer that expires the full snapshots, if there are any and it is not running. */
-  private synchronized void scheduleExpiry() {
-    if (expiresFullSnapshots && !stopped && cancelExpiry == null && !files.keptFull().isEmpty()) {
-      cancelExpiry =
-          environment.schedule(
-              environment.nanoTime() + SnapshotPolicy.FULL_SNAPSHOT_LIFETIME_NANOS,
-              () -> {
-                request(SnapshotPurpose.EXPIRY, outcome -> restartExpiry());
-                wake.run();
-              });
+  // ---- disk space
+
+  /** Thread-safe. */
+  private void watchFullSnapshots() {
+    if (syncable != null && !files.keptFull().isEmpty()) {
+      ticker.arm();
     }
   }
 
-  private synchronized void restartExpiry() {
-    if (cancelExpiry != null) {
-      cancelExpiry.run();
-      cancelExpiry = null;
+  private void onTick(LongPredicate logReaches) {
+    boolean hasFull = policy.usesMetadata() && !files.keptFull().isEmpty();
+    boolean expires = policy.onTick(hasFull, environment.nanoTime());
+    if (hasFull || policy.awaitsRetry() || job != null) {
+      ticker.arm();
     }
-    scheduleExpiry();
+    if (hasFull && job == null && (expires || isShortOfSpace())) {
+      if (damage.wantsSnapshot()) {
+        damage.condition().onSnapshotReceived(); // its own copy can replace the database too
+      } else if (releaseFullSnapshots(logReaches)) {
+        request(SnapshotPurpose.EXPIRY, outcome -> {});
+      }
+    }
+  }
+
+  /** The free space ends first, and also for an idle group. But it may not show a quota. */
+  private boolean isShortOfSpace() {
+    return files.freeBytes() <= files.bytesToReceive()
+        || isLogFull.getAsBoolean()
+        || damage.condition().isDiskFull();
+  }
+
+  /**
+   * Deletes the full snapshots that nobody reads, and the log that was kept for them. This writes
+   * nothing, but needs a metadata snapshot that the log reaches and the synced database covers.
+   *
+   * @return whether one remains that a new metadata snapshot could replace
+   */
+  private boolean releaseFullSnapshots(LongPredicate logReaches) {
+    if (damage.isDamaged() || policy.awaitsReader(environment.nanoTime())) {
+      return false;
+    }
+    long synced = policy.syncedIndex();
+    List<EntryId> full = files.keptFull();
+    if (files.kept().stream()
+        .anyMatch(
+            at -> !full.contains(at) && at.index() <= synced && logReaches.test(at.index()))) {
+      publisher.release(synced);
+    }
+    return !files.unreadFullBefore(last.index() + 1).isEmpty();
+  }
+
+  /**
+   * Postpones a due snapshot of a damaged database, because it would discard the replacement or
+   * outdate it. No replacement may ever come, so until one does, the log is bounded like the log
+   * that a leader pins for a transfer.
+   */
+  private void postponeForReplacement() {
+    measureDatabase();
+    long incoming = files.bytesToReceive();
+    long missing = incoming + policy.marginBytes() - files.freeBytes();
+    long maxBytes = Math.max(config.maxPinnedLogBytes(), 2 * progress.databaseBytes().orElse(0));
+    if (missing <= 0 && policy.postpone(incoming > 0 ? Long.MAX_VALUE : maxBytes)) {
+      ticker.arm();
+      return;
+    }
+    String problem =
+        missing > 0
+            ? "the damaged database stays until its replacement is verified, and the disk has no"
+                + (" room for both and the log: at least " + missing + " bytes are missing")
+            : "no replacement has arrived during " + maxBytes + " bytes of entries";
+    problem += ". The healing starts again; see " + DatabaseDamage.RUNBOOK;
+    environment.guard().failures().record(Work.HEALING, problem);
+    log.warn(null, problem);
+  }
+
+  private void measureDatabase() {
+    try {
+      if (syncable != null) {
+        progress.setDatabaseBytes(Math.max(0, syncable.estimatedSnapshotBytes()));
+      }
+    } catch (RuntimeException e) { // a damaged database may not know; the last estimate stays
+      environment.guard().reportException("the state machine's estimatedSnapshotBytes", e);
+    }
   }
 
   // ---- taking a snapshot
 
-  /** Takes a snapshot if one is due or requested. Called between batches. */
-  void takeIfDue(SessionTable sessions) {
+  /**
+   * Takes a snapshot if one is due or requested. Called between batches.
+   *
+   * @param logReaches tells whether the log holds the entries after an index
+   */
+  void takeIfDue(SessionTable sessions, LongPredicate logReaches) {
     collectResult();
-    followDamage();
+    if (ticker.resetIfDue()) {
+      onTick(logReaches);
+    }
     Job running = job;
     if (running != null) {
       if (running.plan().kind().isFull()) {
@@ -303,20 +381,11 @@ final class SnapshotCreator {
       completeRequests(new NotTaken(Reason.NOTHING_APPLIED, "no entry has been applied yet"));
     } else if (isRequested() || policy.isDue()) {
       List<Request> served = acceptRequests();
-      if (!served.isEmpty() || policy.isDue()) {
-        take(sessions, served);
+      if (served.isEmpty() && policy.isDue() && damage.wantsSnapshot()) {
+        postponeForReplacement();
       }
-    }
-  }
-
-  private void followDamage() {
-    if (damage.wantsSnapshot() != awaitsPeerSnapshot) {
-      awaitsPeerSnapshot = !awaitsPeerSnapshot;
-      if (awaitsPeerSnapshot) {
-        policy.awaitPeerSnapshot(
-            config.maxPinnedLogBytes(), progress.databaseBytes().orElse(0), files.freeBytes());
-      } else {
-        policy.stopAwaitingPeerSnapshot();
+      if (!served.isEmpty() || policy.isDue()) {
+        take(sessions, served, logReaches);
       }
     }
   }
@@ -335,7 +404,7 @@ final class SnapshotCreator {
     }
   }
 
-  private void take(SessionTable sessions, List<Request> served) {
+  private void take(SessionTable sessions, List<Request> served, LongPredicate logReaches) {
     if (awaitsNeighbours) {
       startMetadataIfDirectoryAllows();
     }
@@ -348,6 +417,10 @@ final class SnapshotCreator {
     served.forEach(request -> purposes.add(request.purpose()));
     long now = environment.nanoTime();
     Plan plan = policy.plan(last.index(), purposes, files.kept(), now);
+    if (plan.kind() == SnapshotPolicy.Kind.COPY
+        && files.keptFull().stream().anyMatch(old -> files.bytesOf(old) > files.freeBytes())) {
+      releaseFullSnapshots(logReaches);
+    }
     boolean isPeerCopy =
         plan.kind() == SnapshotPolicy.Kind.COPY && purposes.contains(SnapshotPurpose.PEER);
     Work work = isPeerCopy ? Work.PEER_SNAPSHOT : Work.SNAPSHOT;
@@ -369,6 +442,7 @@ final class SnapshotCreator {
         damage.onReadFailed(e);
       }
       policy.onFailed(plan, files.newestBytes(), now, environment.nanoTime());
+      ticker.arm();
       notifyReceivers(
           served, isSyncStarted ? publisher.onFailure(work, e, false) : publisher.onSyncFailure(e));
       return;
@@ -396,8 +470,8 @@ final class SnapshotCreator {
 
   /** Runs on the job's thread. A receiver may immediately request another snapshot. */
   private void onDone(Plan plan, List<Request> served, SnapshotOutcome outcome) {
-    if (plan.kind() == SnapshotPolicy.Kind.COPY && outcome instanceof SnapshotOutcome.Taken) {
-      restartExpiry();
+    if (outcome instanceof NotTaken) {
+      ticker.arm();
     }
     notifyReceivers(served, outcome);
     if ((!plan.kind().isFull() && isRequested()) || damage.mustStopApplying()) {
@@ -450,12 +524,13 @@ final class SnapshotCreator {
   }
 
   /**
-   * Whether a request can be handled now. Requests wait for a metadata snapshot instead of being
-   * refused, because those are frequent and short. Thread-safe.
+   * Whether a request or a tick can be handled now. Requests wait for a metadata snapshot instead
+   * of being refused, because those are frequent and short. Thread-safe.
    */
   boolean isRequested() {
     Job running = runningJob();
-    return !requests.isEmpty() && (running == null || running.plan().kind().isFull());
+    return (!requests.isEmpty() || ticker.isDue())
+        && (running == null || running.plan().kind().isFull());
   }
 
   private List<Request> acceptRequests() {
@@ -493,10 +568,7 @@ final class SnapshotCreator {
 
   /** Fails the pending requests because the node is stopping. Thread-safe. */
   void stop() {
-    synchronized (this) {
-      stopped = true;
-      restartExpiry();
-    }
+    ticker.cancel();
     raiseTimer.stop();
     completeRequests(new NotTaken(Reason.CLOSED, "the node is closed or has halted"));
   }

@@ -6,6 +6,7 @@ import io.bowline.raft.model.Membership;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -24,6 +25,9 @@ public final class SnapshotPolicy {
   /** The feature level that allows metadata snapshots. */
   static final int METADATA_FEATURE_LEVEL = 3;
 
+  /** The period of {@link #onTick}, which drives the work that must not wait for more entries. */
+  static final long TICK_NANOS = 5_000_000_000L;
+
   /** How long a group that uses metadata snapshots keeps a full one that nobody reads. */
   static final long FULL_SNAPSHOT_LIFETIME_NANOS = 600_000_000_000L;
 
@@ -36,8 +40,11 @@ public final class SnapshotPolicy {
   /** A failed snapshot is retried after the snapshot interval divided by this number. */
   private static final int RETRY_INTERVAL_DIVISOR = 8;
 
-  /** After a failed copy, peers wait this many times as long as the attempt took. */
-  private static final int PEER_RETRY_FACTOR = 4;
+  /** After a failure, peers and quiet groups wait this many times as long as the attempt took. */
+  private static final int RETRY_FACTOR = 4;
+
+  /** A quiet group waits this much longer. */
+  private static final long RETRY_NANOS = 20_000_000_000L;
 
   enum Kind {
     /** The whole state, in a group that compacts its log with full snapshots. */
@@ -104,8 +111,17 @@ public final class SnapshotPolicy {
   /** The position at which the next snapshot is due. */
   private long dueAt;
 
-  /** The bytes of entries by which a due snapshot is postponed. */
-  private long postponedBytes;
+  /** The position until which a due snapshot is postponed. */
+  private long postponedUntil;
+
+  /** When a failed snapshot is due again, even if no entry is applied. */
+  private OptionalLong retryNanos = OptionalLong.empty();
+
+  /** The index of this process's last snapshot of the current database, or 0. */
+  private long syncedIndex;
+
+  /** How long the full snapshots have been kept since the last copy or expiry. */
+  private long fullSnapshotAgeNanos;
 
   // The latest copy, and the time until which the log is kept for it.
   private long copyIndex;
@@ -172,40 +188,65 @@ public final class SnapshotPolicy {
   void onRestored(long snapshotBytes, long logBytes) {
     long next = interval(snapshotBytes);
     dueAt = position + (logBytes < 0 ? 0 : next - logBytes);
+    retryNanos = OptionalLong.empty();
+    syncedIndex = 0;
   }
 
-  /**
-   * Postpones due snapshots while a damaged database waits for a peer's snapshot, which is useless
-   * once the log is compacted beyond it. The wait may never end, so it is bounded like the log that
-   * a leader pins for a transfer, and by the free space. The log spans two intervals, and the
-   * peer's snapshot needs room too.
-   */
-  void awaitPeerSnapshot(long maxPinnedBytes, long databaseBytes, long freeBytes) {
-    long room = roomForLog(databaseBytes, freeBytes);
-    postponedBytes = Math.min(Math.max(maxPinnedBytes, 2 * databaseBytes), room);
+  /** Postpones a due snapshot briefly, unless it is already {@code maxBytes} of entries late. */
+  boolean postpone(long maxBytes) {
+    boolean postpones = position - dueAt < maxBytes;
+    if (postpones) {
+      postponedUntil = position + 1 + minIntervalBytes / RETRY_INTERVAL_DIVISOR;
+    }
+    return postpones;
+  }
+
+  /** The room that the log needs to end a postponement, because only a second snapshot frees it. */
+  long marginBytes() {
+    return minIntervalBytes + minIntervalBytes / 2;
   }
 
   /**
    * Returns how much more log a leader may retain for an absent member. The {@code othersBytes}
-   * that the host's other groups retain count against this volume, because they may be on it.
+   * that the host's other groups retain count against this volume, because they may be on it. The
+   * rest of the space is for a shared log's garbage and its cleaning. None is set aside for a copy,
+   * because the log matters most where no copy fits.
    */
   public static long absentLogLimit(
       int percent, long databaseBytes, long freeBytes, long othersBytes) {
     long wanted = (long) (databaseBytes / 100.0 * percent);
-    return Math.min(wanted, roomForLog(databaseBytes, freeBytes) - othersBytes);
-  }
-
-  /** Leaves room for a full snapshot, and for a shared log's garbage and its cleaning. */
-  private static long roomForLog(long databaseBytes, long freeBytes) {
-    return Math.max(0, freeBytes - databaseBytes) / 4;
-  }
-
-  void stopAwaitingPeerSnapshot() {
-    postponedBytes = 0;
+    return Math.min(wanted, freeBytes / 4 - othersBytes);
   }
 
   boolean isDue() {
-    return position - postponedBytes >= dueAt;
+    return position >= Math.max(dueAt, postponedUntil);
+  }
+
+  /**
+   * Makes a postponed snapshot due again, and a failed one once its delay has passed. Returns
+   * whether the full snapshots have expired.
+   */
+  boolean onTick(boolean hasFullSnapshots, long nowNanos) {
+    postponedUntil = 0;
+    if (awaitsRetry() && nowNanos - retryNanos.getAsLong() >= 0) {
+      dueAt = Math.min(dueAt, position);
+    }
+    boolean expires = hasFullSnapshots && fullSnapshotAgeNanos >= FULL_SNAPSHOT_LIFETIME_NANOS;
+    fullSnapshotAgeNanos = hasFullSnapshots && !expires ? fullSnapshotAgeNanos + TICK_NANOS : 0;
+    return expires;
+  }
+
+  boolean awaitsRetry() {
+    return retryNanos.isPresent();
+  }
+
+  /** Whether the requester of the latest copy may not have opened it yet. */
+  boolean awaitsReader(long nowNanos) {
+    return nowNanos - copyOpenByNanos < 0;
+  }
+
+  long syncedIndex() {
+    return syncedIndex;
   }
 
   /** Whether to serve a request. A peer repeats its request, so it must wait after a failure. */
@@ -220,7 +261,7 @@ public final class SnapshotPolicy {
    * @param retained the snapshots on disk
    */
   Plan plan(long index, Set<SnapshotPurpose> purposes, List<EntryId> retained, long nowNanos) {
-    boolean awaitsReader = nowNanos - copyOpenByNanos < 0;
+    boolean awaitsReader = awaitsReader(nowNanos);
     Kind kind;
     if (!usesMetadata) {
       kind = Kind.FULL;
@@ -247,24 +288,29 @@ public final class SnapshotPolicy {
   /** Records a snapshot of {@code bytes} that was published at {@code endNanos}. */
   void onTaken(Plan plan, long bytes, long endNanos) {
     dueAt = plan.position() + interval(bytes);
+    retryNanos = OptionalLong.empty();
+    syncedIndex = plan.index();
     positions.clear();
     positions.putAll(plan.positions());
     if (plan.kind() == Kind.COPY) {
       copyIndex = plan.index();
       copyOpenByNanos = endNanos + OPEN_GRACE_NANOS;
+      fullSnapshotAgeNanos = 0;
     }
   }
 
   /** Records a failed attempt. {@code bytes} is the best known size of the snapshot. */
   void onFailed(Plan plan, long bytes, long startNanos, long endNanos) {
+    long earliestNanos = endNanos + RETRY_FACTOR * (endNanos - startNanos);
     if (plan.kind() == Kind.COPY) {
       // A copy must not postpone the metadata snapshots. A peer repeats its request, so a leader
       // without room for the copy would never compact its log.
-      peerRetryNanos = endNanos + PEER_RETRY_FACTOR * (endNanos - startNanos);
+      peerRetryNanos = earliestNanos;
     } else {
       // The delay grows with the state, like the interval, because an attempt may write all of it.
       long size = usesMetadata ? 0 : bytes;
       dueAt = position + Math.max(minIntervalBytes, size) / RETRY_INTERVAL_DIVISOR;
+      retryNanos = OptionalLong.of(earliestNanos + RETRY_NANOS);
     }
   }
 }

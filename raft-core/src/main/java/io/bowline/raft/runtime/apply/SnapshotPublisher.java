@@ -122,6 +122,13 @@ final class SnapshotPublisher {
     }
   }
 
+  /** Deletes the unread full snapshots up to this synced index, and the log that they pinned. */
+  void release(long index) {
+    compact.accept(index, true);
+    files.discardFull(index + 1);
+    reportNewest();
+  }
+
   NotTaken onSyncFailure(Throwable e) {
     return new NotTaken(Reason.FAILED, damage.onSyncFailed(e, halt));
   }
@@ -279,12 +286,6 @@ final class SnapshotPublisher {
     private long writeFile(SnapshotMeta meta, Contents contents, SnapshotProgress.Operation work)
         throws Exception {
       requireWanted();
-      // A damaged replica needs its log until it has healed (durability.md rule P8).
-      if (plan.kind() == Kind.COPY && !damage.isDamaged() && !mayPeerFallBackOnLog()) {
-        // The synced database already allows the compaction, and the copy may take an hour.
-        files.publishMetadata(meta, false);
-        compact.accept(plan.compactTo(), plan.mayRetainLog());
-      }
       SnapshotPace pace =
           bytes -> {
             requireWanted();
@@ -299,15 +300,6 @@ final class SnapshotPublisher {
         writer.publish(plan.needsReadBack());
         return writer.bytes();
       }
-    }
-
-    /**
-     * Whether a new learner could still catch up from the log or an older snapshot if this copy
-     * fails. A compaction would rule that out (protocol.md rule 43).
-     */
-    private boolean mayPeerFallBackOnLog() {
-      return plan.purposes().contains(SnapshotPurpose.PEER)
-          && (files.retainedFrom() == 0 || !files.keptFull().isEmpty());
     }
 
     private void writeState(Applier.Captured state, AbandonableStream out) throws Exception {

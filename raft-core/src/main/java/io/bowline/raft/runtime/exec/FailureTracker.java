@@ -36,6 +36,8 @@ public final class FailureTracker {
     SNAPSHOT_RECEIVE,
     /** Writing or restoring a snapshot, which has stopped making progress. */
     SNAPSHOT_PROGRESS,
+    /** Keeping the snapshot that will replace a damaged database, and the log after it. */
+    HEALING,
     /** Writing a backup. */
     BACKUP,
     /** Hashing the state to compare it with other replicas. */

@@ -50,9 +50,11 @@ public final class WakeupTimer {
     return true;
   }
 
+  /** Stops the timer, and makes {@link #arm} do nothing. */
   public synchronized void cancel() {
     if (cancel != null) {
       cancel.run();
     }
+    cancel = () -> {};
   }
 }

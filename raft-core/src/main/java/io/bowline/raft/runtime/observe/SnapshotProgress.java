@@ -154,6 +154,14 @@ public final class SnapshotProgress {
     return operations.stream().anyMatch(operation -> operation.kind == Kind.TAKING);
   }
 
+  /** The size so far of the snapshot that is being written, or 0. */
+  public long takingBytes() {
+    return operations.stream()
+        .filter(operation -> operation.kind == Kind.TAKING)
+        .mapToLong(Operation::size)
+        .sum();
+  }
+
   private synchronized void scheduleLog() {
     if (!logScheduled && !stopped && !operations.isEmpty()) {
       logScheduled = true;

@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Methods block on disk I/O, so the Raft stage must not call them.
  */
 final class SnapshotSender {
-  /** A transfer is closed after this long without a chunk request. */
+  /** A transfer is closed after this long without progress. */
   static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
 
-  /** The idle timeout of a transfer that its peer still needs, and that is costly to repeat. */
+  /** The idle timeout of a needed transfer that is costly to repeat, while the disk has space. */
   static final long RESUME_TIMEOUT_NANOS = 600_000_000_000L;
 
   private static final long INITIAL_BACKOFF_NANOS = 10_000_000_000L;
@@ -45,7 +45,8 @@ final class SnapshotSender {
   /**
    * An open transfer.
    *
-   * @param usedAt when a chunk was last read, or the peer last advanced in the pinned log
+   * @param usedAt when the peer last advanced in the snapshot or in the pinned log
+   * @param offset where the chunk starts that was read last
    * @param isSent whether the last chunk has been read
    * @param matchIndex the peer's last known match index
    * @param isNeeded whether the peer is known to lack the snapshot or the log that it pins
@@ -54,6 +55,7 @@ final class SnapshotSender {
       SnapshotReader reader,
       SnapshotProgress.Operation work,
       long usedAt,
+      long offset,
       boolean isSent,
       long matchIndex,
       boolean isNeeded) {}
@@ -127,10 +129,14 @@ final class SnapshotSender {
     Payload chunk = request.isProbe() ? Payload.EMPTY : chunk(reader, offset);
     unservedAt.remove(request.to());
     boolean isSent = offset + chunk.length() == reader.bytes();
+    // A peer without room for the snapshot is sent the same chunk for ever.
+    long usedAt =
+        before != null && before.offset() == offset && before.reader().meta().equals(reader.meta())
+            ? before.usedAt()
+            : environment.nanoTime();
     transfers.put(
         request.to(),
-        new OpenTransfer(
-            reader, work(before, reader, request), environment.nanoTime(), isSent, 0, true));
+        new OpenTransfer(reader, work(before, reader, request), usedAt, offset, isSent, 0, true));
     return new Message.SnapshotChunk(
         self,
         request.term(),
@@ -285,7 +291,7 @@ final class SnapshotSender {
           boolean isCatchingUp = isNeeded && open.isSent() && match > open.matchIndex();
           long usedAt = isCatchingUp ? environment.nanoTime() : open.usedAt();
           return new OpenTransfer(
-              open.reader(), open.work(), usedAt, open.isSent(), match, isNeeded);
+              open.reader(), open.work(), usedAt, open.offset(), open.isSent(), match, isNeeded);
         });
   }
 
@@ -302,11 +308,14 @@ final class SnapshotSender {
         all.hasNext(); ) {
       Map.Entry<Peer, OpenTransfer> next = all.next();
       long idle = now - next.getValue().usedAt();
-      if (idle >= RESUME_TIMEOUT_NANOS
-          || (idle >= IDLE_TIMEOUT_NANOS
-              && !(next.getValue().isNeeded() && hasMetadataSnapshot()))) {
+      boolean isKept = next.getValue().isNeeded() && hasMetadataSnapshot();
+      boolean needsSpace = isKept && idle >= IDLE_TIMEOUT_NANOS && files.freeBytes() == 0;
+      if (needsSpace || idle >= (isKept ? RESUME_TIMEOUT_NANOS : IDLE_TIMEOUT_NANOS)) {
         all.remove();
         backoffs.remove(next.getKey());
+        if (needsSpace) { // leaves time to delete the snapshot before the peer opens it again
+          backoffs.put(next.getKey(), new Backoff(0, now + INITIAL_BACKOFF_NANOS));
+        }
         close(next.getValue());
       }
     }

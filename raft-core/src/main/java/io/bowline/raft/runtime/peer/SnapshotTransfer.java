@@ -222,7 +222,10 @@ public final class SnapshotTransfer {
     } catch (IOException | RuntimeException | Error e) { // the queue must not stay blocked
       clearQueue();
       onFailure(
-          Work.SNAPSHOT_RECEIVE, "failed to store a snapshot chunk; the leader will resend it", e);
+          Work.SNAPSHOT_RECEIVE,
+          "failed to store a snapshot chunk; the leader will resend it, and the old state stays"
+              + " until the whole snapshot is verified",
+          e);
       return;
     }
     boolean isComplete = offset == chunk.size();

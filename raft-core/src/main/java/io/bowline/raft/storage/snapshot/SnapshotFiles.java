@@ -213,6 +213,11 @@ public final class SnapshotFiles {
     return receiver.store(chunk, pace);
   }
 
+  /** Returns how much of the snapshot on offer is not stored yet, or 0 if none is on offer. */
+  public long bytesToReceive() {
+    return receiver.bytesToReceive();
+  }
+
   /**
    * Verifies and publishes a fully received snapshot (durability.md rule F7).
    *
@@ -342,7 +347,8 @@ public final class SnapshotFiles {
               + " are free and "
               + reserveBytes
               + " of them are kept for the log"
-              + (forDatabase == 0 ? "" : ", and " + forDatabase + " for the database"));
+              + (forDatabase == 0 ? "" : ", and " + forDatabase + " for the database")
+              + ("; " + (bytes + reserveBytes + forDatabase - usable) + " bytes are missing"));
     }
   }
 
@@ -668,14 +674,22 @@ public final class SnapshotFiles {
   }
 
   /**
-   * Deletes the full snapshots before {@code index} that nobody reads. The caller must have
-   * published a snapshot at or after that index.
+   * Deletes the full snapshots before {@code index} that nobody reads. The log must reach one of
+   * the remaining snapshots.
    */
   public synchronized void discardFull(long index) {
-    keptFull().stream()
-        .filter(last -> last.index() < index && !readers.containsKey(name(last)))
-        .forEach(this::markUnusable);
+    for (EntryId last : closed ? List.<EntryId>of() : unreadFullBefore(index)) {
+      markUnusable(last);
+      delete(name(last));
+    }
     prune();
+  }
+
+  /** Returns the full snapshots before {@code index} that nobody reads. */
+  public synchronized List<EntryId> unreadFullBefore(long index) {
+    return keptFull().stream()
+        .filter(last -> last.index() < index && !readers.containsKey(name(last)))
+        .toList();
   }
 
   /**
@@ -696,19 +710,23 @@ public final class SnapshotFiles {
                   && !readers.containsKey(name)
                   && !isNewestFull(name);
       if (obsolete) {
-        try {
-          WholeFile.deleteIfThere(disk, directory.resolve(name));
-          names.remove(i);
-          verified.remove(name);
-          ids.remove(name);
-          metadataOnly.remove(name);
-          if (damaged.remove(name)) {
-            disk.syncDirectory(directory); // after a crash, the file would count as intact again
-          }
-        } catch (IOException e) {
-          warn("cannot delete an old snapshot; will retry at the next snapshot", e);
-        }
+        delete(name);
       }
+    }
+  }
+
+  private void delete(String name) {
+    try {
+      WholeFile.deleteIfThere(disk, directory.resolve(name));
+      names.remove(name);
+      verified.remove(name);
+      ids.remove(name);
+      metadataOnly.remove(name);
+      if (damaged.remove(name)) {
+        disk.syncDirectory(directory); // after a crash, the file would count as intact again
+      }
+    } catch (IOException e) {
+      warn("cannot delete an old snapshot; will retry at the next snapshot", e);
     }
   }
 

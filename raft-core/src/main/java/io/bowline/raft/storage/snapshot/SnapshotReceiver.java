@@ -61,11 +61,18 @@ final class SnapshotReceiver {
   /** The last snapshot that was fully received but could not be published. */
   private @Nullable SnapshotId refused;
 
+  /** Positive from the first chunk, even a refused one, until the transfer ends or is idle. */
+  private volatile long bytesToReceive;
+
   SnapshotReceiver(SnapshotFiles files, Disk disk, Path directory) {
     this.files = files;
     this.disk = disk;
     this.directory = directory;
     this.path = directory.resolve(TEMP);
+  }
+
+  long bytesToReceive() {
+    return bytesToReceive;
   }
 
   /** Implements {@link SnapshotFiles#store}. */
@@ -88,6 +95,7 @@ final class SnapshotReceiver {
           into.offset += length;
         }
       }
+      bytesToReceive = Math.max(1, sent.size() - into.offset);
       return into.offset;
     } catch (IOException e) {
       close();
@@ -107,7 +115,8 @@ final class SnapshotReceiver {
     files.requireOpen();
     disk.createDirectories(directory);
     Transfer begun = disk.exists(path) ? resumePartialFile(sent, pace) : null;
-    files.requireFreeSpace(sent.size() - (begun == null ? 0 : begun.offset));
+    bytesToReceive = sent.size() - (begun == null ? 0 : begun.offset);
+    files.requireFreeSpace(bytesToReceive);
     if (begun == null) {
       begun = new Transfer(sent, disk.create(path));
       transfer = begun;
@@ -159,6 +168,7 @@ final class SnapshotReceiver {
         publishing = false;
         refused = published == null ? id : null;
         complete = published;
+        bytesToReceive = 0;
       }
     }
     return published;
@@ -198,6 +208,7 @@ final class SnapshotReceiver {
    */
   synchronized void suspend() {
     if (!publishing) {
+      bytesToReceive = 0;
       try {
         close();
       } catch (StorageException e) {

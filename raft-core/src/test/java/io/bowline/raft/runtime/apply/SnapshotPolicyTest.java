@@ -38,9 +38,9 @@ class SnapshotPolicyTest {
     // percent, free bytes, retained by other groups, limit for a database of 1,000 bytes
     "25, 9000, 0,    250",
     "0,  9000, 0,    0",
-    "25, 1400, 0,    100",
-    "25, 1000, 0,    0",
-    "25, 9000, 1950, 50",
+    "25, 400,  0,    100",
+    "25, 0,    0,    0",
+    "25, 9000, 2200, 50",
   })
   void limitsTheLogForAbsentMembers(int percent, long free, long others, long limit) {
     assertThat(SnapshotPolicy.absentLogLimit(percent, 1_000, free, others)).isEqualTo(limit);
@@ -131,19 +131,25 @@ class SnapshotPolicyTest {
     assertThat(policy.accepts(purpose, seconds * SECOND)).isEqualTo(accepted);
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    // pinned limit, database bytes, free bytes, log bytes until the next snapshot
-    "1000, 100,  99999, 1800",
-    "1000, 3000, 99999, 6800",
-    "1000, 100,  500,   900",
-    "1000, 100,  50,    800",
-  })
-  void damagedDatabaseKeepsABoundedLogForThePeersSnapshot(
-      long pinned, long database, long free, long expected) {
-    policy.awaitPeerSnapshot(pinned, database, free);
+  @Test
+  void postponesInStepsUpToTheLimit() {
+    long bytes = bytesUntilDue();
+    while (policy.postpone(1_000)) {
+      bytes += bytesUntilDue();
+    }
 
-    assertThat(bytesUntilDue()).isEqualTo(expected);
+    assertThat(bytes).isBetween(INTERVAL + 1_000, INTERVAL + 1_000 + INTERVAL / 8);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"COMPACTION, 29, false", "COMPACTION, 30, true", "OPERATOR, 999, false"})
+  void quietGroupRetriesAFailureExceptOfACopy(SnapshotPurpose purpose, long seconds, boolean due) {
+    policy.setUsesMetadata(true);
+    policy.onFailed(plan(5, 0, purpose), 0, 0, 2 * SECOND);
+
+    policy.onTick(false, seconds * SECOND);
+
+    assertThat(policy.isDue()).isEqualTo(due);
   }
 
   @Test

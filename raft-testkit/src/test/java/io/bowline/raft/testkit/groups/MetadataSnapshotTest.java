@@ -343,7 +343,7 @@ class MetadataSnapshotTest {
     missATenth(follower());
     long retained = leader.disk.bytes();
 
-    freeBytes = LARGE_BYTES + retained;
+    freeBytes = retained;
     cluster.simulation.run(Duration.ofSeconds(2));
 
     assertThat(leader.disk.bytes()).isLessThan(retained - LARGE_BYTES / 15);
@@ -381,16 +381,16 @@ class MetadataSnapshotTest {
   }
 
   @Test
-  void logIsCompactedBeforeACopyIsWritten() {
+  void failedCopyPublishesAndCompactsNothing() {
     start(Layout.GROUP_DIRECTORY, 3);
     Machine leader = cluster.leader(GROUP);
-    long newest = files(leader).kept().get(0).index();
+    List<EntryId> kept = files(leader).kept();
     cluster.write(GROUP, "after the newest snapshot");
     failsFullSnapshots = true;
 
     cluster.get(leader.node(GROUP)::snapshot);
 
-    assertThat(files(leader).retainedFrom()).isEqualTo(newest);
+    assertThat(files(leader).kept()).isEqualTo(kept);
   }
 
   /** The simulator skips pauses, so the last one is as long as all throttled passes together. */
