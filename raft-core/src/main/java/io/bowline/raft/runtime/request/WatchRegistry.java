@@ -5,6 +5,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.threads.DeferredWakeups;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.ArrayList;
@@ -353,7 +354,8 @@ public final class WatchRegistry {
       rechecks = unstarted;
       unstarted = new ArrayList<>(0);
     }
-    rechecks.forEach(recheck -> recheck.start.accept(environment.nanoTime()));
+    long now = environment.nanoTime();
+    DeferredWakeups.run(() -> rechecks.forEach(recheck -> recheck.start.accept(now)));
     notices.forEach((subscriber, topics) -> subscriber.notifier.send(topics));
     // Repeat if another thread changed the size, whose value this one may have overwritten.
     int published;

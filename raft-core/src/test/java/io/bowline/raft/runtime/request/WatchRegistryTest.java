@@ -10,6 +10,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.threads.DeferredWakeups;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.transport.TransportHandler;
 import io.bowline.raft.watch.WatchProtocol;
@@ -201,6 +202,24 @@ class WatchRegistryTest {
     signalAndFlush("a");
     assertThat(client.rechecksStarted).isEqualTo(2);
     assertThat(client.notices).isEmpty();
+  }
+
+  @Test
+  void rechecksOfOneFlushShareOneWakeup() {
+    AtomicInteger wakeups = new AtomicInteger();
+    Runnable wake = wakeups::incrementAndGet;
+    for (String topic : List.of("a", "b", "c")) {
+      WatchRegistry.Recheck recheck =
+          new WatchRegistry.Recheck(
+              Payload.EMPTY, now -> assertThat(DeferredWakeups.tryDefer(wake)).isTrue());
+      assertThat(registry.register(GROUP, new ReplyBuffer(client), topic, WAIT_NANOS, recheck))
+          .isNull();
+      registry.signal(topic);
+    }
+
+    registry.flush();
+
+    assertThat(wakeups).hasValue(1);
   }
 
   @Test
