@@ -389,6 +389,12 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public <Q, A> CompletableFuture<Outcome<A>> await(
       QueryType<Q, A> type, Q request, Duration maxWait) {
+    return await(type, request, maxWait, null);
+  }
+
+  /** The first read is linearizable if {@code firstMode} is null. */
+  private <Q, A> CompletableFuture<Outcome<A>> await(
+      QueryType<Q, A> type, Q request, Duration maxWait, @Nullable ReadMode firstMode) {
     WatchProtocol.checkArguments(type, maxWait);
     StackSpaceProbe.require();
     QueryType.Waiting<Q, A> waiting = type.waiting().orElseThrow();
@@ -398,7 +404,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
             clientLimits,
             toResult -> adapter.typedQueries().prepare(type, request, toResult),
             reply -> waiting.ready().test(request, reply))
-        .start(() -> WatchProtocol.topicOf(type, request), maxWait.toNanos());
+        .start(() -> WatchProtocol.topicOf(type, request), maxWait.toNanos(), firstMode);
   }
 
   /**
@@ -432,7 +438,26 @@ public final class RaftNode<C, R> implements AutoCloseable {
   public <Q, A> Flow.Publisher<A> follow(
       QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next, Duration refresh) {
     return new WatchPublisher<>(
-        type, first, next, refresh, request -> await(type, request, refresh));
+        type, first, next, refresh, (request, unused) -> await(type, request, refresh));
+  }
+
+  /**
+   * Repeats {@link #await} on this member without a quorum round for each reply, as {@link
+   * RaftClient#followMonotonic} describes. The replies never go back, but may be stale.
+   *
+   * @param type a query from {@link QueryType#waitingOn}
+   * @param first the first request of each subscriber; must not change afterwards
+   * @param next returns the request that follows a reply, or null to complete the subscription
+   * @param refresh how long a quiet watch waits before a linearizable read; from 10 ms to five
+   *     minutes
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return a publisher of the replies that are ready
+   */
+  public <Q, A> Flow.Publisher<A> followMonotonic(
+      QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next, Duration refresh) {
+    return new WatchPublisher<>(
+        type, first, next, refresh, (request, mode) -> await(type, request, refresh, mode));
   }
 
   private <A> CompletableFuture<Outcome<A>> startRead(

@@ -340,6 +340,12 @@ public final class RaftClient<C, R> implements AutoCloseable {
    */
   public <Q, A> CompletableFuture<Outcome<A>> await(
       QueryType<Q, A> type, Q request, Duration maxWait) {
+    return await(type, request, maxWait, null);
+  }
+
+  /** The first read is linearizable if {@code firstMode} is null. */
+  private <Q, A> CompletableFuture<Outcome<A>> await(
+      QueryType<Q, A> type, Q request, Duration maxWait, @Nullable ReadMode firstMode) {
     WatchProtocol.checkArguments(type, maxWait);
     byte[] bytes;
     String topic;
@@ -365,7 +371,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
     UserCall<A> call =
         new UserCall<>(
             PendingCall.Kind.QUERY, mode, Payload.of(bytes), deadline, false, type.replies(), loop);
-    WatchTracker.Watch watch = new WatchTracker.Watch(call, topic, waitUntil);
+    WatchTracker.Watch watch =
+        new WatchTracker.Watch(call, firstMode == null ? mode : firstMode, topic, waitUntil);
     loop.post(watch);
     var unused =
         call.future.whenComplete(
@@ -426,7 +433,28 @@ public final class RaftClient<C, R> implements AutoCloseable {
   public <Q, A> Flow.Publisher<A> follow(
       QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next, Duration refresh) {
     return new WatchPublisher<>(
-        type, first, next, refresh, request -> await(type, request, refresh));
+        type, first, next, refresh, (request, unused) -> await(type, request, refresh));
+  }
+
+  /**
+   * Like {@link #follow(QueryType, Object, BiFunction, Duration)}, but saves the quorum round for
+   * each reply. A subscriber's first reply is linearizable. Each later reply comes from a state
+   * that is at least as recent as the previous one, even after a failover, but <em>may lack writes
+   * that were already acknowledged</em>. Those writes appear in a later reply.
+   *
+   * @param type a query from {@link QueryType#waitingOn}
+   * @param first the first request of each subscriber; must not change afterwards
+   * @param next returns the request that follows a reply, or null to complete the subscription
+   * @param refresh how long a quiet watch waits before a linearizable read; from 10 ms to five
+   *     minutes
+   * @param <Q> the request type
+   * @param <A> the reply type
+   * @return a publisher of the replies that are ready
+   */
+  public <Q, A> Flow.Publisher<A> followMonotonic(
+      QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next, Duration refresh) {
+    return new WatchPublisher<>(
+        type, first, next, refresh, (request, mode) -> await(type, request, refresh, mode));
   }
 
   private <Q, A> CompletableFuture<Outcome<A>> startRead(

@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * closes or stops answering probes. A notice can overtake the reply that announces the
  * registration, so it also marks the watches that are reading.
  *
- * <p>Any state since the watch's last linearizable read is recent enough. A notice that answers the
- * watch's query therefore completes it, and a read after the notice of a topic needs no quorum. A
- * cancelled watch reads once more, to end its registration.
+ * <p>Any state since the watch's previous read is recent enough. A notice that answers the watch's
+ * query therefore completes it, and a read after the notice of a topic needs no quorum. A cancelled
+ * watch reads once more, to end its registration.
  *
  * <p>Watches and their reads do not count against the client's in-flight limits, so idle watches
  * never delay a command. Owned by the client loop.
@@ -61,9 +61,9 @@ final class WatchTracker {
     private @Nullable NodeConnection registeredOn;
     private String lastFailure = "the client's other watches used all concurrent reads";
 
-    Watch(PendingCall call, String topic, long waitUntilNanos) {
+    Watch(PendingCall call, ReadMode firstMode, String topic, long waitUntilNanos) {
       this.call = call;
-      this.nextMode = call.mode;
+      this.nextMode = firstMode;
       this.topic = topic;
       this.waitUntilNanos = waitUntilNanos;
       this.dueNanos = waitUntilNanos;

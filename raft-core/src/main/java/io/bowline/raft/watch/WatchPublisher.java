@@ -5,25 +5,28 @@ import static java.util.Objects.requireNonNull;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.ReadMode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code follow} for clients and nodes. A subscription has one {@code await} call
  * pending while its subscriber has demand, and none otherwise, so it buffers nothing.
+ *
+ * @param await receives the request, and a mode that sees at least the state of the previous reply.
+ *     The mode is null at the start and after a refusal
  */
 public record WatchPublisher<Q, A>(
     QueryType<Q, A> type,
     Q first,
     BiFunction<Q, A, @Nullable Q> next,
     Duration refresh,
-    Function<Q, CompletableFuture<Outcome<A>>> await)
+    BiFunction<Q, @Nullable ReadMode, CompletableFuture<Outcome<A>>> await)
     implements Flow.Publisher<A> {
   public static final Duration DEFAULT_REFRESH = Duration.ofSeconds(5);
 
@@ -56,6 +59,7 @@ public record WatchPublisher<Q, A>(
     private volatile boolean ended;
     private volatile @Nullable RuntimeException invalidDemand;
     private Q request = first;
+    private @Nullable ReadMode sincePrevious;
     private @Nullable CompletableFuture<Outcome<A>> pending;
 
     WatchSubscription(Flow.Subscriber<? super A> subscriber) {
@@ -108,6 +112,8 @@ public record WatchPublisher<Q, A>(
       if (!ended && pending != null && pending.isDone()) {
         Outcome<A> outcome = pending.join();
         pending = null;
+        sincePrevious =
+            outcome instanceof Outcome.Committed<A> done ? ReadMode.atLeast(done) : null;
         // A temporary refusal arrives only at the end of the wait, so retrying needs no delay.
         if (!(outcome instanceof Outcome.NotCommitted<A> refused
             && WatchProtocol.isTemporary(refused.refusal()))) {
@@ -115,7 +121,7 @@ public record WatchPublisher<Q, A>(
         }
       }
       if (!ended && pending == null && demand.get() > 0) {
-        pending = await.apply(request);
+        pending = await.apply(request, sincePrevious);
         var unused = pending.thenRun(this::onEvent);
       }
     }

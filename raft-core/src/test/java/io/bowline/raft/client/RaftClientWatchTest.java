@@ -17,6 +17,7 @@ import io.bowline.raft.watch.WatchProtocol;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
 import org.junit.jupiter.api.Test;
 
 /** Tests when a watch repeats its read, and how it ends. */
@@ -202,6 +203,68 @@ class RaftClientWatchTest extends RaftClientTestBase {
     time.advance(WAIT);
     assertThat(reads(leader)).isEqualTo(4);
     assertThat(lastMode()).isEqualTo(ReadMode.linearizable());
+  }
+
+  @Test
+  void followStartsEveryWatchWithALinearizableRead() {
+    subscribe(client.follow(GET, "a", (key, value) -> key, WAIT));
+
+    answer(leader, "1");
+
+    assertThat(reads(leader)).isEqualTo(2);
+    assertThat(lastMode()).isEqualTo(ReadMode.linearizable());
+  }
+
+  @Test
+  void monotonicFollowReadsAtLeastItsPreviousReply() {
+    subscribe(client.followMonotonic(GET, "a", (key, value) -> key, WAIT));
+    assertThat(lastMode()).isEqualTo(ReadMode.linearizable());
+
+    answer(leader, "1");
+    assertReadsAtLeast(leader, 9);
+
+    leader.reply(registered(leader.lastRequest()));
+    notifyWithAnswer("a", 12);
+    assertReadsAtLeast(leader, 12);
+
+    leader.disconnect("reset");
+    time.advance(Duration.ofMillis(100));
+    assertReadsAtLeast(nodes.last().open(), 12);
+  }
+
+  @Test
+  void monotonicFollowLooksForTheLeaderAfterItsNodeStopsServing() {
+    subscribe(client.followMonotonic(GET, "a", (key, value) -> key, WAIT));
+    answer(leader, "1");
+
+    leader.reply(registered(leader.lastRequest()), WatchProtocol.NOTICE_FOR_ALL);
+
+    assertThat(lastMode()).isEqualTo(ReadMode.linearizable());
+  }
+
+  private static void assertReadsAtLeast(ScriptedConnection node, long index) {
+    assertThat(((ClientRequest.Query) node.lastRequest()).mode())
+        .isInstanceOfSatisfying(
+            ReadMode.AtLeast.class, mode -> assertThat(mode.index()).isEqualTo(index));
+  }
+
+  private static void subscribe(Flow.Publisher<String> replies) {
+    replies.subscribe(
+        new Flow.Subscriber<>() {
+          @Override
+          public void onSubscribe(Flow.Subscription subscription) {
+            subscription.request(Long.MAX_VALUE);
+          }
+
+          @Override
+          public void onNext(String reply) {}
+
+          @Override
+          public void onError(Throwable failure) {}
+
+          @Override
+          public void onComplete() {}
+        });
   }
 
   private ReadMode lastMode() {

@@ -45,7 +45,8 @@ class WatchPublisherTest {
 
   private void follow(
       BiFunction<Long, Long, Long> next, Function<Long, CompletableFuture<Outcome<Long>>> await) {
-    new WatchPublisher<>(EVEN, 0L, next, Duration.ofSeconds(1), await)
+    new WatchPublisher<>(
+            EVEN, 0L, next, Duration.ofSeconds(1), (request, mode) -> await.apply(request))
         .subscribe(
             new Flow.Subscriber<>() {
               @Override
@@ -143,7 +144,8 @@ class WatchPublisherTest {
 
   @Test
   void invalidArgumentsAreNamed() {
-    assertThatThrownBy(() -> new WatchPublisher<>(PLAIN, 0L, (q, a) -> a, Duration.ZERO, q -> null))
+    assertThatThrownBy(
+            () -> new WatchPublisher<>(PLAIN, 0L, (q, a) -> a, Duration.ZERO, (q, mode) -> null))
         .hasMessageContainingAll("QueryType.waitingOn", "refresh=PT0S");
   }
 }

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * A pending {@code RaftNode.await} call. It repeats a read until the reply is ready or the wait is
  * over. Between reads it waits for a notice, or for a short delay after a temporary refusal.
  *
- * <p>The first and the last read are linearizable. A read after a notice needs no quorum, because
- * any state since the first read is recent enough for this call.
+ * <p>The last read is linearizable, and so is the first by default. A read after a notice needs no
+ * quorum, because any state since the first read is recent enough for this call.
  *
  * <p>Thread-safe. At most one read is in progress.
  */
@@ -61,7 +61,8 @@ public final class LocalWatch<A> {
   }
 
   /** Starts the first read. {@code findTopic} is user code. Called once. */
-  public CompletableFuture<Outcome<A>> start(Callable<String> findTopic, long waitNanos) {
+  public CompletableFuture<Outcome<A>> start(
+      Callable<String> findTopic, long waitNanos, @Nullable ReadMode firstMode) {
     Refusal refusal;
     try {
       topic = findTopic.call();
@@ -73,6 +74,7 @@ public final class LocalWatch<A> {
       return CompletableFuture.completedFuture(LocalOutcomeFactory.refused(runtime, refusal));
     }
     waitUntilNanos = environment.nanoTime() + waitNanos;
+    nextMode = firstMode == null ? nextMode : firstMode;
     var unused = outcome.whenComplete((result, cancellation) -> release());
     read();
     return outcome;

@@ -19,6 +19,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,13 +36,7 @@ class MetadataFollowTest implements Flow.Subscriber<Changes> {
   @ValueSource(booleans = {false, true})
   @Timeout(120)
   void quietWatcherKeepsItsPlaceWhileTheHistoryTurnsOver(boolean onNode) throws Exception {
-    try (var cluster =
-        LocalCluster.<Command, Result>start(
-            1,
-            node ->
-                node.group(RocksStateMachine.inMemory(new MetadataService(HISTORY_SIZE)))
-                    .commands(MetadataApi.COMMANDS)
-                    .replies(MetadataApi.RESULTS))) {
+    try (var cluster = start(1)) {
       var client = cluster.client();
       var node = cluster.node(cluster.leader());
       Since first = new Since("quiet/", 0);
@@ -64,6 +59,49 @@ class MetadataFollowTest implements Flow.Subscriber<Changes> {
           .isEqualTo(new Changes(List.of(new Version(10, "quiet/key", "v")), 10, false));
     }
     assertThat(signals.poll(1, MINUTES)).isInstanceOf(OutcomeException.class);
+  }
+
+  @Test
+  @Timeout(120)
+  void monotonicWatcherNeedsNoQuorumAndLeavesADeposedLeader() throws Exception {
+    try (var cluster = start(3)) {
+      var client = cluster.client();
+      var leader = cluster.leader();
+      Since first = new Since("a/", 0);
+      Duration never = Duration.ofMinutes(5);
+      client.submitAndWait(new Put("a/key", "1")).orElseThrow();
+      client.followMonotonic(MetadataApi.CHANGES, first, Since::after, never).subscribe(this);
+      Object firstChange = signals.take();
+
+      // The node's own watcher repeats its request once, after the node has lost its quorum.
+      cluster
+          .node(leader)
+          .followMonotonic(
+              MetadataApi.CHANGES,
+              first,
+              (since, reply) -> {
+                cluster.isolate(leader);
+                positions.add(reply.revision());
+                return positions.size() == 1 ? since : null;
+              },
+              never)
+          .subscribe(this);
+      assertThat(List.of(signals.take(), signals.take(), signals.take()))
+          .containsExactly(firstChange, firstChange, "complete");
+
+      client.submitAndWait(new Put("a/key", "2")).orElseThrow();
+      assertThat(signals.take())
+          .isEqualTo(new Changes(List.of(new Version(2, "a/key", "2")), 2, false));
+    }
+  }
+
+  private static LocalCluster<Command, Result> start(int size) {
+    return LocalCluster.start(
+        size,
+        node ->
+            node.group(RocksStateMachine.inMemory(new MetadataService(HISTORY_SIZE)))
+                .commands(MetadataApi.COMMANDS)
+                .replies(MetadataApi.RESULTS));
   }
 
   private Since advance(Since since, Changes reply) {
