@@ -309,7 +309,9 @@ final class SnapshotSender {
       Map.Entry<Peer, OpenTransfer> next = all.next();
       long idle = now - next.getValue().usedAt();
       boolean isKept = next.getValue().isNeeded() && hasMetadataSnapshot();
-      boolean needsSpace = isKept && idle >= IDLE_TIMEOUT_NANOS && files.freeBytes() == 0;
+      // A sent snapshot only pins log, which would fill the disk before any timeout.
+      boolean isDispensable = next.getValue().isSent() || (isKept && idle >= IDLE_TIMEOUT_NANOS);
+      boolean needsSpace = isDispensable && hasMetadataSnapshot() && files.freeBytes() == 0;
       if (needsSpace || idle >= (isKept ? RESUME_TIMEOUT_NANOS : IDLE_TIMEOUT_NANOS)) {
         all.remove();
         backoffs.remove(next.getKey());

@@ -60,6 +60,7 @@ final class DirectoryStorage implements RaftStorage {
     this.ballot = termVoteFile.ballot();
     this.shape = log.shape();
     this.report = report;
+    snapshots.useReserve(log.reserve());
   }
 
   @Override

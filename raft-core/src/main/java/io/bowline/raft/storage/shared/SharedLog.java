@@ -456,10 +456,10 @@ public final class SharedLog implements AutoCloseable {
   }
 
   SnapshotFiles snapshots(Incarnation owner) throws IOException {
-    return new SnapshotFiles(
-        segments.disk,
-        segments.directory.resolve(SNAPSHOTS).resolve(owner.toString()),
-        2 * segmentBytes);
+    Path directory = segments.directory.resolve(SNAPSHOTS).resolve(owner.toString());
+    SnapshotFiles files = new SnapshotFiles(segments.disk, directory, 2 * segmentBytes);
+    files.useReserve(segments.reserve);
+    return files;
   }
 
   void acquire(GroupId group) throws StorageException {

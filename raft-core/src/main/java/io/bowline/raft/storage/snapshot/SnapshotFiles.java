@@ -3,9 +3,11 @@ package io.bowline.raft.storage.snapshot;
 import static io.bowline.raft.storage.snapshot.SnapshotNames.idOf;
 import static io.bowline.raft.storage.snapshot.SnapshotNames.name;
 
+import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
@@ -63,6 +65,7 @@ public final class SnapshotFiles {
   private final Path directory;
   private final long reserveBytes;
   private volatile ToLongFunction<Path> databaseReserve = path -> 0;
+  private volatile @Nullable DiskReserve reserve;
   private final SnapshotReceiver receiver;
 
   /** The snapshot file names, oldest first. */
@@ -312,6 +315,11 @@ public final class SnapshotFiles {
     return metadataOnly.getOrDefault(name, false);
   }
 
+  /** Lets a metadata snapshot that replaces a full one use the data directory's reserve. */
+  public void useReserve(DiskReserve directoryReserve) {
+    reserve = directoryReserve;
+  }
+
   /** Sets how many more bytes new snapshots must leave free, given their directory. */
   public void keepFreeForDatabase(ToLongFunction<Path> bytes) {
     databaseReserve = bytes;
@@ -386,7 +394,20 @@ public final class SnapshotFiles {
         return;
       }
     }
-    create(meta, SnapshotChunkHeader.Kind.META_ONLY, 0, SnapshotPace.FREE).publish();
+    Completion.Action write =
+        () -> create(meta, SnapshotChunkHeader.Kind.META_ONLY, 0, SnapshotPace.FREE).publish();
+    DiskReserve held = reserve;
+    try {
+      if (replacesFull && held != null) {
+        held.run(write); // on a full disk, nothing else can free the full snapshot
+      } else {
+        write.run();
+      }
+    } catch (StorageException e) {
+      throw e;
+    } catch (IOException e) {
+      throw StorageException.of("cannot release the reserve for a snapshot", e);
+    }
   }
 
   private SnapshotWriter create(

@@ -235,6 +235,35 @@ class DiskSpacePolicyTest {
     assertThat(holdsCopy(idle)).isFalse();
   }
 
+  @ParameterizedTest
+  @CsvSource({"GROUP_DIRECTORY", "HOST_DIRECTORY"})
+  void copyIsDeletedEvenIfNoMetadataSnapshotFitsBesideIt(Layout layout) {
+    start(layout);
+    Machine idle = follower(1);
+    copy(idle);
+    start(idle);
+    runSeconds(20);
+
+    idle.disk.leaveFree(0);
+    leaveFree(idle, 0);
+    runSeconds(10);
+
+    assertThat(holdsCopy(idle)).isFalse();
+  }
+
+  @Test
+  void shortLeaderDeletesACopyThatItHasJustSent() {
+    start(Layout.GROUP_DIRECTORY);
+    Machine leader = cluster.leader(GROUP);
+    damage(follower(1));
+    cluster.await("the follower heals", () -> restores == 1);
+
+    leaveFree(leader, 0);
+    runSeconds(15);
+
+    assertThat(holdsCopy(leader)).isFalse();
+  }
+
   @Test
   void unreadCopyMakesRoomForTheNext() {
     start(Layout.GROUP_DIRECTORY);
