@@ -23,7 +23,7 @@ import io.bowline.raft.model.SnapshotCompression;
  * @param absentLogPercent how much more log a leader with metadata snapshots retains for a member
  *     that is absent or slow, in percent of the database's size; 0 to 1,000. A member that misses
  *     more needs the whole database. All groups of a host together retain at most a quarter of the
- *     free space that a full snapshot would leave on the volume
+ *     volume's free space
  */
 public record SnapshotConfig(
     long everyLogBytes,

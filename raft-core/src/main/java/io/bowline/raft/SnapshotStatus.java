@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  *     none
  * @param logBytes the size of the log on disk
  * @param underWay the snapshot operations in progress
- * @param databaseBytes {@link SyncableState#estimatedSnapshotBytes()} as of this process's last
- *     snapshot, and 0 before that; empty for other state machines
+ * @param databaseBytes {@link SyncableState#estimatedSnapshotBytes()} as of the start or the last
+ *     snapshot or restore; empty for other state machines
  */
 public record SnapshotStatus(
     @Nullable Newest newest,

@@ -454,16 +454,18 @@ final class ClusterDiagnosis {
         "%s has not applied %d committed entries: see docs/operations/stalled.md",
         label,
         own.getCommitIndex() - own.getApplied());
-    // A metadata snapshot is tiny, but a peer or a backup may need a full one at any time.
-    long snapshotBytes = Math.max(2 * own.getSnapshotBytes(), own.getDatabaseBytes());
-    long needed = Math.max(MIN_FREE_DISK_BYTES, snapshotBytes);
+    // A peer or a backup may need a full snapshot at any time, and the log grows meanwhile. The
+    // sizing table in docs/operations/configuration.md gives the same amount.
+    long stateBytes = Math.max(own.getSnapshotBytes(), own.getDatabaseBytes());
+    long needed = Math.max(MIN_FREE_DISK_BYTES, 2 * stateBytes);
     reportIf(
         own.getTrouble().isEmpty() ? Rank.ADVICE : Rank.CAUSE,
         own.hasUsableBytes() && own.getUsableBytes() < needed,
-        "%s has %s free on its disk: provide at least %s",
+        "%s has %s free on its disk: provide at least %s (%s missing)",
         label,
         Table.formatBytes(own.getUsableBytes()),
-        Table.formatBytes(needed));
+        Table.formatBytes(needed),
+        Table.formatBytes(needed - own.getUsableBytes()));
   }
 
   /** Automatic renewal usually happens with a third or half of the lifetime left. */

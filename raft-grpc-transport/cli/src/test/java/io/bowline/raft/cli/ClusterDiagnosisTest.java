@@ -95,7 +95,7 @@ class ClusterDiagnosisTest {
   @Test
   void advisesFreeSpaceForADatabase() {
     assertGroupFinding(
-        "provide at least 20",
+        "provide at least 40",
         group -> group.setDatabaseBytes(20L << 30).getSettingsBuilder().setFeatureLevel(3));
   }
 
