@@ -121,6 +121,17 @@ public interface DurableState extends Snapshottable {
   }
 
   /**
+   * Returns whether so many writes wait for disk space that the node must apply no further batch.
+   * Called like {@link #isOutOfDiskSpace}, but only during a shortage. Waiting inside {@code apply}
+   * instead would hide the shortage, and keep the node from closing.
+   *
+   * @return whether to pause applying; false by default
+   */
+  default boolean isWriteBacklogFull() {
+    return false;
+  }
+
+  /**
    * Returns the current values of the {@code bowline.database} metrics. The keys are {@code bytes},
    * {@code cache.bytes}, {@code pending.merge.bytes}, {@code handler.exceptions}, which counts the
    * unexpected exceptions that did not halt the node, and {@code stalled}, which is 1 while the

@@ -87,6 +87,11 @@ record StateMachineAdapter<C, R>(
       }
 
       @Override
+      public boolean isWriteBacklogFull() {
+        return machine.isWriteBacklogFull();
+      }
+
+      @Override
       public long diskBytesToKeepFree(Path directory) {
         return machine.diskBytesToKeepFree(directory);
       }

@@ -66,6 +66,10 @@ final class DatabaseWriter {
   }
 
   void write(NavigableMap<byte[], Optional<byte[]>> changes, List<StateRecord> newRecords) {
+    // A node stops before this point, unless a wrapper of the state machine hides the backlog.
+    while (isBacklogFull() && isOutOfSpace()) {
+      LockSupport.parkNanos(RETRY_NANOS); // holds no lock, so that close can end the wait
+    }
     db.run(
         () -> {
           synchronized (cache) {
@@ -77,9 +81,10 @@ final class DatabaseWriter {
             }
           }
         });
-    while (deferred.bytes() > MAX_DEFERRED_BYTES && isOutOfSpace()) {
-      LockSupport.parkNanos(RETRY_NANOS); // holds no lock, so that close can end the wait
-    }
+  }
+
+  boolean isBacklogFull() {
+    return deferred.bytes() > MAX_DEFERRED_BYTES;
   }
 
   /** Returns whether no write is deferred any longer. */

@@ -89,6 +89,11 @@ interface Engine extends AutoCloseable {
     return false;
   }
 
+  /** Implements {@link io.bowline.raft.DurableState#isWriteBacklogFull}. */
+  default boolean isBacklogFull() {
+    return false;
+  }
+
   /** Implements {@link io.bowline.raft.DurableState#diskBytesToKeepFree}. */
   default long bytesToKeepFree(Path other) {
     return 0;

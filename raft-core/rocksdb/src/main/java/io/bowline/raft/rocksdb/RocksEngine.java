@@ -167,6 +167,11 @@ final class RocksEngine implements Engine {
   }
 
   @Override
+  public boolean isBacklogFull() {
+    return writer.isBacklogFull();
+  }
+
+  @Override
   public long bytesToKeepFree(Path other) {
     return volume.bytesNeededBeside(other);
   }

@@ -264,6 +264,11 @@ public sealed class RocksStateMachine<C, R>
   }
 
   @Override
+  public boolean isWriteBacklogFull() {
+    return engine.isBacklogFull();
+  }
+
+  @Override
   public long diskBytesToKeepFree(Path directory) {
     return engine.bytesToKeepFree(directory);
   }

@@ -216,7 +216,7 @@ class DatabaseToolTest {
     }
   }
 
-  private static Transport noPeers() {
+  static Transport noPeers() {
     return (Transport)
         Proxy.newProxyInstance(
             Transport.class.getClassLoader(),

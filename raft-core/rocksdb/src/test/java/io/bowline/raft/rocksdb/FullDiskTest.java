@@ -4,16 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -22,6 +30,7 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,6 +51,11 @@ class FullDiskTest {
   private volatile Callable<Long> freeBytes = () -> Long.MAX_VALUE;
 
   private RocksStateMachine<Scripts.Script, Boolean> open() throws IOException {
+    return open(Scripts.APPLICATION);
+  }
+
+  private <C, R> RocksStateMachine<C, R> open(RocksApplication<C, R> application)
+      throws IOException {
     ForwardingDisk disk =
         new ForwardingDisk(new FileDisk()) {
           @Override
@@ -54,7 +68,7 @@ class FullDiskTest {
           }
         };
     return RocksStateMachine.create(
-        new RocksEngine(directory, RocksConfig.defaults(), disk), Scripts.APPLICATION);
+        new RocksEngine(directory, RocksConfig.defaults(), disk), application);
   }
 
   private static List<Long> keys(RocksStateMachine<?, ?> state) {
@@ -187,6 +201,58 @@ class FullDiskTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void nodeWithTooManyDeferredWritesPausesBetweenBatches(boolean closes, @TempDir Path log)
+      throws Exception {
+    CountDownLatch applying = new CountDownLatch(1);
+    CountDownLatch backlog = new CountDownLatch(1);
+    RocksApplication<Long, Long> application =
+        (bytes, tx) -> {
+          applying.countDown();
+          backlog.await();
+          tx.put(NAMES, bytes, "x".repeat(bytes.intValue()));
+          return bytes;
+        };
+    Member self = Member.voter(NodeId.of("n1"), "n1:7000");
+    RaftHost.Builder builder = RaftHost.builder().cluster(ClusterId.of("c")).node(self.id());
+    try (var state = open(application);
+        RaftHost host = builder.transport(DatabaseToolTest.noPeers()).open()) {
+      RaftNode<Long, Long> node =
+          host.group(GroupId.of("g"), state)
+              .commands(Codec.int64())
+              .replies(Codec.int64())
+              .directory(log)
+              .bootstrap(Membership.of(self));
+      waitUntil(() -> node.isLeader() && node.status().get().service().trouble().isEmpty());
+      var large = node.propose(33L << 20);
+      applying.await();
+      long largeIndex = node.status().get().commitIndex();
+      var next = node.propose(1L);
+      waitUntil(() -> node.status().get().commitIndex() > largeIndex);
+
+      freeBytes = () -> 0L;
+      backlog.countDown();
+      try {
+        assertThat(large.get(10, TimeUnit.SECONDS).hasReply()).isTrue();
+        waitUntil(() -> node.status().get().service().trouble().orElse("").contains("no space"));
+        assertThat(node.status().get().lastApplied()).isEqualTo(largeIndex);
+        assertThat(!closes || node.close(Duration.ofSeconds(20))).isTrue();
+      } finally {
+        freeBytes = () -> Long.MAX_VALUE;
+      }
+      assertThat(next.get().hasReply()).isEqualTo(!closes);
+    }
+  }
+
+  /** The class's timeout interrupts the wait. */
+  private static void waitUntil(Callable<Boolean> condition) throws Exception {
+    while (!condition.call()) {
+      assertThat(Thread.interrupted()).isFalse();
+      Thread.yield();
+    }
+  }
+
   @Test
   void closeEndsAWriteThatWaitsForSpace() throws Exception {
     var state = open();
@@ -200,6 +266,7 @@ class FullDiskTest {
         new FutureTask<>(
             () -> {
               Scripts.apply(state, tx -> tx.put(NAMES, 1L, "x".repeat(33 << 20)));
+              Scripts.apply(state, tx -> tx.put(NAMES, 2L, "waits"));
               return true;
             });
     new Thread(write).start();

@@ -90,6 +90,11 @@ public interface Applier {
       return false;
     }
 
+    /** Whether the node must apply no batch, because too many writes wait for space. */
+    default boolean isWriteBacklogFull() {
+      return false;
+    }
+
     /** The space that snapshots in this directory must leave free. Thread-safe. */
     default long diskBytesToKeepFree(Path directory) {
       return 0;

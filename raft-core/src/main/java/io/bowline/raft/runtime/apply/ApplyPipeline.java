@@ -365,7 +365,7 @@ public final class ApplyPipeline extends Actor {
         && !isRestoreBlocked()
         && (condition.mustRestore()
             || condition.mustReopen()
-            || lastApplied < target
+            || (lastApplied < target && !space.pausesApplying())
             || reads.hasWork()
             || state.isSnapshotRequested()
             || state.isSyncDue()
@@ -524,7 +524,7 @@ public final class ApplyPipeline extends Actor {
       return;
     }
     long goal = target;
-    if (lastApplied < goal) {
+    if (lastApplied < goal && !space.pausesApplying()) {
       EntryBatch batch = fetch(lastApplied + 1, goal);
       if (batch == null || !apply(state.stateHasher().cutAtNoOp(batch))) {
         return; // never query a state machine that has failed

@@ -3,6 +3,7 @@ package io.bowline.raft.runtime.apply;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.WakeupTimer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,7 @@ final class DatabaseSpaceMonitor {
   private final GuardedEnvironment environment;
   private final WakeupTimer timer;
   private Consumer<Boolean> onSpaceChanged = available -> {};
+  private volatile boolean pausesApplying;
   private int pollsToSkip;
   private int backoffPolls;
   private long backoffResetsAt = Long.MIN_VALUE;
@@ -50,10 +52,13 @@ final class DatabaseSpaceMonitor {
     return timer.isDue();
   }
 
+  /** Whether the database can take no further batch until it has space. Thread-safe. */
+  boolean pausesApplying() {
+    return pausesApplying;
+  }
+
   void afterIteration() {
-    if (!condition.isDiskFull()) {
-      update(isOutOfSpace());
-    }
+    update(condition.isDiskFull() || isOutOfSpace());
   }
 
   void poll() {
@@ -80,15 +85,20 @@ final class DatabaseSpaceMonitor {
   }
 
   private boolean isOutOfSpace() {
+    return ask(Applier.Durable::isOutOfDiskSpace, "isOutOfDiskSpace");
+  }
+
+  private boolean ask(Predicate<Applier.Durable> question, String name) {
     try {
-      return database != null && database.isOutOfDiskSpace();
+      return database != null && question.test(database);
     } catch (RuntimeException e) {
-      environment.guard().reportException("the state machine's isOutOfDiskSpace", e);
+      environment.guard().reportException("the state machine's " + name, e);
       return false; // If the database has failed, the next batch finds out.
     }
   }
 
   private void update(boolean full) {
+    pausesApplying = full && ask(Applier.Durable::isWriteBacklogFull, "isWriteBacklogFull");
     if (full) {
       timer.arm();
     }
