@@ -249,7 +249,7 @@ class FullDiskTest {
   private static void waitUntil(Callable<Boolean> condition) throws Exception {
     while (!condition.call()) {
       assertThat(Thread.interrupted()).isFalse();
-      Thread.yield();
+      Thread.onSpinWait();
     }
   }
 
