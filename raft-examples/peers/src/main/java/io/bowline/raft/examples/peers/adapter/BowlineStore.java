@@ -18,6 +18,7 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 public record BowlineStore(KeySpace keys) implements Adapter {
   private static final GroupId GROUP = GroupId.of("metadata");
+  private static final Duration REFRESH = Duration.ofSeconds(5);
 
   @Override
   public AutoCloseable startServer(int number, Path directory, Endpoints endpoints)
@@ -125,10 +127,12 @@ public record BowlineStore(KeySpace keys) implements Adapter {
         Watcher watcher = new Watcher(events, new CompletableFuture<>());
         watchers.add(watcher);
         Since first = new Since(KeySpace.directory(number), revision);
-        client.follow(MetadataApi.CHANGES, first, Since::after).subscribe(watcher);
+        client
+            .followMonotonic(MetadataApi.CHANGES, first, Since::after, REFRESH)
+            .subscribe(watcher);
       }
       applied(); // Waits for the watchers' first reads, as the caller of etcd waits for its
-                 // watches.
+      // watches.
       return () -> watchers.forEach(watcher -> watcher.subscription().join().cancel());
     }
   }
