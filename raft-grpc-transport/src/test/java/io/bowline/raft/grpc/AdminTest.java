@@ -161,7 +161,7 @@ class AdminTest {
     }
     assertThat(outcome(admin, readApplied("1".repeat(32), 1)).getReason())
         .isEqualTo("OTHER_BOOTSTRAP_ID");
-    for (int i = 0; i < 20; i++) { // more than the limit, so that a leaked permit would show
+    for (int i = 0; i < 20; i++) { // more than the limit, so that a leaked slot would show
       assertThat(outcome(admin, readApplied("", 0)).getReason()).isEqualTo("INVALID");
       assertThat(outcome(admin, readApplied("", 1)).hasAppliedEntries()).isTrue();
     }

@@ -2,7 +2,6 @@ package io.bowline.raft.cli;
 
 import io.bowline.raft.cli.archive.ArchiveRunner;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.archive.Archiver;
 import java.io.IOException;
@@ -38,13 +37,12 @@ final class ArchiverOptions {
       throws IOException, InterruptedException {
     List<GroupId> groups = groups(remote);
     List<String> unused = remote.nodes();
-    try (GrpcAdmin admin = remote.connect();
-        ArchiveRunner runner = new ArchiveRunner(admin, remote::printProgress)) {
+    try (ArchiveRunner runner = new ArchiveRunner(remote::connect, remote::printProgress)) {
       for (GroupId group : groups) {
         runner.add(
             group,
             new Archiver(new FileDisk(), directory, group, backupEvery, keep),
-            known -> remote.survey(admin, group.value(), known));
+            (admin, known) -> remote.survey(admin, group.value(), known));
       }
       runner.run(startTimeout);
     }

@@ -46,6 +46,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -156,16 +157,14 @@ class ArchiveCommandTest {
   @Tag("slow")
   void survivesAFullDiskAndOpensANewFolderForANewGroup() throws Exception {
     start(0);
-    GrpcAdmin admin = GrpcAdmin.plaintext();
     submit(
         () -> {
-          try (admin;
-              ArchiveRunner runner = new ArchiveRunner(admin, progress::write)) {
+          try (ArchiveRunner runner = new ArchiveRunner(GrpcAdmin::plaintext, progress::write)) {
             Duration day = Duration.ofDays(1);
             runner.add(
                 ROOT,
                 new Archiver(new FillingDisk(), archive(), ROOT, day, day),
-                known -> Survey.only(admin, List.of(address(0)), ROOT.value(), TIMEOUT));
+                (admin, known) -> Survey.only(admin, List.of(address(0)), ROOT.value(), TIMEOUT));
             runner.run(TIMEOUT);
             return 0;
           }
@@ -187,6 +186,24 @@ class ArchiveCommandTest {
 
     String typo = " --group rot --within 1 --plaintext --nodes " + address(0);
     assertThat(run("admin archive " + archive() + typo, 1)).contains("NOT_ARCHIVED");
+  }
+
+  @Test
+  @Tag("slow")
+  void archivesMoreGroupsThanANodeServesAtOnce() throws Exception {
+    HostDirectory data = start(0);
+    List<GroupId> groups = IntStream.range(0, 40).mapToObj(i -> GroupId.of("g" + i)).toList();
+    for (GroupId group : groups) {
+      describe(hosts.get(0), group)
+          .storage(data.place(group))
+          .bootstrap(Membership.of(Member.voter(NodeId.of("n0"), address(0))));
+    }
+    String names = groups.stream().map(GroupId::value).collect(joining(","));
+
+    startArchiver(names);
+
+    groups.forEach(group -> awaitProgress(" " + group + ": verified a backup"));
+    assertThat(progress.toString()).doesNotContain("stream limit", "failed");
   }
 
   /** Writes half of the bytes, as a disk does that fills up. */
@@ -233,7 +250,7 @@ class ArchiveCommandTest {
         .replies(Codec.int64());
   }
 
-  private void start(int number) throws Exception {
+  private HostDirectory start(int number) throws Exception {
     if (hosts.containsKey(number)) {
       hosts.remove(number).close();
     }
@@ -262,6 +279,7 @@ class ArchiveCommandTest {
       root.open();
       data.resumeAll(opened -> {}).get();
     }
+    return data;
   }
 
   private void startListedHosts() throws Exception {
@@ -329,7 +347,10 @@ class ArchiveCommandTest {
   }
 
   private void awaitProgress(String text) {
-    await().atMost(TIMEOUT).untilAsserted(() -> assertThat(progress.toString()).contains(text));
+    await()
+        .atMost(TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .untilAsserted(() -> assertThat(progress.toString()).contains(text));
   }
 
   private static String run(String command, int exit) {

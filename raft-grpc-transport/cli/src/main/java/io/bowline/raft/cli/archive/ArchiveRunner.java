@@ -18,8 +18,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Owns the threads of {@code admin archive}. Each group has one for its entries, so that it never
@@ -29,15 +30,19 @@ import java.util.function.Function;
 public final class ArchiveRunner implements Closeable {
   private static final long MAINTENANCE_INTERVAL_MILLIS = 250;
 
-  private final GrpcAdmin admin;
+  /** A node accepts 16 calls on a connection. A group makes two at a time, and a backup one. */
+  private static final int GROUPS_PER_CLIENT = 6;
+
+  private final Supplier<GrpcAdmin> connector;
+  private final List<GrpcAdmin> clients = new ArrayList<>();
   private final Consumer<String> out;
   private final List<Archiver> archivers = new ArrayList<>();
   private final List<GroupArchiver> groups = new ArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
 
   /** Creates a runner without groups, which reports its progress to {@code out}. */
-  public ArchiveRunner(GrpcAdmin admin, Consumer<String> out) {
-    this.admin = admin;
+  public ArchiveRunner(Supplier<GrpcAdmin> connector, Consumer<String> out) {
+    this.connector = connector;
     this.out = out;
   }
 
@@ -46,11 +51,16 @@ public final class ArchiveRunner implements Closeable {
    *
    * @param surveyor surveys the group, given the addresses at which it was last seen
    */
-  public void add(GroupId group, Archiver archiver, Function<List<String>, Survey> surveyor) {
+  public void add(
+      GroupId group, Archiver archiver, BiFunction<GrpcAdmin, List<String>, Survey> surveyor) {
+    if (groups.size() % GROUPS_PER_CLIENT == 0) {
+      clients.add(connector.get());
+    }
+    GrpcAdmin admin = clients.get(clients.size() - 1);
     archivers.add(archiver);
     groups.add(
         new GroupArchiver(
-            new RemoteGroup(admin, group, surveyor, threads),
+            new RemoteGroup(admin, group, known -> surveyor.apply(admin, known), threads),
             archiver,
             line ->
                 out.accept(
@@ -89,6 +99,7 @@ public final class ArchiveRunner implements Closeable {
   @Override
   public void close() throws IOException {
     threads.shutdownNow();
+    clients.forEach(GrpcAdmin::close);
     for (Archiver archiver : archivers) {
       archiver.close();
     }

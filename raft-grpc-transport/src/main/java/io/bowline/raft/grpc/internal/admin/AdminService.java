@@ -50,7 +50,8 @@ public final class AdminService {
 
   private final SystemScheduler thread = new SystemScheduler("bowline-grpc-admin");
   private final FreeSpaceProbe freeSpace = new FreeSpaceProbe();
-  private final AppliedEntrySender appliedEntries = new AppliedEntrySender();
+  private final AppliedEntrySender appliedEntries =
+      new AppliedEntrySender(task -> thread.after(0, task));
   public final RestoreRunner restores = new RestoreRunner();
   private volatile @Nullable RaftHost host;
 

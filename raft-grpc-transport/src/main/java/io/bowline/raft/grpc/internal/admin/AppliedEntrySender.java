@@ -10,34 +10,58 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import java.nio.ByteBuffer;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
-/** Answers the archivers' requests for applied entries, a few at a time. Thread-safe. */
+/**
+ * Answers the archivers' requests for applied entries. It sends only a few replies at a time, which
+ * bounds their memory. The other requests wait, and the limit on streams bounds their number.
+ *
+ * <p>Owned by the admin service's thread.
+ */
 final class AppliedEntrySender {
   private static final int MAX_REPLIES = 16;
 
-  /** A reply holds a permit, and so its memory is bounded, until it has left this host. */
-  private final Semaphore replies = new Semaphore(MAX_REPLIES);
+  private record Request(
+      RaftAdmin admin, @Nullable FoundingId expected, long firstIndex, AdminReplyStream stream) {}
 
-  void send(RaftAdmin admin, ReadAppliedRequest request, AdminReplyStream stream) {
+  private final Executor thread;
+  private final Queue<Request> waiting = new ArrayDeque<>();
+
+  /** The replies that are being read, or have not left this host yet. */
+  private int replies;
+
+  AppliedEntrySender(Executor thread) {
+    this.thread = thread;
+  }
+
+  void send(RaftAdmin admin, ReadAppliedRequest read, AdminReplyStream stream) {
     FoundingId expected =
-        request.getBootstrapId().isEmpty() ? null : FoundingId.parse(request.getBootstrapId());
-    if (!replies.tryAcquire()) {
-      stream.finish(
-          AdminCodec.refused(
-              "OVERLOADED", "the node is sending entries for " + MAX_REPLIES + " other requests"));
-      return;
+        read.getBootstrapId().isEmpty() ? null : FoundingId.parse(read.getBootstrapId());
+    waiting.removeIf(request -> request.stream().closed().isDone());
+    waiting.add(new Request(admin, expected, read.getFirstIndex(), stream));
+    startReplies();
+  }
+
+  private void startReplies() {
+    while (replies < MAX_REPLIES && !waiting.isEmpty()) {
+      Request next = waiting.remove();
+      try {
+        var read = next.admin().readApplied(next.expected(), next.firstIndex());
+        replies++;
+        var unusedEnd = read.runAfterBothAsync(next.stream().closed(), this::onReplyEnded, thread);
+        var unused = read.thenApply(AppliedEntrySender::toProto).thenAccept(next.stream()::finish);
+      } catch (IllegalArgumentException e) {
+        next.stream().finish(AdminCodec.refused("INVALID", String.valueOf(e.getMessage())));
+      }
     }
-    CompletableFuture<Outcome<AppliedEntries>> read;
-    try {
-      read = admin.readApplied(expected, request.getFirstIndex());
-    } catch (RuntimeException | Error e) {
-      replies.release();
-      throw e;
-    }
-    var unusedRelease = read.runAfterBoth(stream.closed(), replies::release);
-    var unusedReply = read.thenApply(AppliedEntrySender::toProto).thenAccept(stream::finish);
+  }
+
+  private void onReplyEnded() {
+    replies--;
+    startReplies();
   }
 
   private static AdminOutcome.Builder toProto(Outcome<AppliedEntries> outcome) {
