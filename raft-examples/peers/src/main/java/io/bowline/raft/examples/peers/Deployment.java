@@ -69,6 +69,9 @@ final class Deployment implements AutoCloseable {
     List<String> flags = new ArrayList<>(jvmFlags);
     flags.addAll(system.jvmFlags());
     flags.add(SystemStats.KEEP_COMPILER_THREADS);
+    // Several examples have a logback.xml. Logback would say so on stdout, which carries the
+    // answers.
+    flags.add("-Dlogback.statusListenerClass=ch.qos.logback.core.status.NopStatusListener");
     // RocksDB unpacks its native library there, and a killed process would leave it behind.
     flags.add("-Djava.io.tmpdir=" + Files.createDirectories(directory));
     Path certificates = directory.resolve("certificates");
