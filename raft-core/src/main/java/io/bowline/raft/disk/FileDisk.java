@@ -34,19 +34,29 @@ public final class FileDisk implements Disk {
   private static final Set<String> COPY_ON_WRITE_TYPES = Set.of("btrfs", "zfs", "bcachefs", "apfs");
 
   private final boolean allowDirectIo;
+  private final boolean opensForWriting;
 
   /** Creates a disk that uses direct I/O where possible. */
   public FileDisk() {
-    this(true);
+    this(true, true);
   }
 
-  private FileDisk(boolean allowDirectIo) {
+  private FileDisk(boolean allowDirectIo, boolean opensForWriting) {
+    this.opensForWriting = opensForWriting;
     this.allowDirectIo = allowDirectIo;
   }
 
   /** Creates a disk that always uses the page cache. */
   public static FileDisk throughPageCache() {
-    return new FileDisk(false);
+    return new FileDisk(false, true);
+  }
+
+  /**
+   * Creates a disk whose {@link #open} needs no permission to write, as on a read-only mount. Files
+   * that it opens cannot be written.
+   */
+  public static FileDisk forReading() {
+    return new FileDisk(false, false);
   }
 
   @Override
@@ -98,7 +108,9 @@ public final class FileDisk implements Disk {
 
   @Override
   public DiskFile open(Path file) throws IOException {
-    return openFile(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+    return opensForWriting
+        ? openFile(file, StandardOpenOption.READ, StandardOpenOption.WRITE)
+        : openFile(file, StandardOpenOption.READ);
   }
 
   @Override

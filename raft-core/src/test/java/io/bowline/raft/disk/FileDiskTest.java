@@ -11,6 +11,7 @@ import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.NonWritableChannelException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,6 +30,16 @@ class FileDiskTest {
 
   @TempDir Path directory;
   private final FileDisk disk = new FileDisk();
+
+  @Test
+  void diskForReadingOpensFilesWithoutWriteAccess() throws Exception {
+    Path file = Files.write(directory.resolve("a"), new byte[3]);
+    try (DiskFile open = FileDisk.forReading().open(file)) {
+      assertThat(open.read(ByteBuffer.allocate(8), 0)).isEqualTo(3);
+      assertThatThrownBy(() -> open.write(ByteBuffer.allocate(1), 0))
+          .isInstanceOf(NonWritableChannelException.class);
+    }
+  }
 
   @Test
   void positionalWritesAreReadBack() throws Exception {

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.archive;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
@@ -116,16 +117,11 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
   }
 
   private Content read(Path file, long number, long limit) throws IOException {
-    ByteBuffer[] read = new ByteBuffer[1];
-    // A scan opens the file read-only, so an archive can be mounted that way.
-    disk.scan(
-        List.of(file),
-        (name, open) -> {
-          read[0] = Fields.buffer((int) Math.min(open.size(), Math.min(limit, MAX_FILE_BYTES)));
-          open.read(read[0], 0);
-        });
-    try {
-      return parse(file, number, read[0].flip());
+    try (DiskFile open = disk.open(file)) {
+      ByteBuffer bytes =
+          Fields.buffer((int) Math.min(open.size(), Math.min(limit, MAX_FILE_BYTES)));
+      open.read(bytes, 0);
+      return parse(file, number, bytes.flip());
     } catch (NewerFormatException e) {
       throw new StorageException(file + ": " + e.getMessage(), e);
     }

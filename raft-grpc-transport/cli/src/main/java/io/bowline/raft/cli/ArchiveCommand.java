@@ -74,7 +74,8 @@ final class ArchiveCommand {
   private int inspect(Arguments arguments, boolean verifies) {
     List<String> problems = new ArrayList<>();
     try {
-      List<Archive> archives = new ArrayList<>(Archive.find(new FileDisk(), arguments.directory));
+      List<Archive> archives =
+          new ArrayList<>(Archive.find(FileDisk.forReading(), arguments.directory));
       if (!arguments.groups.isEmpty()) {
         archives.removeIf(archive -> !arguments.groups.contains(archive.group().value()));
       }

@@ -137,7 +137,9 @@ final class RestoreCommand implements Callable<Integer> {
     spec.commandLine().getErr().println("verifying the backup");
     Archive.Target chosen = target.locate(folders);
     Path file = chosen.backup().file();
-    return write(Restoration.fromArchive(disk, backup, file, chosen.last().index()), options)
+    return write(
+            Restoration.fromArchive(FileDisk.forReading(), backup, file, chosen.last().index()),
+            options)
         .add("backup", file)
         .add("date", chosen.date())
         .add("estimated", chosen.estimated());

@@ -84,7 +84,7 @@ final class RestoreTarget {
    * @param group may be null if the archive holds only one group
    */
   static List<Archive> folders(Path archive, @Nullable String group) throws IOException {
-    List<Archive> all = Archive.find(new FileDisk(), archive);
+    List<Archive> all = Archive.find(FileDisk.forReading(), archive);
     List<String> groups = all.stream().map(folder -> folder.group().value()).distinct().toList();
     boolean isFolder = all.get(0).folder().equals(archive.toAbsolutePath().normalize());
     if (isFolder || (group == null && groups.size() == 1)) {
