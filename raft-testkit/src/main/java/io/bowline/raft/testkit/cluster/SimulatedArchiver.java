@@ -4,6 +4,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.AppliedEntries;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.Archiver;
@@ -102,6 +103,7 @@ public final class SimulatedArchiver {
         long end = simulation.now() + random.nextLong(2_000 * MILLI);
         simulation.world(end, -1, "archive disk has space", () -> disk.full(false));
       }
+      case 6 -> archiver.skipGap(); // as if no member that answers had the next entry
       default -> {}
     }
   }
@@ -125,6 +127,11 @@ public final class SimulatedArchiver {
     disk.failWrites(0);
     disk.full(false);
     restart(true);
+  }
+
+  /** Makes the archiver open the folder of a group that it then no longer hears from. */
+  public void openFolder(FoundingId id) throws IOException {
+    archiver.append(new Outcome.Committed<>(id, 0, new AppliedEntries(EntryBatch.EMPTY, 0, 0)), 0);
   }
 
   /** Asks a node, which runs in the given simulation, for entries and for a backup that is due. */

@@ -13,6 +13,7 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.DatedEntries;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;
@@ -84,6 +85,9 @@ public final class ArchiveChecks {
     } else if (intact.isEmpty()) {
       return;
     }
+    for (Archive.Range range : archive.ranges()) {
+      requireComplete(archive, range);
+    }
     long first = intact.get(random.nextInt(intact.size())).last().index();
     Archive.Range range =
         archive.ranges().stream().filter(r -> r.lastIndex() >= first).findFirst().orElseThrow();
@@ -92,6 +96,7 @@ public final class ArchiveChecks {
     Replica<C, R> replica = service.replica();
     long expected = cluster.referenceLog().stateAfter(target.last().index(), replica.stateHash());
     RaftNode<C, R> node = start(restore(disk, target), service, replica);
+    archiver.openFolder(archive.bootstrapId());
     // The archiver takes its first backup only after the node has replayed the entries.
     for (int polls = 0; !hasArchivedTheCopy(disk, archive); polls++) {
       if (polls == MAX_POLLS) {
@@ -104,6 +109,17 @@ public final class ArchiveChecks {
       throw simulation.failure(CHECK, "the state differs from the model after " + target);
     }
     simulation.marks().hit(SnapshotCoverage.ARCHIVE_RESTORED);
+  }
+
+  private void requireComplete(Archive archive, Archive.Range range) throws IOException {
+    long missing = range.lastIndex() - range.firstIndex();
+    Archive.Cursor cursor = archive.read(range.firstIndex() + 1, range.lastIndex());
+    for (DatedEntries batch = cursor.next(); batch != null; batch = cursor.next()) {
+      missing -= batch.entries().count();
+    }
+    if (missing != 0) {
+      throw simulation.failure(CHECK, range + " lacks " + missing + " entries");
+    }
   }
 
   private static boolean hasArchivedTheCopy(Disk disk, Archive original) throws IOException {
