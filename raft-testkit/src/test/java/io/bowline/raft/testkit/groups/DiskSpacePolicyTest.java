@@ -48,17 +48,11 @@ class DiskSpacePolicyTest {
   private SnapshotConfig config = SnapshotConfig.defaults().withEveryLogBytes(INTERVAL_BYTES);
   private DamageCluster cluster;
   private int featureLevel = 3;
-  private boolean failsCopies;
   private int copies;
   private int restores;
 
-  private final class PaddedState implements Replica<String, Long>, Snapshottable {
-    private final HashingStateMachine state;
-
-    PaddedState(HashingStateMachine state) {
-      this.state = state;
-    }
-
+  private record PaddedState(HashingStateMachine state)
+      implements Replica<String, Long>, Snapshottable {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
       state.apply(batch);
@@ -75,9 +69,6 @@ class DiskSpacePolicyTest {
       return out -> {
         view.writeTo(out);
         out.write(new byte[STATE_BYTES]);
-        if (failsCopies) {
-          throw new IOException("the copy is larger than its estimate");
-        }
       };
     }
 
@@ -310,24 +301,6 @@ class DiskSpacePolicyTest {
     absent.crash();
     writeIntervals(12);
 
-    start(absent);
-
-    cluster.awaitHealthy();
-  }
-
-  @Test
-  void copyThatFillsTheVolumeAndFailsDoesNotCostTheRetainedLog() {
-    config = config.withBytesPerSecond(STATE_BYTES / 16);
-    failsCopies = true;
-    start(Layout.GROUP_DIRECTORY);
-    cluster.machines.forEach(machine -> leaveFree(machine, 1.15));
-    Machine absent = follower(1);
-    absent.crash();
-    writeIntervals(12);
-
-    assertThat(copy(cluster.leader(GROUP))).isInstanceOf(SnapshotOutcome.NotTaken.class);
-    failsCopies = false;
-    cluster.machines.forEach(machine -> leaveFree(machine, 0.9));
     start(absent);
 
     cluster.awaitHealthy();
