@@ -11,6 +11,7 @@ import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
 import io.bowline.raft.testkit.simulation.Marks;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
@@ -124,11 +125,13 @@ final class SnapshotChecks {
           slot,
           "compacted its log to index " + now + ", past the oldest of its snapshots " + kept);
     }
+    // A node that is short of space may keep a single metadata snapshot (durability.md rule F10).
     if (requiresFallback
         && now > before
         && kept.size() == 1
         && upTo == oldest
-        && !mayHaveLostSnapshots()) {
+        && !mayHaveLostSnapshots()
+        && !Objects.requireNonNull(storage.snapshots()).keptFull().isEmpty()) {
       throw protocol.fail(
           "LOG_REACHES_BACK", slot, "compacted its log up to its only snapshot " + kept);
     }
