@@ -78,8 +78,8 @@ public final class GroupBuilder<C, R> {
   /** Whether the host has taken the node, which then closes the factory's state machine. */
   private boolean nodeRegistered;
 
-  /** Whether the factory's database could not be opened, and waits for a snapshot. */
-  private boolean healsDatabase;
+  /** The index that a snapshot must reach if the factory's database could not open, or 0. */
+  private long healingIndex;
 
   private @Nullable Codec<C> commands;
   private @Nullable Codec<R> replies;
@@ -641,7 +641,7 @@ public final class GroupBuilder<C, R> {
     }
     try {
       stateMachine = machine;
-      healsDatabase = gate.hasApproved();
+      healingIndex = gate.healingIndex();
       nodeRegistered = false;
       Problems problems = new Problems("group '" + group + "'");
       checkStateMachine(problems);
@@ -776,9 +776,7 @@ public final class GroupBuilder<C, R> {
         ReplicatedState.invalidateDurableState(adapter, opened);
       }
       NodeRuntime runtime = new NodeRuntime(setup);
-      if (healsDatabase) {
-        runtime.damage().requireSnapshotAt(opened.storedCommitIndex());
-      }
+      runtime.damage().requireSnapshotAt(healingIndex);
       if (stateMachine instanceof QueryableStateMachine<C, R> queryable) {
         queryable.attachClock(runtime::estimateReplicatedTime);
       }

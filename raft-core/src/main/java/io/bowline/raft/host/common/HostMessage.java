@@ -179,8 +179,8 @@ public sealed interface HostMessage {
    * @param problem why a requested replacement was refused; otherwise empty
    * @param bootstrapId tells groups of the same name apart; null from older releases
    * @param isPlaced whether autopilot places the group on the sender
-   * @param hasServingQuorum whether this leader sees a majority of the voters, without the
-   *     receiver, serve from undamaged databases; false from older releases
+   * @param healingIndex this leader's commit index, if a majority of the voters, without the
+   *     receiver, serve from undamaged databases; otherwise, and from older releases, 0
    */
   record MembershipReport(
       Nonce nonce,
@@ -193,7 +193,7 @@ public sealed interface HostMessage {
       Membership membership,
       @Nullable FoundingId bootstrapId,
       boolean isPlaced,
-      boolean hasServingQuorum)
+      long healingIndex)
       implements Replacement {}
 
   /** Asks a leader to replace the sender's lost replica with the one that the sender now runs. */

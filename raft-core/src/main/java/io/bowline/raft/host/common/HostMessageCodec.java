@@ -48,8 +48,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Membership query: nonce (16), whether to confirm the quorum (1), flag (1) and optional
  *       group.
  *   <li>Membership report: nonce (16), group, number of reports (4), is leader (1), has quorum (1),
- *       error text, index (8), committed membership, bootstrap ID, is placed (1), has a serving
- *       quorum (1).
+ *       error text, index (8), committed membership, bootstrap ID, is placed (1), healing index
+ *       (8).
  *   <li>Replace the sender's replica: nonce (16), group, lost incarnation (16).
  *   <li>Check that a replica has bootstrapped: request ID, group, whether it must know a leader
  *       (1).
@@ -166,7 +166,7 @@ public final class HostMessageCodec {
       writeBootstrapId(out, report.bootstrapId());
       if (report.bootstrapId() != null) {
         out.writeBoolean(report.isPlaced());
-        out.writeBoolean(report.hasServingQuorum());
+        out.writeLong(report.healingIndex());
       }
     } else if (message instanceof HostMessage.ReplaceReplica replace) {
       writeHeader(out, 14, replace.nonce().bootId(), replace.nonce().issuedNanos());
@@ -422,7 +422,7 @@ public final class HostMessageCodec {
         membership(in),
         optionalBootstrapId(in),
         in.read() == 1,
-        in.read() == 1);
+        in.available() == 0 ? 0 : in.readLong());
   }
 
   private static HashReport hashReport(DataInputStream in) throws IOException {

@@ -336,15 +336,16 @@ public final class DirectoryRebuilder {
   public final class DatabaseGate implements HealingGate {
     private final GroupId group;
     private final Map<NodeId, String> peers;
-    private boolean hasApproved;
+    private long healingIndex;
 
     public DatabaseGate(GroupId group, Map<NodeId, String> peers) {
       this.group = group;
       this.peers = peers;
     }
 
-    public boolean hasApproved() {
-      return hasApproved;
+    /** The index that the database's replacement must reach, or 0 if none was approved. */
+    public long healingIndex() {
+      return healingIndex;
     }
 
     @Override
@@ -356,13 +357,16 @@ public final class DirectoryRebuilder {
         throw new IOException(refusal + e.getMessage(), damage);
       }
       logger.withContext(self, group).warn(damage, "asking the leader to approve a healing");
-      String obstacle =
-          awaitDecision(directory, group, peers, poll -> RebuildDecision.ofDatabase(self, poll))
-              .obstacle();
+      String obstacle = awaitDecision(directory, group, peers, this::decide).obstacle();
       if (obstacle != null) {
         throw new IOException(refusal + obstacle, damage);
       }
-      hasApproved = true;
+    }
+
+    private RebuildDecision decide(MembershipPoll poll) {
+      MembershipPoll.GroupReport report = poll.reports().get(group);
+      healingIndex = report == null ? 0 : report.healingIndex();
+      return RebuildDecision.ofDatabase(self, poll, healingIndex);
     }
 
     @Override

@@ -51,15 +51,15 @@ public final class MembershipPoll {
    *
    * @param leader the host that recently reported that it leads, if any
    * @param hasQuorum whether that leader confirmed its quorum under this membership
-   * @param hasServingQuorum whether the other voters that serve from undamaged databases are a
-   *     quorum too
+   * @param healingIndex the index that a snapshot must reach to replace a database that cannot
+   *     open, or 0 if the leader does not approve that
    * @param bootstrapId null if an older release reported the group
    */
   record GroupReport(
       Membership membership,
       @Nullable NodeId leader,
       boolean hasQuorum,
-      boolean hasServingQuorum,
+      long healingIndex,
       @Nullable FoundingId bootstrapId) {}
 
   private record LeaderClaim(NodeId leader, MembershipReport report) {}
@@ -254,14 +254,14 @@ public final class MembershipPoll {
     }
     LeaderClaim claim = history.claim;
     if (claim == null || now - claim.report().nonce().issuedNanos() > REPORT_LIFETIME_NANOS) {
-      return new GroupReport(newest.membership(), null, false, false, bootstrapId);
+      return new GroupReport(newest.membership(), null, false, 0, bootstrapId);
     }
     boolean hasQuorum = claim.report().hasQuorum() && claim.report().index() == newest.index();
     return new GroupReport(
         newest.membership(),
         claim.leader(),
         hasQuorum,
-        hasQuorum && claim.report().hasServingQuorum(),
+        hasQuorum ? claim.report().healingIndex() : 0,
         bootstrapId);
   }
 

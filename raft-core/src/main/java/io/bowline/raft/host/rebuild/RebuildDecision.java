@@ -102,15 +102,14 @@ public record RebuildDecision(List<LostReplica> replicas, @Nullable String obsta
   }
 
   /** Decides whether the replica of the polled group may replace a database that cannot open. */
-  static RebuildDecision ofDatabase(NodeId self, MembershipPoll poll) {
+  static RebuildDecision ofDatabase(NodeId self, MembershipPoll poll, long healingIndex) {
     // Any incarnation will do, because only a member receives the snapshot that deletes the files.
     RebuildDecision decision = of(self, new Contents(any -> true, Map.of(), true), poll, false);
-    return decision.obstacle() != null
-            || poll.reports().values().stream().allMatch(GroupReport::hasServingQuorum)
+    return decision.obstacle() != null || healingIndex > 0
         ? decision
         : blockedBy(
-            "the other voters that serve, and are neither damaged nor drained, are no majority,"
-                + " or their leader runs an older release");
+            "fewer than a majority of the voters serve and are neither damaged nor drained,"
+                + " or the leader runs an older release");
   }
 
   private static RebuildDecision blockedBy(String obstacle) {

@@ -151,7 +151,7 @@ final class ReplacementResponder {
                       core.committed().membership(),
                       replica.runtime().bootstrapId(),
                       placed != null && placed.isPlaced(replica.group()),
-                      hasQuorum && hasServingQuorum(replica, core, to)));
+                      hasQuorum && hasServingQuorum(replica, core, to) ? core.commitIndex() : 0));
             });
   }
 

@@ -70,7 +70,7 @@ class HostMessageCodecTest {
               Membership.of(Member.voter(N1, "h:1")),
               null,
               false,
-              false),
+              0),
           new HostMessage.MembershipReport(
               NONCE,
               GROUP,
@@ -82,7 +82,7 @@ class HostMessageCodecTest {
               Membership.of(Member.voter(N1, "h:1")),
               new FoundingId(5, 6),
               false,
-              true),
+              9),
           new HostMessage.CheckReplica(1, GROUP, true),
           hashes(null, 0),
           hashes(new HashReport.State(8, -1, 9), HashReport.MAX_WINDOWS),
@@ -184,15 +184,15 @@ class HostMessageCodecTest {
     byte[] oldReport =
         bytes(
             new HostMessage.MembershipReport(
-                NONCE, GROUP, 1, true, true, "", 7, members, null, false, false));
+                NONCE, GROUP, 1, true, true, "", 7, members, null, false, 0));
 
     assertThat(oldReport).endsWith(members.encode());
     assertThat(
             bytes(
                 new HostMessage.MembershipReport(
-                    NONCE, GROUP, 1, true, true, "", 7, members, id, false, true)))
+                    NONCE, GROUP, 1, true, true, "", 7, members, id, false, 9)))
         .startsWith(oldReport)
-        .endsWith(6, 0, 1); // the last release reads only the 0, as "not placed"
+        .endsWith(6, 0, 0, 0, 0, 0, 0, 0, 0, 9); // the last release reads one 0, as "not placed"
     assertThat(
             HexFormat.of()
                 .formatHex(

@@ -152,7 +152,7 @@ final class MessageTargets {
               new HostMessage.Reply(2, HostResult.DONE, new HostMessage.Created(id)),
               new HostMessage.MembershipQuery(nonce, false, GROUP),
               new HostMessage.MembershipReport(
-                  nonce, GROUP, 2, true, false, "no", 7, MEMBERS, id, true, true))
+                  nonce, GROUP, 2, true, false, "no", 7, MEMBERS, id, true, 9))
           .map(HostMessages::bytes)
           .toList();
     }

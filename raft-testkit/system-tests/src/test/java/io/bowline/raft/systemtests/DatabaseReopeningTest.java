@@ -29,6 +29,7 @@ import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.rocksdb.RocksView;
 import io.bowline.raft.rocksdb.Table;
+import io.bowline.raft.storage.StorageOptions;
 import java.io.BufferedReader;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -59,6 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs hosts in this JVM whose RocksDB cannot open, or must be opened again. */
 @Timeout(180)
@@ -77,6 +79,7 @@ class DatabaseReopeningTest {
   private final List<String> halts = new CopyOnWriteArrayList<>();
   private RaftClient<String, Long> client;
   private long count;
+  private boolean usesHostDirectory;
 
   /** Counts commands. Each command is the number of bytes to store besides. */
   private final class Replica implements RocksApplication<String, Long>, RaftListener {
@@ -108,11 +111,18 @@ class DatabaseReopeningTest {
       host = settings.open();
       StateMachineFactory<String, Long> factory =
           directory -> state = RocksStateMachine.open(directory, this, 4 << 20);
-      return host.group(GROUP, factory)
-          .commands(Codec.utf8())
-          .replies(Codec.int64())
-          .directory(root.resolve(id.toString()))
-          .listener(this);
+      GroupBuilder<String, Long> group =
+          host.group(GROUP, factory)
+              .commands(Codec.utf8())
+              .replies(Codec.int64())
+              .directory(root.resolve(id.toString()))
+              .listener(this);
+      if (usesHostDirectory) {
+        Path log = root.resolve(id + "-log");
+        group.storage(
+            host.directory(log, StorageOptions.defaults(), (on, any) -> group).place(GROUP));
+      }
+      return group;
     }
 
     void resume(Duration maxWait) throws RaftException {
@@ -255,9 +265,12 @@ class DatabaseReopeningTest {
     assertThat(files(replica)).isEqualTo(before);
   }
 
-  @Test
+  @ParameterizedTest
   @Tag("long")
-  void databaseThatCannotOpenHealsFromAFreshSnapshotThreeTimesOnly() throws Exception {
+  @ValueSource(booleans = {false, true})
+  void databaseThatCannotOpenHealsFromAFreshSnapshotThreeTimesOnly(boolean inHostDirectory)
+      throws Exception {
+    usesHostDirectory = inHostDirectory;
     start(3, true);
     Replica replica = followers().get(0);
 
@@ -270,7 +283,7 @@ class DatabaseReopeningTest {
     }
     corrupt(replica, "CURRENT", 3);
     assertHeals(replica);
-    assertThat(replica.applied).hasValueLessThan(2); // the stored commit index may lag by one
+    assertThat(replica.applied).hasValue(0);
 
     corrupt(replica, "MANIFEST", 5);
     assertRefusedUnchanged(replica, "3 times already");
