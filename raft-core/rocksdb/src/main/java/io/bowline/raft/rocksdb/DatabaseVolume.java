@@ -77,6 +77,12 @@ final class DatabaseVolume {
     return space;
   }
 
+  /** Returns false during a shortage of descriptors, which hides the free space. */
+  boolean hasLessFreeThan(long bytes) {
+    long free = freeBytes();
+    return free > 0 && free < bytes;
+  }
+
   /** Returns 0 if descriptors are short. Other errors are left for RocksDB to report. */
   private long freeBytes() {
     try {

@@ -132,9 +132,13 @@ final class DatabaseWriter {
   }
 
   private Space measureSpace() throws RocksDBException {
+    long mergeBytes = db.rocks().getAggregatedLongProperty(PENDING_MERGE_BYTES);
+    if (db.areMergesPaused() && volume.hasLessFreeThan(2 * mergeBytes)) {
+      // A merge may stop this database, but a full volume stops every database and log on it.
+      db.setMergesPaused(false);
+    }
     volume.setNeeds(
-        db.rocks().getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables"),
-        db.rocks().getAggregatedLongProperty(PENDING_MERGE_BYTES));
+        db.rocks().getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables"), mergeBytes);
     return volume.measure();
   }
 

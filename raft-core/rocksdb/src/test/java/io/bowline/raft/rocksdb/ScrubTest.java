@@ -341,6 +341,29 @@ class ScrubTest {
     assertThat(state.inspect(view -> view.get(VALUES, 0L)).isPresent()).isTrue();
   }
 
+  @Test
+  void pausedMergesResumeBeforeOverwritesFillTheVolume() throws Exception {
+    long volumeBytes = 16 << 20;
+    create(
+        new ForwardingDisk(new FileDisk()) {
+          @Override
+          public long usableBytes(Path path) {
+            return volumeBytes - files(".*").stream().mapToLong(File::length).sum();
+          }
+        });
+    flipBit(table, table.length() / 2);
+    assertThatThrownBy(this::scrub).hasMessageContaining("checksum mismatch");
+
+    // These keys follow the damaged file, so no merge has to read it.
+    byte[] value = new byte[256 << 10];
+    for (long written = 0; written < volumeBytes; written += value.length) {
+      random.nextBytes(value);
+      Scripts.apply(state, tx -> tx.put(VALUES, (long) KEYS, value));
+      state.beginSync().call();
+      assertThat(state.isOutOfDiskSpace()).isFalse();
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void mergesResumeAfterAHealingOrACleanPass(boolean heals) throws Exception {
