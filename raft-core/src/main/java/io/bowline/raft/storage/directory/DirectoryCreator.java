@@ -118,9 +118,9 @@ final class DirectoryCreator {
           directory
               + " holds '"
               + data.get(0)
-              + "': "
+              + "', so it is not empty. Check the path, or stop its node and move its data aside: "
               + command
-              + " into an empty directory, and let the other members join");
+              + " into an empty directory");
     }
   }
 

@@ -43,6 +43,16 @@ final class RestoreCommand implements Callable<Integer> {
   private static final int REFUSED = 1;
   private static final int FAILED = 2;
 
+  private static final String AFTER_BACKUP =
+      "move this group's old databases aside; start this node, and the others without their old"
+          + " replicas of this group (see docs/operations/recover.md). Without autopilot, use"
+          + " resume here and join on the others, and add them to the group";
+
+  private static final String AFTER_UNDO =
+      "for a copy, start only this node, with resume(), and leave the live group unchanged. For a"
+          + " rewind, start this node and then the others, all without their old data (see"
+          + " docs/operations/undo.md)";
+
   private final FileDisk disk = new FileDisk();
 
   @Parameters(
@@ -100,6 +110,10 @@ final class RestoreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (Files.notExists(backup)) {
+      EscapingPrinter.printError(spec, backup + " cannot be read: it does not exist");
+      return FAILED;
+    }
     Restoration.Wish options = options();
     try {
       boolean isArchive = Files.isDirectory(backup);
@@ -117,11 +131,7 @@ final class RestoreCommand implements Callable<Integer> {
       newGroup.writeReceipt(
           source, group, node + " at " + address, line -> EscapingPrinter.printError(spec, line));
       result
-          .add(
-              "next",
-              "move this group's old databases aside; start this node, and the others without"
-                  + " their old replicas of this group (see docs/operations/recover.md). Without autopilot, use resume here and join on the others,"
-                  + " and add them to the group")
+          .add("next", isArchive || target.log != null ? AFTER_UNDO : AFTER_BACKUP)
           .print(isJson());
       return RESTORED;
     } catch (DirectoryRefusedException | StorageException e) {
@@ -136,6 +146,11 @@ final class RestoreCommand implements Callable<Integer> {
       throws IOException {
     spec.commandLine().getErr().println("verifying the backup");
     Archive.Target chosen = target.locate(folders);
+    GroupId archived = chosen.archive().group();
+    if (!archived.equals(options.group())) {
+      EscapingPrinter.printError(
+          spec, "restoring group " + archived + " under the new ID " + options.group());
+    }
     Path file = chosen.backup().file();
     return write(
             Restoration.fromArchive(FileDisk.forReading(), backup, file, chosen.last().index()),
