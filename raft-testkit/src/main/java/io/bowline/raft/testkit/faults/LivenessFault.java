@@ -1,7 +1,9 @@
 package io.bowline.raft.testkit.faults;
 
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.simulation.FaultArea;
+import java.io.OutputStream;
 
 /**
  * A lasting fault during which the group must keep serving. It must be the only fault of its time.
@@ -77,6 +79,27 @@ sealed interface LivenessFault extends Fault {
     public Runnable strike(Cluster cluster) {
       return LivenessScenario.begin(
           cluster, scenario -> scenario.shrinkVolumes(freePercent, recoverySeconds));
+    }
+  }
+
+  /**
+   * Takes a backup on the leader, and discards it. It accompanies {@link TightVolumes}, and may
+   * fail.
+   */
+  record Backup() implements LivenessFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      int slot = cluster.leaderSlot();
+      RaftNode<?, ?> leader = slot < 0 ? null : cluster.node(slot).node();
+      if (leader != null) {
+        cluster
+            .simulation()
+            .run(
+                () -> {
+                  var unused = leader.admin().backup(OutputStream.nullOutputStream());
+                });
+      }
+      return () -> {};
     }
   }
 

@@ -11,7 +11,6 @@ import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Simulation;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 
@@ -32,24 +31,6 @@ public sealed interface OperatorFault extends Fault {
         cluster.node(slot).killIfShuttingDown();
         cluster.restart(slot);
       };
-    }
-  }
-
-  /** Takes a backup on the leader, and discards it. It may fail. */
-  record Backup() implements OperatorFault {
-    @Override
-    public Runnable strike(Cluster cluster) {
-      int slot = cluster.leaderSlot();
-      RaftNode<?, ?> leader = slot < 0 ? null : cluster.node(slot).node();
-      if (leader != null) {
-        cluster
-            .simulation()
-            .run(
-                () -> {
-                  var unused = leader.admin().backup(OutputStream.nullOutputStream());
-                });
-      }
-      return () -> {};
     }
   }
 
