@@ -33,7 +33,7 @@ final class Checksums {
         following(in, 124);
       }
       case "BARC" -> {
-        frames(range(in, 88, in.getInt(12)));
+        frames(range(in, 88, in.limit() < 88 ? 0 : in.getInt(12)));
         following(in, 84);
       }
       case "BHB1" -> {
