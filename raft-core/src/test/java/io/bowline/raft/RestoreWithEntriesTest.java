@@ -190,6 +190,8 @@ class RestoreWithEntriesTest {
 
     assertThatThrownBy(() -> plan(wrong, 0))
         .hasMessageContainingAll("committed is " + backupIndex + "@" + wrong.term(), "--applied");
+    assertThatThrownBy(() -> plan(null, 0))
+        .hasMessageContainingAll("--applied", "--before " + (backupIndex + 1) + "@");
     assertThatThrownBy(() -> plan(wrong, 1_000)).hasMessageContaining("--applied 1000 is outside");
     try (Restoration plan = plan(null, backupIndex + 2)) {
       assertThat(write(plan, disk, false).last().index()).isEqualTo(backupIndex + 2);

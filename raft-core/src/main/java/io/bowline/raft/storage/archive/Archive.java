@@ -69,6 +69,9 @@ public final class Archive {
   private final List<ArchiveSegment> segments;
   private final List<Range> ranges = new ArrayList<>();
 
+  /** An open segment whose later entries are unreadable, or null if there is none. */
+  private @Nullable Path corruptOpenFile;
+
   private Archive(ArchiveFolder folder, GroupId group) throws IOException {
     this.folder = folder;
     this.group = group;
@@ -79,9 +82,12 @@ public final class Archive {
     folder.sealedSegments().forEach(segment -> byNumber.put(segment.number(), segment));
     openNumbers.removeIf(byNumber::containsKey);
     for (long number : openNumbers) {
-      ArchiveSegment extent = folder.readOpen(number).extent();
-      if (extent != null) {
-        byNumber.put(number, extent);
+      Content content = folder.readOpen(number);
+      if (content.extent() != null) {
+        byNumber.put(number, content.extent());
+      }
+      if (content.corrupt()) {
+        corruptOpenFile = folder.openFile(number);
       }
     }
     segments = List.copyOf(byNumber.values());
@@ -291,18 +297,20 @@ public final class Archive {
     return matches.get(0);
   }
 
-  /** Chooses the last entry that can be restored, unless corruption may hide later ones. */
+  /** Chooses the last archived entry. Refuses if the result would lack later entries. */
   public Target locateLast() throws IOException {
-    long last = ranges.stream().mapToLong(Range::lastIndex).max().orElse(0);
-    for (long number : openNumbers) {
-      if (folder.readOpen(number).corrupt()) {
-        throw StorageException.corrupt(
-            folder.openFile(number)
-                + " is corrupt, so the last entries may be missing"
-                + nearest(List.of(this), last, Range::firstIndex, Range::lastIndex));
-      }
+    requireIntactEnd();
+    long lastBackup = backups.isEmpty() ? 0 : backups.get(backups.size() - 1).last().index();
+    return locate(segments.stream().mapToLong(ArchiveSegment::last).reduce(lastBackup, Math::max));
+  }
+
+  private void requireIntactEnd() throws StorageException {
+    if (corruptOpenFile != null) {
+      throw StorageException.corrupt(
+          corruptOpenFile
+              + " is corrupt, so the last entries may be missing"
+              + nearest(List.of(this), Long.MAX_VALUE, Range::firstIndex, Range::lastIndex));
     }
-    return locate(last);
   }
 
   /** Chooses the newest intact backup from which the state after the entry can be restored. */
@@ -406,7 +414,7 @@ public final class Archive {
   }
 
   /**
-   * Reads every file, and returns a description of each one that is corrupt or foreign.
+   * Reads every file, and returns a description of each one that is corrupt, foreign or missing.
    *
    * @param progress receives the fraction of the files that have been read
    */
@@ -418,18 +426,35 @@ public final class Archive {
       check(backup.file(), () -> folder.verify(backup), problems);
       progress.accept(++done / files);
     }
+    ArchiveSegment previous = null;
     for (ArchiveSegment segment : segments) {
       if (!openNumbers.contains(segment.number())) {
         check(folder.sealedFile(segment), () -> requireIntact(segment), problems);
       }
+      if (previous != null && isFileMissingBetween(previous, segment)) {
+        problems.add(
+            "%s lacks a segment's file, and so the entries %d..%d%s"
+                .formatted(
+                    this, previous.last() + 1, segment.after(), nextBackup(segment.after() - 1)));
+      }
+      previous = segment;
       progress.accept(++done / files);
     }
-    for (long number : openNumbers) {
-      if (folder.readOpen(number).corrupt()) {
-        problems.add(folder.openFile(number) + " is corrupt: restart the archiver to repair it");
-      }
+    if (corruptOpenFile != null) {
+      problems.add(corruptOpenFile + " is corrupt: restart the archiver to repair it");
     }
     return problems;
+  }
+
+  /**
+   * The archiver numbers its segments consecutively, even across a gap. Pruning deletes only those
+   * that precede every remaining backup.
+   */
+  private boolean isFileMissingBetween(ArchiveSegment previous, ArchiveSegment next)
+      throws IOException {
+    return next.number() > previous.number() + 1
+        && next.after() > previous.last()
+        && folder.backups().stream().anyMatch(backup -> backup.last().index() < next.after());
   }
 
   private void requireIntact(ArchiveSegment segment) throws IOException {
@@ -489,6 +514,7 @@ public final class Archive {
         } else if (remaining.hasNext()) {
           load(remaining.next());
         } else {
+          requireIntactEnd();
           break;
         }
       }

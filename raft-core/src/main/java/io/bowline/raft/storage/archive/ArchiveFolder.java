@@ -54,7 +54,6 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
   }
 
   private Backup backup(EntryId last, long date, int feature, int application) {
-
     String name =
         String.format(
             Locale.ROOT,

@@ -21,7 +21,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,8 +60,11 @@ public final class Archiver implements Closeable {
     int applicationLevel;
     boolean skipsGap;
 
-    /** Whether the last write succeeded. A backup is useless without the entries after it. */
-    boolean streaming;
+    /**
+     * Whether the last write succeeded, and reached the member's applied index. A backup must wait
+     * for that, because it lets the member compact entries that the archive may still lack.
+     */
+    boolean caughtUp;
 
     OpenFolder(ArchiveFolder files, Closeable lock) throws IOException {
       this.files = files;
@@ -89,6 +91,12 @@ public final class Archiver implements Closeable {
 
   /** The node's clock in the last reply. */
   private long nodeClock;
+
+  /** How far that clock was ahead of the driver's, in the last record. */
+  private long skew;
+
+  /** Whether the driver's clock dates the entries, because the node's clock has jumped. */
+  private boolean distrustsNodeClock;
 
   /** The amount to add to the driver's clock to get a date that is comparable with the marks. */
   private long clockOffset;
@@ -147,9 +155,9 @@ public final class Archiver implements Closeable {
       return false;
     }
     ArchiveRecord record = toRecord(folder, reply, after, now);
-    folder.streaming = false;
+    folder.caughtUp = false;
     folder.segments.append(record);
-    folder.streaming = true;
+    folder.caughtUp = record.last() >= reply.index();
     folder.skipsGap = false;
     folder.featureLevel = record.featureLevel();
     folder.applicationLevel = record.applicationLevel();
@@ -166,9 +174,8 @@ public final class Archiver implements Closeable {
     EntryBatch entries = all.isEmpty() ? all : all.cut(after + 1, ArchiveFolder.SEGMENT_BYTES);
     long last = after + entries.count();
     ArchiveSegment tail = folder.segments.tail();
-    boolean clocksAgree = Math.abs(nodeClock - now) <= MAX_DATING_SKEW_MILLIS;
-    long clock = clocksAgree || tail == null ? nodeClock : plausibleClock(tail.until(), now);
-    clock = Math.max(0, Math.min(clock, Fields.MOST));
+    long clock = Math.max(0, Math.min(chooseClock(tail, now), Fields.MOST));
+    boolean clocksAgree = Math.abs(skew) <= MAX_DATING_SKEW_MILLIS;
     // A reply that was merely delayed must not make a backup seem older than it is.
     clockOffset = now - clock > MAX_PRUNING_SKEW_MILLIS ? clock - now : Math.max(0, clock - now);
     // Dates never decrease, unless both clocks were set back.
@@ -191,12 +198,25 @@ public final class Archiver implements Closeable {
     return new ArchiveRecord(reply.founding(), dated, last, until, featureLevel, applicationLevel);
   }
 
-  /** Chooses, of two clocks that disagree, the one that follows the previous date more closely. */
-  private long plausibleClock(long previous, long now) {
-    return LongStream.of(nodeClock, now)
-        .filter(clock -> clock >= previous - MAX_DATING_SKEW_MILLIS)
-        .min()
-        .orElse(nodeClock);
+  /**
+   * Returns the node's clock, unless a jump has made the driver's more plausible. The choice lasts
+   * until the next jump. In doubt the later clock wins, because a date that is too early would let
+   * a restore include later writes.
+   */
+  private long chooseClock(@Nullable ArchiveSegment tail, long now) {
+    boolean jumped = Math.abs(nodeClock - now - skew) > MAX_DATING_SKEW_MILLIS;
+    skew = nodeClock - now;
+    if (tail == null || Math.abs(skew) <= MAX_DATING_SKEW_MILLIS) {
+      distrustsNodeClock = false;
+    } else if (jumped) {
+      // The later clock has clearly jumped if the earlier one is far closer to the last date.
+      long earlier = Math.min(nodeClock, now);
+      long step = earlier - tail.until();
+      boolean earlierContinues =
+          step >= -MAX_DATING_SKEW_MILLIS && Math.abs(step) < Math.abs(skew) / 10;
+      distrustsNodeClock = earlierContinues ? earlier == now : earlier == nodeClock;
+    }
+    return distrustsNodeClock ? now : nodeClock;
   }
 
   private OpenFolder openFolder(FoundingId id) throws IOException {
@@ -221,7 +241,7 @@ public final class Archiver implements Closeable {
 
   /** Returns whether to take a backup now. Attempts back off, because each compacts the log. */
   public synchronized boolean isBackupDue(long now) {
-    if (open == null || !open.streaming || backupRunning) {
+    if (open == null || !open.caughtUp || backupRunning) {
       return false;
     }
     Backup newest = open.newestBackup;

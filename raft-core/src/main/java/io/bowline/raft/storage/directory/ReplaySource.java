@@ -170,7 +170,8 @@ record ReplaySource(
               .formatted(applied, path, end, damage));
     }
     long committed = Math.max(Math.max(state.commit(), applied), backup.index());
-    if (before == null && damage.isEmpty()) {
+    // Entries after the known commit index may have been acknowledged, so the caller must choose.
+    if (before == null && damage.isEmpty() && (committed == end || applied > 0)) {
       return committed;
     }
     if (before == null || before.index() - 1 > committed || before.index() > end) {
@@ -183,7 +184,7 @@ record ReplaySource(
                   committed,
                   state.termAt(committed),
                   damage,
-                  damage.isEmpty()
+                  damage.isEmpty() && committed == end
                       ? "omit --before to restore up to that entry"
                       : "give --before " + new EntryId(nearest, state.termAt(nearest))));
     }

@@ -149,8 +149,8 @@ public final class Restoration implements Closeable {
    * it verifies both, and holds the member's directory lock until {@link #close}.
    *
    * @param member the data directory or host directory of a member of the backup's group
-   * @param before the first entry to leave out, or null to restore all that are known to be
-   *     committed
+   * @param before the first entry to leave out, or null to restore all. If the log does not show
+   *     that all are committed, null needs {@code applied}
    * @param applied an index that this member has applied, which proves it committed; or 0
    * @throws IOException if a file is unreadable or in use, the log does not continue the backup, or
    *     it does not show that the entries before {@code before} are committed

@@ -87,6 +87,35 @@ class ArchiveTest {
     }
   }
 
+  /** Archives one entry, and returns its date. */
+  private static long dateWith(ArchiveFixture archiving, long nodeClock, long ownClock)
+      throws IOException {
+    long index = archiving.archiver.nextIndex();
+    archiving.archiver.append(reply(entries(index, index, 8), index, nodeClock), ownClock);
+    return archiving.archive().locate(index).date().toEpochMilli();
+  }
+
+  @Test
+  void archiversSlowClockNeverDatesAnEntryTooEarly() throws IOException {
+    long node = 10_000;
+    for (long lag = 0; lag <= 5_000; lag += 100) {
+      node += 200;
+      assertThat(dateWith(fixture, node, node - lag)).isEqualTo(node);
+    }
+    node += 6_000; // a failover
+    assertThat(dateWith(fixture, node, node - 5_000)).isEqualTo(node);
+    node += HOUR;
+    assertThat(dateWith(restart(), node, node - 5_000)).isEqualTo(node);
+  }
+
+  @Test
+  void newLeadersWrongClockIsIgnoredForAsLongAsItIsWrong() throws IOException {
+    assertThat(dateWith(fixture, 15_000 + HOUR, 15_000)).isEqualTo(15_000);
+    assertThat(dateWith(fixture, 3 * HOUR, 2 * HOUR)).isEqualTo(2 * HOUR);
+    assertThat(dateWith(fixture, 2 * HOUR + 10_000, 2 * HOUR + 40_000))
+        .isEqualTo(2 * HOUR + 40_000);
+  }
+
   @Test
   void timeThatBothClocksRepeatedIsAmbiguous() throws IOException {
     fixture.appendUpTo(12, 60_000);
@@ -122,6 +151,22 @@ class ArchiveTest {
     assertThatIOException()
         .isThrownBy(() -> Archive.locate(List.of(fixture.archive()), Instant.MAX))
         .withMessageContaining("entry 34)");
+  }
+
+  @Test
+  void wholeArchiveIsRefusedUntilABackupFollowsItsLastGap() throws IOException {
+    fixture.appendUpTo(12, 11_000);
+    fixture.archiver.skipGap();
+    fixture.mark(30, 30_000);
+
+    assertThatIOException()
+        .isThrownBy(() -> fixture.archive().locateLast())
+        .withMessageContainingAll("entry 30", "00:00:11Z (up to entry 12)");
+    assertThat(fixture.indexAt(11_000)).isEqualTo(12);
+    assertThat(fixture.archive().verify(done -> {})).isEmpty();
+
+    fixture.backUp(30, 31_000);
+    assertThat(fixture.archive().locateLast().last().index()).isEqualTo(30);
   }
 
   @Test
@@ -208,7 +253,7 @@ class ArchiveTest {
   }
 
   @Test
-  void missingSegmentIsAGap() throws IOException {
+  void missingSegmentIsReportedAndNotSkipped() throws IOException {
     fixture.appendUpTo(11, 10_500);
     ArchiveFixture restarted = restart();
     restarted.appendUpTo(12, 11_000);
@@ -218,6 +263,10 @@ class ArchiveTest {
     assertThatIOException()
         .isThrownBy(() -> fixture.indexAt(11_500))
         .withMessageContaining("(up to entry 11)");
+    assertThatIOException()
+        .isThrownBy(() -> fixture.archive().locateLast())
+        .withMessageContainingAll("entry 13", "(up to entry 11)");
+    assertThat(fixture.archive().verify(done -> {})).singleElement().asString().contains("12..12");
   }
 
   @Test

@@ -79,6 +79,17 @@ class ArchiverTest {
   }
 
   @Test
+  void backupWaitsUntilTheArchiveHasCaughtUp() throws IOException {
+    fixture.begin(10, 1_000);
+
+    archiver.append(reply(entries(11, 20, 8), 40, 2 * HOUR), 2 * HOUR);
+    assertThat(archiver.isBackupDue(2 * HOUR)).isFalse();
+
+    fixture.appendUpTo(40, 2 * HOUR);
+    assertThat(archiver.isBackupDue(2 * HOUR)).isTrue();
+  }
+
+  @Test
   void backupIsDueAfterARaiseEvenAcrossARestart() throws IOException {
     fixture.begin(10, 1_000);
     byte[] raise = Snapshots.metaAtLevel3(11).membership().membership().encode();

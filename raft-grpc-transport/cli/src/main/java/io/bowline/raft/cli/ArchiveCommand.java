@@ -124,7 +124,7 @@ final class ArchiveCommand {
     for (Archive archive : archives) {
       Range before = null;
       for (Range range : archive.ranges()) {
-        if (before != null) {
+        if (before != null && before.lastIndex() + 1 < range.firstIndex()) {
           String missing = (before.lastIndex() + 1) + ".." + (range.firstIndex() - 1);
           table.add(archive.group(), "(gap)", before.until(), range.from(), missing, "");
         }

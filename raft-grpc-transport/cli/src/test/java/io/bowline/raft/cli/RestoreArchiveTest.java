@@ -193,16 +193,32 @@ class RestoreArchiveTest {
   @ParameterizedTest
   @ValueSource(strings = {"--before=15@3", ""})
   void corruptEntryIsRefusedWithTheNearestTarget(String target) throws IOException {
-    Path segment = file(".open");
-    byte[] bytes = Files.readAllBytes(segment);
-    bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("row-13")] ^= 1;
-    Files.write(segment, bytes);
+    corruptEntry(13);
 
     CommandOutput refused = restore(archive, "orders", target);
 
     assertThat(refused.err()).contains("Nearest possible", "entry 12");
     assertThat(refused.exit()).isEqualTo(1);
     assertThat(data).doesNotExist();
+  }
+
+  private void corruptEntry(long index) throws IOException {
+    Path segment = file(".open");
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("row-" + index)] ^= 1;
+    Files.write(segment, bytes);
+  }
+
+  @Test
+  void dumpReportsACorruptEntryOfTheOpenSegment() throws IOException {
+    corruptEntry(13);
+
+    CommandOutput dump = CommandOutput.of("log", "dump", archive.toString());
+
+    assertThat(dump.out().lines()).hasSize(2);
+    assertThat(dump.err()).contains(file(".open") + " is corrupt");
+    assertThat(dump.exit()).isEqualTo(1);
+    assertThat(CommandOutput.of("log", "dump", "--to=12", archive.toString()).exit()).isZero();
   }
 
   @Test
