@@ -129,11 +129,15 @@ final class SnapshotSender {
     Payload chunk = request.isProbe() ? Payload.EMPTY : chunk(reader, offset);
     unservedAt.remove(request.to());
     boolean isSent = offset + chunk.length() == reader.bytes();
-    // A peer without room for the snapshot is sent the same chunk for ever.
-    long usedAt =
-        before != null && before.offset() == offset && before.reader().meta().equals(reader.meta())
-            ? before.usedAt()
-            : environment.nanoTime();
+    // A peer without room for the snapshot is sent the same chunk for ever. The empty chunk at the
+    // end also repeats, but only while the peer verifies the file, which can take many minutes.
+    long usedAt = environment.nanoTime();
+    if (before != null
+        && before.offset() == offset
+        && offset < reader.bytes()
+        && before.reader().meta().equals(reader.meta())) {
+      usedAt = before.usedAt();
+    }
     transfers.put(
         request.to(),
         new OpenTransfer(reader, work(before, reader, request), usedAt, offset, isSent, 0, true));

@@ -84,6 +84,21 @@ class SnapshotSenderTest {
   }
 
   @Test
+  void transferPinsSnapshotWhileThePeerVerifiesIt() throws IOException {
+    Snapshots.publish(files, 5, 0, STATE_BYTES);
+    Message.SnapshotChunk first = requireChunk(null, 0, 1);
+    Snapshots.publish(files, 10, 0, STATE_BYTES);
+    Snapshots.publish(files, 15, 0, STATE_BYTES);
+
+    for (int i = 0; i < 4; i++) {
+      now += SnapshotSender.IDLE_TIMEOUT_NANOS / 2;
+
+      assertThat(requireChunk(first.id(), first.size(), 1).id()).isEqualTo(first.id());
+    }
+    assertThat(files.neededFrom()).isEqualTo(5);
+  }
+
+  @Test
   void differentSnapshotStartsAtOffsetZero() throws IOException {
     Snapshots.publish(files, 5, 0, STATE_BYTES);
     Message.SnapshotChunk first = requireChunk(null, 0, 1);
