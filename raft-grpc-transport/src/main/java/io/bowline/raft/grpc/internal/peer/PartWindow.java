@@ -47,7 +47,9 @@ final class PartWindow {
   void onSent(long now) {
     if (inFlight.isEmpty() && acknowledged > 0) {
       measuring = now - measuredNanos > EXPIRY_NANOS;
-      int kept = idleRoundTripNanos > DISTANT_NANOS ? Math.min(limit, MAX_KEPT_PARTS) : 1;
+      // A slow link has a long round trip too, and even its first part raises the limit to two.
+      boolean isFastAndDistant = limit > 2 && idleRoundTripNanos > DISTANT_NANOS;
+      int kept = isFastAndDistant ? Math.min(limit, MAX_KEPT_PARTS) : 1;
       limit = now - lastAckNanos > EXPIRY_NANOS ? kept : limit;
     }
     inFlight.add(new Part(now, inFlight.size() + 1));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -70,6 +71,17 @@ class PartWindowTest {
     fill(sender, now + 60_000 * MILLI, 0, bytesPerMilli, roundTripMillis);
 
     assertThat(sender.ackTimes).hasSizeBetween(least, most);
+  }
+
+  @Test
+  void slowLinkStartsAgainWithOnePart() {
+    PartWindow window = new PartWindow();
+    window.onSent(0);
+    window.onAcknowledged(1, 300 * MILLI);
+
+    window.onSent(60_000 * MILLI);
+
+    assertThat(window.isFull()).isTrue();
   }
 
   /** Sends parts until the window is full, and returns when the link will be free again. */
