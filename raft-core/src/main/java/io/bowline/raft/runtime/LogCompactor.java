@@ -5,6 +5,7 @@ import io.bowline.raft.runtime.apply.SnapshotPolicy;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.WakeupTimer;
 import io.bowline.raft.runtime.log.LogWriter;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 
@@ -12,7 +13,10 @@ import java.util.concurrent.Executor;
  * Compacts the log after a snapshot. A leader stops short of the entries that a member lacks, if
  * {@link SnapshotPolicy#absentLogLimit} allows all of them, and then checks again every second.
  *
- * <p>Owned by the Raft stage, except for {@link #compact}.
+ * <p>A leader that gives way after a failed copy keeps those entries under the same limit. Its
+ * successor has retained none, and may be unable to write a copy too, so the leadership can return.
+ *
+ * <p>Owned by the Raft stage, except for {@link #compact} and {@link #onPeerSnapshotFailed}.
  */
 final class LogCompactor {
   private static final long CHECK_NANOS = 1_000_000_000L;
@@ -27,6 +31,12 @@ final class LogCompactor {
 
   /** This group's part of {@link HostLoad#retainedLogBytes}. */
   private long retainedBytes;
+
+  /** The peers at the last check. They outlast the leadership only if a copy has failed. */
+  private List<CoreStatus.Replication> peers = List.of();
+
+  /** True from a failed copy for a peer until nothing is retained. */
+  private volatile boolean hasCopyFailed;
 
   LogCompactor(NodeRuntime node, LogWriter writer) {
     this.node = node;
@@ -45,6 +55,10 @@ final class LogCompactor {
     } else {
       check();
     }
+  }
+
+  void onPeerSnapshotFailed() {
+    hasCopyFailed = true;
   }
 
   private void check() {
@@ -68,7 +82,10 @@ final class LogCompactor {
     long index = allowed.index();
     retainedBytes = 0;
     timer.resetIfDue();
-    for (CoreStatus.Replication peer : status.peers()) {
+    if (!status.peers().isEmpty() || !hasCopyFailed) {
+      peers = status.peers();
+    }
+    for (CoreStatus.Replication peer : peers) {
       // A new leader has a match index of 0 for an absent member, and so retains its whole log.
       if (peer.matchIndex() < index && !peer.isReceivingSnapshot()) {
         long lacking = node.logBytesFrom(peer.matchIndex() + 1); // 0 if the storage cannot tell
@@ -79,6 +96,10 @@ final class LogCompactor {
           timer.arm();
         }
       }
+    }
+    if (retainedBytes == 0) {
+      hasCopyFailed = false;
+      peers = List.of();
     }
     setup.hostLoad().retainedLogBytes().addAndGet(retainedBytes);
     if ((wasRetaining || writer.isDiskFull()) && index <= status.durableIndex()) {

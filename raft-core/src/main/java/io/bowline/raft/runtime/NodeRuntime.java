@@ -714,6 +714,7 @@ public final class NodeRuntime {
     } else if (outcome instanceof SnapshotOutcome.NotTaken failed
         && (failed.reason() == SnapshotOutcome.Reason.FAILED
             || failed.reason() == SnapshotOutcome.Reason.DISK_FULL)) {
+      compactor.onPeerSnapshotFailed();
       mailbox.post(new Input.PeerSnapshotFailed());
     }
   }

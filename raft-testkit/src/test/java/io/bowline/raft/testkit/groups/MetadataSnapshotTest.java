@@ -74,14 +74,17 @@ class MetadataSnapshotTest {
   private DamageCluster cluster;
   private int fullSnapshotsTaken;
   private int snapshotsTaken;
+  private int hosts = 3;
   private int groupCount = 1;
   private int restores;
   private boolean failsFullSnapshots;
   private boolean reportsLargeSize;
   private long freeBytes = Long.MAX_VALUE;
+  private Runnable duringCopy = () -> {};
 
   /** A state that is much larger than the snapshot interval. */
-  private record LargeState(HashingStateMachine state, BooleanSupplier failsToWrite)
+  private record LargeState(
+      HashingStateMachine state, BooleanSupplier failsToWrite, Runnable onWritten)
       implements Replica<String, Long>, Snapshottable {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
@@ -102,6 +105,7 @@ class MetadataSnapshotTest {
         }
         view.writeTo(out);
         out.write(new byte[STATE_BYTES]);
+        onWritten.run();
       };
     }
 
@@ -117,7 +121,7 @@ class MetadataSnapshotTest {
   }
 
   private void startEmpty(Layout layout, int level) {
-    cluster = new DamageCluster(1, layout, 3, groupCount);
+    cluster = new DamageCluster(1, layout, hosts, groupCount);
     cluster.initialMembers = members -> members.withFeatureLevel(level);
     cluster.diskWrapper =
         disk ->
@@ -141,7 +145,8 @@ class MetadataSnapshotTest {
                                     () ->
                                         new LargeState(
                                             new HashingStateMachine(group, slot),
-                                            () -> failsFullSnapshots)))
+                                            () -> failsFullSnapshots,
+                                            () -> duringCopy.run())))
                         .recoverAfterCrash());
     RaftListener counter =
         new RaftListener() {
@@ -378,6 +383,49 @@ class MetadataSnapshotTest {
     cluster.simulation.run(Duration.ofSeconds(2));
 
     assertThat(leader.disk.bytes()).isLessThan(retained - LARGE_BYTES / 15);
+  }
+
+  @Test
+  void unfinishedCopyDoesNotCostTheRetainedLog() {
+    start(Layout.GROUP_DIRECTORY, 3);
+    Machine absent = missATenth(follower());
+    duringCopy =
+        () -> {
+          // A quarter of this holds the missed tenth only if the copy's bytes count as free.
+          freeBytes = 4 * LARGE_BYTES / 10 - STATE_BYTES / 2;
+          cluster.simulation.run(Duration.ofSeconds(2));
+          freeBytes = Long.MAX_VALUE;
+          duringCopy = () -> {};
+          throw new IllegalStateException("no room for the rest of the copy");
+        };
+
+    assertThat(cluster.get(cluster.leader(GROUP).node(GROUP)::snapshot))
+        .isInstanceOf(SnapshotOutcome.NotTaken.class);
+
+    assertReturnsWithSnapshots(absent, 0);
+  }
+
+  @Test
+  void leaderThatGivesWayAfterAFailedCopyKeepsTheRetainedLog() {
+    hosts = 5;
+    start(Layout.GROUP_DIRECTORY, 3);
+    Machine leader = cluster.leader(GROUP);
+    Machine outdated = cluster.machines.get((leader.slot + 1) % hosts);
+    outdated.crash();
+    writeIntervals(8);
+    Machine absent = missATenth(cluster.machines.get((leader.slot + 2) % hosts));
+    long index = cluster.get(leader.node(GROUP)::status).commitIndex();
+    outdated.start();
+    freeBytes = LARGE_BYTES - 1; // no copy fits on any member
+    cluster.await("the leader gives way", () -> !leader.node(GROUP).isLeader());
+    writeIntervals(2);
+    cluster.simulation.run(Duration.ofSeconds(2));
+
+    absent.start();
+
+    cluster.await(
+        "the absent member catches up",
+        () -> cluster.get(absent.node(GROUP)::status).lastApplied() >= index);
   }
 
   @Test
