@@ -1,6 +1,7 @@
 package io.bowline.raft.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.ClientCommands;
@@ -8,6 +9,7 @@ import io.bowline.raft.examples.counter.CounterMain;
 import io.bowline.raft.examples.counter.Counters;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.fixtures.ClosedLoopDriver;
 import io.bowline.raft.examples.lab.AckTimes;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
@@ -18,9 +20,6 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /**
@@ -30,7 +29,6 @@ import java.util.stream.Collectors;
  */
 final class IncrementWorkload implements AutoCloseable {
   private static final int COUNTERS = 16;
-  private static final long RETRY_MILLIS = 5;
 
   /** A completed call and its outcome. */
   record Call(String name, long amount, long sentNanos, long endNanos, Outcome<?> outcome) {}
@@ -39,10 +37,9 @@ final class IncrementWorkload implements AutoCloseable {
   private final Duration timeout;
   private final CounterHistory history;
   private final Random random = new Random();
-  private final AtomicInteger inFlight = new AtomicInteger();
+  private final ClosedLoopDriver driver = new ClosedLoopDriver();
   final ConcurrentLinkedQueue<Call> calls = new ConcurrentLinkedQueue<>();
   final AckTimes acks = new AckTimes();
-  private volatile boolean running;
 
   IncrementWorkload(List<String> addresses, Duration timeout, CounterHistory history) {
     this.timeout = timeout;
@@ -62,54 +59,39 @@ final class IncrementWorkload implements AutoCloseable {
   }
 
   IncrementWorkload start(int slots) {
-    running = true;
     for (int slot = 0; slot < slots; slot++) {
-      inFlight.incrementAndGet();
-      submitNext(history.newClientId());
+      int clientId = history.newClientId();
+      driver.addCaller(() -> submit(clientId));
     }
     return this;
   }
 
   /** Stops submitting and asserts that all calls in flight complete by their deadline. */
   void stop() {
-    running = false;
-    long deadline = System.nanoTime() + timeout.plusSeconds(5).toNanos();
-    while (inFlight.get() > 0 && System.nanoTime() < deadline) {
-      LockSupport.parkNanos(1_000_000);
-    }
-    assertThat(inFlight.get()).as("calls still pending after their deadline").isZero();
+    driver.stop();
+    await("all calls complete by their deadline")
+        .pollInterval(Duration.ofMillis(1))
+        .atMost(timeout.plusSeconds(5))
+        .until(() -> driver.activeCallers() == 0);
   }
 
-  private void submitNext(int slot) {
-    if (!running) {
-      inFlight.decrementAndGet();
-      return;
-    }
+  private CompletableFuture<Outcome<List<Count>>> submit(int clientId) {
     String name = "c" + random.nextInt(COUNTERS);
     long amount = 1 + (random.nextLong() >>> 24);
-    CounterHistory.PendingCall pendingCall = history.beginAdd(slot, name, amount);
+    CounterHistory.PendingCall pendingCall = history.beginAdd(clientId, name, amount);
     long sent = System.nanoTime();
-    var unused =
-        client
-            .submit(new Command(name, amount))
-            .whenComplete(
-                (outcome, failure) -> {
-                  Outcome<List<Count>> ended =
-                      outcome != null ? outcome : new Outcome.Unknown<>(String.valueOf(failure));
-                  pendingCall.complete(ended);
-                  onCompleted(slot, new Call(name, amount, sent, System.nanoTime(), ended));
-                });
-  }
-
-  private void onCompleted(int slot, Call call) {
-    calls.add(call);
-    if (call.outcome() instanceof Outcome.Committed) {
-      acks.add(call.endNanos());
-      submitNext(slot);
-    } else {
-      CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS)
-          .execute(() -> submitNext(slot));
-    }
+    return client
+        .submit(new Command(name, amount))
+        .exceptionally(failure -> new Outcome.Unknown<>(failure.toString()))
+        .whenComplete(
+            (outcome, unused) -> {
+              pendingCall.complete(outcome);
+              long end = System.nanoTime();
+              calls.add(new Call(name, amount, sent, end, outcome));
+              if (outcome instanceof Outcome.Committed) {
+                acks.add(end);
+              }
+            });
   }
 
   List<Call> acknowledged() {
@@ -167,7 +149,7 @@ final class IncrementWorkload implements AutoCloseable {
 
   @Override
   public void close() {
-    running = false;
+    driver.stop();
     client.close();
   }
 }

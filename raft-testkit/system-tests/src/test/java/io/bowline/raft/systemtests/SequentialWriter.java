@@ -3,9 +3,11 @@ package io.bowline.raft.systemtests;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.fixtures.ClosedLoopDriver;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -14,38 +16,34 @@ import java.util.concurrent.atomic.AtomicLong;
 final class SequentialWriter implements AutoCloseable {
   private final RaftClient<Command, List<Count>> client;
   private final CounterHistory history;
-  private final Thread writer = new Thread(this::write, "fresh writes");
+  private final ClosedLoopDriver driver = new ClosedLoopDriver();
   final AtomicLong acknowledged = new AtomicLong();
-  private volatile boolean running = true;
 
   SequentialWriter(List<String> addresses, CounterHistory history) {
     this.history = history;
     client = IncrementWorkload.client(addresses, Duration.ofSeconds(20));
-    writer.setDaemon(true);
-    writer.start();
+    int clientId = history.newClientId();
+    driver.addCaller(() -> write(clientId));
   }
 
-  private void write() {
-    int number = history.newClientId();
-    try {
-      while (running) {
-        CounterHistory.PendingCall pendingCall =
-            history.beginAdd(number, StaleReadDetector.COUNTER, 1);
-        Outcome<List<Count>> outcome =
-            client.submitAndWait(new Command(StaleReadDetector.COUNTER, 1));
-        pendingCall.complete(outcome);
-        if (outcome instanceof Outcome.Committed<List<Count>> done) {
-          acknowledged.set(done.reply().get(0).value());
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  private CompletableFuture<Outcome<List<Count>>> write(int clientId) {
+    CounterHistory.PendingCall pendingCall =
+        history.beginAdd(clientId, StaleReadDetector.COUNTER, 1);
+    return client
+        .submit(new Command(StaleReadDetector.COUNTER, 1))
+        .thenApply(
+            outcome -> {
+              pendingCall.complete(outcome);
+              if (outcome instanceof Outcome.Committed<List<Count>> done) {
+                acknowledged.set(done.reply().get(0).value());
+              }
+              return outcome;
+            });
   }
 
   @Override
   public void close() {
-    running = false;
+    driver.stop();
     client.close();
   }
 }
