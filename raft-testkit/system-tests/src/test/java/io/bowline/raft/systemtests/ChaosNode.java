@@ -20,9 +20,6 @@ import io.bowline.raft.examples.counter.NodeTerminal;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.grpc.GrpcTransport;
-import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.StorageOptions;
@@ -34,7 +31,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -43,10 +39,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Main class of a counter node whose disk and transport are wrapped for fault injection.
  *
- * <p>Arguments have the form {@code name=value}: node, data, nodes, disk, routes and start ({@code
- * first} to bootstrap, {@code later} to resume, or {@code either}). Optional arguments are listen,
- * heartbeat, election and timeout (milliseconds), segment (bytes), snapshots (log bytes between
- * snapshots), speed (snapshot bytes per second) and padding (bytes added to each snapshot).
+ * <p>It takes the {@link NodeArguments}, disk and start ({@code first} to bootstrap, {@code later}
+ * to resume, or {@code either}). Optional arguments are heartbeat, election and timeout
+ * (milliseconds), segment (bytes), snapshots (log bytes between snapshots), speed (snapshot bytes
+ * per second) and padding (bytes added to each snapshot).
  *
  * <p>The argument apply sets the node up for load tests. It then runs a {@link
  * ThrottledStateMachine} in the given mode, takes no snapshots, and connects to its peers directly.
@@ -79,28 +75,19 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
   }
 
   public static void main(String[] args) throws Exception {
-    Report options = Report.of(List.of(args));
-    Map<NodeId, String> nodes = addresses(options.text("nodes"));
-    NodeId self = NodeId.of(options.text("node"));
-    Path data = Path.of(options.text("data"));
-    Member[] members =
-        nodes.entrySet().stream()
-            .map(node -> Member.voter(node.getKey(), node.getValue()))
-            .toArray(Member[]::new);
+    NodeArguments arguments = NodeArguments.parse(args);
+    Report options = arguments.options();
+    Path data = arguments.data();
     ChaosNode chaos = new ChaosNode(data.resolveSibling("died"), options.number("padding"));
-    String address = Objects.requireNonNull(nodes.get(self));
-    GrpcTransport.Builder builder = GrpcTransport.builder().plaintext().advertise(address);
-    GrpcTransport transport =
-        builder.listen(options.values().getOrDefault("listen", address)).build();
+    GrpcTransport transport = arguments.newTransport();
     boolean isThrottled = !options.text("apply").isEmpty();
     chaos.throttled.setMode(isThrottled ? options.text("apply") : "go");
     RaftConfig config = config(options);
     ProxyRoutingTransport routed =
-        new ProxyRoutingTransport(transport, addresses(options.text("routes")), chaos.monitor);
+        new ProxyRoutingTransport(transport, arguments.routes(), chaos.monitor);
     try (RaftHost host =
-        RaftHost.builder()
-            .cluster(ClusterId.of("counter"))
-            .node(self)
+        arguments
+            .hostBuilder("counter")
             .transport(isThrottled ? transport : routed)
             .disk(disk(options.text("disk"), data))
             .open()) {
@@ -121,8 +108,8 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
       }
       RaftNode<Command, List<Count>> node =
           switch (options.text("start")) {
-            case "first" -> group.bootstrap(Membership.of(members));
-            case "either" -> group.bootstrapOrResume(Membership.of(members));
+            case "first" -> group.bootstrap(arguments.membership());
+            case "either" -> group.bootstrapOrResume(arguments.membership());
             default -> group.resume();
           };
       chaos.node = node;

@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
-import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Outcome;
 import java.io.File;
 import java.io.IOException;
@@ -40,7 +39,7 @@ class CorruptDatabaseTest {
 
   @TempDir private Path nativeLibraries;
   private ChaosCluster cluster;
-  private RaftClient<String, Long> client;
+  private RaftClient<?, ?> client;
   private long visits;
   private volatile boolean isLoaded;
   private CompletableFuture<?> load = CompletableFuture.completedFuture(null);
@@ -59,11 +58,9 @@ class CorruptDatabaseTest {
     awaitEqualStates();
   }
 
-  private RaftClient<String, Long> openClient(Duration timeout) {
+  private RaftClient<?, ?> openClient(Duration timeout) {
     return RaftClient.builder()
         .group(DatabaseHost.GROUP)
-        .commands(Codec.utf8())
-        .replies(Codec.int64())
         .addresses(cluster.nodes.addresses())
         .timeout(timeout)
         .transport(GrpcClientTransport.plaintext())
@@ -83,13 +80,14 @@ class CorruptDatabaseTest {
   }
 
   private void putDocuments() {
-    for (int key = 0; key < DOCUMENTS; key++) {
-      reply(client.submit("put " + key).join());
+    for (long key = 0; key < DOCUMENTS; key++) {
+      reply(client.submit(DatabaseHost.PUT, key).join());
     }
   }
 
   private void visit() {
-    assertThat(reply(client.submit("visit " + "x".repeat(4 << 10)).join())).isEqualTo(++visits);
+    assertThat(reply(client.submit(DatabaseHost.VISIT, "x".repeat(4 << 10)).join()))
+        .isEqualTo(++visits);
   }
 
   /** Writes and reads until {@link #stopLoad}, which throws if any call has failed. */
@@ -287,7 +285,7 @@ class CorruptDatabaseTest {
     flipBit(file, file.length() / 2);
     await().atMost(TIMEOUT).until(() -> cluster.report(0).number("failures") > 0);
 
-    try (RaftClient<String, Long> impatient = openClient(Duration.ofSeconds(5))) {
+    try (RaftClient<?, ?> impatient = openClient(Duration.ofSeconds(5))) {
       assertThat(LongStream.range(0, DOCUMENTS))
           .filteredOn(
               key -> !(impatient.read(DatabaseHost.SIZE, key).join() instanceof Outcome.Committed))

@@ -6,38 +6,43 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.examples.lab.ParentLink;
-import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.grpc.GrpcTransport;
-import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.KeyCodec;
-import io.bowline.raft.rocksdb.RocksApplication;
-import io.bowline.raft.rocksdb.RocksQuery;
+import io.bowline.raft.rocksdb.RocksConfig;
+import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.storage.StorageOptions;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Main class of a node with a RocksDB database that is larger than its cache, and that may heal
- * from its peers. It takes the arguments of {@link ChaosNode}, and {@code scrub}, the scrubber's
- * rate in bytes per second.
+ * from its peers. It takes the {@link NodeArguments}, and {@code scrub}, the scrubber's rate in
+ * bytes per second.
  */
-final class DatabaseHost implements RocksApplication<String, Long>, RaftListener {
+final class DatabaseHost implements RaftListener {
   static final GroupId GROUP = GroupId.of("archive");
   static final int DOCUMENT_BYTES = 32 << 10;
+
+  /** Stores a document that does not compress under the given key, and returns its size. */
+  static final CommandType<Long, Long> PUT = CommandType.of("put", Codec.int64(), Codec.int64());
+
+  /** Counts a visit, and returns the total. The request only makes the log entry larger. */
+  static final CommandType<String, Long> VISIT =
+      CommandType.of("visit", Codec.utf8(), Codec.int64());
 
   /** Returns the size of a document. */
   static final QueryType<Long, Long> SIZE = QueryType.of("size", Codec.int64(), Codec.int64());
@@ -47,42 +52,45 @@ final class DatabaseHost implements RocksApplication<String, Long>, RaftListener
   private static final Table<String, Long> VISITS =
       Table.of("visits", KeyCodec.utf8(), Codec.int64());
 
+  private static final RocksService SERVICE =
+      RocksService.create()
+          .config(RocksConfig.defaults().withMemoryBytes(4 << 20))
+          .command(PUT, DatabaseHost::putDocument)
+          .command(VISIT, (padding, tx) -> tx.merge(VISITS, "all", 1L, Long::sum))
+          .lookup(SIZE, (view, key) -> (long) view.get(DOCUMENTS, key).orElseThrow().length);
+
   private final AtomicInteger restores = new AtomicInteger();
 
   public static void main(String[] args) throws Exception {
-    Report options = Report.of(List.of(args));
-    Map<NodeId, String> nodes = ChaosNode.addresses(options.text("nodes"));
-    NodeId self = NodeId.of(options.text("node"));
-    Path data = Path.of(options.text("data"));
-    Member[] members =
-        nodes.entrySet().stream()
-            .map(node -> Member.voter(node.getKey(), node.getValue()))
-            .toArray(Member[]::new);
-    DatabaseHost service = new DatabaseHost();
-    GrpcTransport transport = GrpcTransport.builder().plaintext().listen(nodes.get(self)).build();
-    try (var state = RocksStateMachine.open(database(data), service, 4 << 20);
-        RaftHost host =
-            RaftHost.builder()
-                .cluster(ClusterId.of("database"))
-                .node(self)
-                .transport(transport)
-                .rebuildFromPeers()
-                .scrubBytesPerSecond(options.number("scrub"))
-                .scrubPause(Duration.ofSeconds(1))
-                .open()) {
+    NodeArguments arguments = NodeArguments.parse(args);
+    DatabaseHost listener = new DatabaseHost();
+    // Keep the state machine that the group opens, because the tests ask for its hash.
+    AtomicReference<RocksStateMachine<Command, Reply>> state = new AtomicReference<>();
+    StateMachineFactory<Command, Reply> service =
+        directory -> {
+          state.set(SERVICE.open(directory));
+          return state.get();
+        };
+    GrpcTransport transport = arguments.newTransport();
+    try (RaftHost host =
+        arguments
+            .hostBuilder("database")
+            .transport(transport)
+            .rebuildFromPeers()
+            .scrubBytesPerSecond(arguments.options().number("scrub"))
+            .scrubPause(Duration.ofSeconds(1))
+            .open()) {
       transport.serveAdmin(host);
-      RaftNode<String, Long> node =
-          host.group(GROUP, state)
-              .commands(Codec.utf8())
-              .replies(Codec.int64())
+      RaftNode<?, ?> node =
+          host.group(GROUP, service)
               .config(RaftConfig.builder().electionTimeout(Duration.ofSeconds(3)).build())
               .snapshots(SnapshotConfig.defaults().withEveryLogBytes(64 << 10))
-              .directory(data.resolve("raft"))
+              .directory(arguments.data())
               .storageOptions(StorageOptions.defaults().withSegmentBytes(128 << 10))
-              .listener(service)
-              .bootstrapOrResume(Membership.of(members).withFeatureLevel(3));
+              .listener(listener)
+              .bootstrapOrResume(arguments.membership().withFeatureLevel(3));
       ParentLink.serve(
-          line -> line.equals("hash") ? "hash=" + state.stateHash() : service.status(node));
+          line -> line.equals("hash") ? "hash=" + state.get().stateHash() : listener.status(node));
     }
   }
 
@@ -102,25 +110,11 @@ final class DatabaseHost implements RocksApplication<String, Long>, RaftListener
             status.haltedBecause() != null);
   }
 
-  /** "put KEY" stores a document that does not compress. Any other command counts a visit. */
-  @Override
-  public Long apply(String command, RocksTransaction tx) {
-    if (command.startsWith("put ")) {
-      byte[] document = new byte[DOCUMENT_BYTES];
-      new Random(tx.index()).nextBytes(document);
-      tx.put(DOCUMENTS, Long.parseLong(command.substring("put ".length())), document);
-      return 0L;
-    }
-    long visits = tx.get(VISITS, "all").orElse(0L) + 1;
-    tx.put(VISITS, "all", visits);
-    return visits;
-  }
-
-  @Override
-  public List<RocksQuery<?, ?>> queries() {
-    return List.of(
-        RocksQuery.lookup(
-            SIZE, (view, key) -> (long) view.get(DOCUMENTS, key).orElseThrow().length));
+  private static long putDocument(long key, RocksTransaction tx) {
+    byte[] document = new byte[DOCUMENT_BYTES];
+    new Random(tx.index()).nextBytes(document);
+    tx.put(DOCUMENTS, key, document);
+    return document.length;
   }
 
   @Override

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
-import io.bowline.raft.model.Codec;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -48,7 +47,7 @@ class TightVolumeTest {
 
   @TempDir private Path scratch;
   private ChaosCluster cluster;
-  private RaftClient<String, Long> client;
+  private RaftClient<?, ?> client;
   private CompletableFuture<?> load = new CompletableFuture<>();
   private volatile boolean isLoaded = true;
   private volatile long writes;
@@ -109,16 +108,14 @@ class TightVolumeTest {
     client =
         RaftClient.builder()
             .group(DatabaseHost.GROUP)
-            .commands(Codec.utf8())
-            .replies(Codec.int64())
             .addresses(cluster.nodes.addresses())
             .timeout(WRITE_TIMEOUT)
             .transport(GrpcClientTransport.plaintext())
             .open();
     cluster.nodes.startAll();
     cluster.nodes.awaitLeader(TIMEOUT);
-    for (int key = 0; key < STATE_BYTES / DatabaseHost.DOCUMENT_BYTES; key++) {
-      client.submit("put " + key).join().orElseThrow();
+    for (long key = 0; key < STATE_BYTES / DatabaseHost.DOCUMENT_BYTES; key++) {
+      client.submit(DatabaseHost.PUT, key).join().orElseThrow();
     }
     AtomicReference<List<File>> seen = new AtomicReference<>();
     await()
@@ -157,7 +154,8 @@ class TightVolumeTest {
         .until(
             () -> {
               long begin = System.nanoTime();
-              long visits = client.submit("visit " + "x".repeat(3 << 10)).join().orElseThrow();
+              long visits =
+                  client.submit(DatabaseHost.VISIT, "x".repeat(3 << 10)).join().orElseThrow();
               slowestWriteNanos = Math.max(slowestWriteNanos, System.nanoTime() - begin);
               assertThat(visits).isEqualTo(writes + 1);
               writes = visits;
