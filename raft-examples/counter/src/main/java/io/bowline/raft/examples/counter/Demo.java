@@ -246,9 +246,8 @@ final class Demo implements Callable<Integer> {
     print("latency", "p50 %d ms, p99 %d ms", ms(load.latency(0.5)), ms(load.latency(0.99)));
     print(
         killed,
-        "back from its snapshot at %d as %s: applied %d, as the leader",
+        "restarted from its snapshot at entry %,d, and caught up with the leader at entry %,d",
         nodeReport.number("snapshot"),
-        nodeReport.text("role"),
         nodeReport.number("applied"));
   }
 
@@ -263,12 +262,13 @@ final class Demo implements Callable<Integer> {
   private static int verifyCounts(
       WordCorpus words, Map<String, Long> counted, WordCountWorkload load) {
     Map<String, Long> expected = words.counts();
-    StringBuilder top = new StringBuilder();
-    counted.entrySet().stream()
-        .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
-        .limit(10)
-        .forEach(e -> top.append(' ').append(e.getKey()).append(' ').append(e.getValue()));
-    System.out.printf("%-14s%s%n", "most frequent", top);
+    String top =
+        counted.entrySet().stream()
+            .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+            .limit(5)
+            .map(e -> String.format(Locale.ROOT, "\"%s\" %,d", e.getKey(), e.getValue()))
+            .collect(Collectors.joining(", "));
+    print("most frequent", "%s", top);
     if (counted.equals(expected) && load.acknowledged() == words.words().size()) {
       System.out.printf("all %,d counters agree with a local count%n", counted.size());
       return 0;

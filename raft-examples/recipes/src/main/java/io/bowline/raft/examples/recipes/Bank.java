@@ -9,6 +9,7 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.QueryType;
 import io.bowline.raft.rocksdb.KeyCodec;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.Table;
@@ -21,26 +22,25 @@ final class Bank {
   static final Table<Long, Long> CENTS = Table.of("cents", KeyCodec.int64(), Codec.int64());
   static final CommandType<Deposit, Long> DEPOSIT =
       CommandType.of("deposit", JacksonCodec.stable(Deposit.class), Codec.int64());
-  static final CommandType<Long, Long> CLOSE =
-      CommandType.of("close", Codec.int64(), Codec.int64());
+  static final QueryType<Long, Long> BALANCE =
+      QueryType.of("balance", Codec.int64(), Codec.int64());
   static final RocksService BANK =
-      RocksService.create() // Every replica runs these handlers, in log order.
+      RocksService.create() // Every replica applies the commands, in log order.
           .command(DEPOSIT, (in, tx) -> tx.merge(CENTS, in.account(), in.cents(), Long::sum))
-          .command(CLOSE, (account, tx) -> tx.remove(CENTS, account).orElse(0L));
+          .lookup(BALANCE, (view, account) -> view.get(CENTS, account).orElse(0L));
 
   public static void main(String[] args) throws Exception {
     var hosts = AutopilotConfig.of("n1=127.0.0.1:7201,n2=127.0.0.1:7202,n3=127.0.0.1:7203");
-    var host =
-        RaftHost.builder()
-            .cluster(ClusterId.of("demo"))
-            .node(NodeId.of(args[0]))
-            .transport(GrpcTransport.builder().plaintext().listen(args[1]).build())
-            .autopilot(hosts.withBootstrap(true))
-            .open();
+    var grpc = GrpcTransport.builder().plaintext().listen(args[1]).build();
+    var builder = RaftHost.builder().cluster(ClusterId.of("demo")).node(NodeId.of(args[0]));
+    var host = builder.transport(grpc).autopilot(hosts.withBootstrap(true)).open();
+    grpc.serveAdmin(host); // For the CLI.
     Runtime.getRuntime().addShutdownHook(new Thread(host::close));
     var node = host.group(GroupId.of("bank"), BANK).directory(Path.of(args[0])).open();
-    var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open();
-    System.out.println(client.submitAndWait(DEPOSIT, new Deposit(42, 5)));
+    try (var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+      client.submitAndWait(DEPOSIT, new Deposit(42, 5)).orElseThrow();
+      System.out.println("balance: " + client.readAndWait(BALANCE, 42L).orElseThrow());
+    }
     Thread.currentThread().join(); // Serves until Ctrl-C.
   }
 }

@@ -9,11 +9,9 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,12 +23,6 @@ class ReadmeTest {
       Path.of("src/main/java/io/bowline/raft/examples/recipes/Bank.java");
 
   @TempDir Path directory;
-  private final List<Process> nodes = new ArrayList<>();
-
-  @AfterEach
-  void killNodes() {
-    nodes.forEach(node -> node.destroyForcibly().onExit().join());
-  }
 
   @Test
   void readmeShowsTheWholeClassInThirtyLines() throws IOException {
@@ -44,55 +36,54 @@ class ReadmeTest {
   @Test
   @Tag("slow")
   @Timeout(120)
-  void threeProcessesFormAGroupAndEachDepositsOnce() throws Exception {
-    // Only the ports change, because another program may be using those of the README.
-    String source = Files.readString(SOURCE);
+  void demoFormsAGroupOfThreeProcessesAndEachDepositsOnce() throws Exception {
     List<String> addresses = freeAddresses();
-    for (int i = 0; i < 3; i++) {
-      source = source.replace("127.0.0.1:720" + (i + 1), addresses.get(i));
-    }
-    String file = Files.writeString(directory.resolve("Bank.java"), source).toString();
     String classPath = directory + File.pathSeparator + System.getProperty("java.class.path");
-    assertThat(
-            ToolProvider.findFirst("javac")
-                .orElseThrow()
-                .run(
-                    System.out,
-                    System.err,
-                    "-proc:none",
-                    "-cp",
-                    classPath,
-                    "-d",
-                    directory.toString(),
-                    file))
+    String[] arguments = {
+      "-proc:none",
+      "-cp",
+      classPath,
+      "-d",
+      directory.toString(),
+      copyWithAddresses(SOURCE, addresses),
+      copyWithAddresses(SOURCE.resolveSibling("BankDemo.java"), addresses)
+    };
+    assertThat(ToolProvider.findFirst("javac").orElseThrow().run(System.out, System.err, arguments))
         .isZero();
 
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    for (int i = 0; i < 3; i++) {
-      nodes.add(
-          new ProcessBuilder(
-                  java,
-                  "-XX:TieredStopAtLevel=1",
-                  "-Djava.io.tmpdir=" + directory,
-                  "-cp",
-                  classPath,
-                  Bank.class.getName(),
-                  "n" + (i + 1),
-                  addresses.get(i))
-              .directory(directory.toFile())
-              .redirectErrorStream(true)
-              .redirectOutput(
-                  ProcessBuilder.Redirect.appendTo(directory.resolve("output").toFile()))
-              .start());
+    Path output = directory.resolve("output");
+    ProcessBuilder builder =
+        new ProcessBuilder(java, "-cp", classPath, BankDemo.class.getName())
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile());
+    builder.environment().put("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
+    Process demo = builder.start();
+    try {
+      await().atMost(Duration.ofSeconds(90)).untilAsserted(() -> assertThreeDeposits(output));
+    } finally {
+      demo.destroy();
+      demo.waitFor();
     }
+  }
 
-    await()
-        .atMost(Duration.ofSeconds(90))
-        .untilAsserted(
-            () ->
-                assertThat(directory.resolve("output"))
-                    .content()
-                    .contains("reply=5]", "reply=10]", "reply=15]"));
+  /** A node's read may also see the deposits of the others, so only the highest one is known. */
+  private static void assertThreeDeposits(Path output) throws IOException {
+    assertThat(Files.readAllLines(output))
+        .filteredOn(line -> line.startsWith("balance: "))
+        .hasSize(3)
+        .contains("balance: 15")
+        .isSubsetOf("balance: 5", "balance: 10", "balance: 15");
+  }
+
+  /** Changes only the ports, because another program may be using those of the README. */
+  private String copyWithAddresses(Path file, List<String> addresses) throws IOException {
+    String source = Files.readString(file);
+    for (int i = 0; i < 3; i++) {
+      source = source.replace("127.0.0.1:720" + (i + 1), addresses.get(i));
+    }
+    return Files.writeString(directory.resolve(file.getFileName()), source).toString();
   }
 
   private static List<String> freeAddresses() throws IOException {
