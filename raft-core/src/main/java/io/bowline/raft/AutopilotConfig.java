@@ -13,7 +13,7 @@ import java.util.concurrent.Callable;
  *
  * <pre>{@code
  * RaftHost host = builder.autopilot(AutopilotConfig.watching(Path.of("hosts"))).open();
- * RaftNode<C, R> node = host.group(id, machine).directory(data).open();
+ * RaftNode<Command, Reply> node = host.group(id, Visits.SERVICE).directory(data).open();
  * }</pre>
  *
  * <p>The list of hosts has 3 to 56 entries of the form {@code ID=HOST:PORT}, separated by commas or

@@ -11,7 +11,7 @@ import java.util.Objects;
  *   while (lead.isActive()) {
  *     Event event = nextUnpublished(lead.node());
  *     broker.send(event, lead.fencingToken());
- *     lead.propose(new Published(event.id())).get();
+ *     lead.propose(PUBLISHED, event.id()).get();
  *   }
  * }));
  * }</pre>

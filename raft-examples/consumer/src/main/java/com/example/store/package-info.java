@@ -1,5 +1,7 @@
 /**
- * A key-value service over HTTP, written against the public API alone. Begin with {@code
- * StoreService}.
+ * A key-value service over HTTP on the low-level interfaces: plain commands, its own snapshots, and
+ * no autopilot. Begin with {@code StoreService}.
+ *
+ * <p>For a new service, copy the project in docs/getting-started.md instead.
  */
 package com.example.store;

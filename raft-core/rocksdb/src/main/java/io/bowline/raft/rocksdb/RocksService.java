@@ -17,13 +17,21 @@ import java.util.function.BiFunction;
  * A replicated service whose state is in {@link Table}s: its commands, queries and timers.
  *
  * <pre>{@code
- * static final RocksService BANK =
- *     RocksService.create()
- *         .command(DEPOSIT, (in, tx) -> tx.merge(CENTS, in.account(), in.cents(), Long::sum))
- *         .lookup(BALANCE, (view, account) -> view.get(CENTS, account).orElse(0L))
- *         .timers(HOLDS, (account, tx) -> tx.delete(HELD, account));
+ * class Visits {
+ *   static final CommandType<String, Long> VISIT =
+ *       CommandType.of("visit", Codec.utf8(), Codec.int64());
+ *   static final QueryType<String, Long> COUNT =
+ *       QueryType.of("count", Codec.utf8(), Codec.int64());
+ *   static final Table<String, Long> COUNTS = Table.of("counts", KeyCodec.utf8(), Codec.int64());
  *
- * RaftNode<Command, Reply> node = host.group(id, BANK).directory(path).resume();
+ *   static final RocksService SERVICE =
+ *       RocksService.create()
+ *           .command(VISIT, (guest, tx) -> tx.merge(COUNTS, guest, 1L, Long::sum))
+ *           .lookup(COUNT, (view, guest) -> view.get(COUNTS, guest).orElse(0L));
+ * }
+ *
+ * // On a host with autopilot, at every start:
+ * var node = host.group(GroupId.of("visits"), Visits.SERVICE).directory(directory).open();
  * }</pre>
  *
  * <p>Handlers must keep all state in the tables, and those of commands and timers must be

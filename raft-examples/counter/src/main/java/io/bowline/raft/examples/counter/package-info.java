@@ -1,7 +1,9 @@
 /**
- * A replicated counter service. {@code Counters} (the state machine) and {@code CounterMain} (the
- * server) show the code an application needs; read them first. {@code Demo} counts words while it
- * kills the leader and changes the membership.
+ * A replicated counter service on the low-level interfaces: {@code Counters} is a state machine
+ * with plain commands and its own snapshots, and {@code CounterMain} is the server. {@code Demo}
+ * counts words while it kills the leader, corrupts a log and wipes a disk.
+ *
+ * <p>For a new service, copy the project in docs/getting-started.md instead.
  */
 @NullMarked
 package io.bowline.raft.examples.counter;

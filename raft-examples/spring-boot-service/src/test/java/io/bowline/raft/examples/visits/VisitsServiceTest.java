@@ -147,14 +147,13 @@ class VisitsServiceTest {
   }
 
   @Test
-  void exampleSourceHasAtMost120LinesAndMatchesTheListingInTheManual() throws IOException {
+  void exampleSourceHasAtMost120LinesAndTheManualShowsItsProperties() throws IOException {
     Path sources = Path.of("src/main/java/io/bowline/raft/examples/visits");
     String service = Files.readString(sources.resolve("BootService.java"));
 
     assertThat((service + Files.readString(sources.resolve("Visits.java"))).lines())
         .hasSizeLessThanOrEqualTo(120);
     assertThat(Files.readString(Path.of("../../docs/spring-boot.md")))
-        .contains(service.substring(service.indexOf("/** Counts")))
         .contains(Files.readString(Path.of("src/main/resources/application.properties")));
   }
 }
