@@ -59,25 +59,23 @@ import org.slf4j.Logger;
  * transport and the threads, and runs one {@link RaftNode} for each Raft group.
  *
  * <p>This starts the first of three members. {@code GrpcTransport} is in {@code
- * raft-grpc-transport}, and {@code Visits} is the example of {@link StateMachine}.
+ * raft-grpc-transport}, and {@code Visits} is the example of {@code RocksService}.
  *
  * <pre>{@code
+ * GrpcTransport transport = GrpcTransport.builder().listen("host1:7101").tls(tls).build();
  * RaftHost host =
  *     RaftHost.builder()
  *         .cluster(ClusterId.of("shop"))
  *         .node(NodeId.of("n1"))
  *         .autopilot(AutopilotConfig.of("n1=host1:7101, n2=host2:7101, n3=host3:7101"))
- *         .transport(GrpcTransport.builder().listen("host1:7101").tls(tls).build())
+ *         .transport(transport)
  *         .open();
+ * transport.serveAdmin(host);
  * Runtime.getRuntime().addShutdownHook(new Thread(host::close));
  *
  * // The group forms after one call of node.admin().bootstrap(), or of 'bowline admin bootstrap'.
- * RaftNode<String, Long> node =
- *     host.group(GroupId.of("visits"), new Visits())
- *         .commands(Codec.utf8())
- *         .replies(Codec.int64())
- *         .directory(Path.of("data", "visits"))
- *         .open();
+ * RaftNode<Command, Reply> node =
+ *     host.group(GroupId.of("visits"), Visits.SERVICE).directory(Path.of("data", "n1")).open();
  * }</pre>
  *
  * <p>Thread-safe.

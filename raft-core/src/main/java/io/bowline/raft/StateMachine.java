@@ -9,7 +9,7 @@ package io.bowline.raft;
  * to a machine. Use {@link CommittedBatch#timeNanos()} for time.
  *
  * <pre>{@code
- * class Visits implements StateMachine<String, Long> {
+ * class Guestbook implements StateMachine<String, Long> {
  *   private final Map<String, Long> counts = new TreeMap<>();
  *
  *   public void apply(CommittedBatch<String, Long> batch) {

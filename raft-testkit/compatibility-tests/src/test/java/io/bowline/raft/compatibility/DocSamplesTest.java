@@ -19,17 +19,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks every Java block of the README and the manual. A block must either quote a source file of
- * this repository, ignoring whitespace, or compile as statements inside {@link #TEMPLATE}. The
- * examples in the Javadoc of the main types must compile in the same way.
+ * this repository, ignoring whitespace, or compile as statements inside {@link #TEMPLATE}, with the
+ * tutorial's service. The examples in the Javadoc of the main types must compile in the same way.
  */
 @Tag("slow")
 class DocSamplesTest {
   private static final Path ROOT = Path.of("../..");
+  private static final Path TUTORIAL_SERVICE =
+      ROOT.resolve("raft-examples/counter/src/test/java/com/example/visits/Visits.java");
   private static final List<String> MODULES =
       List.of("raft-core", "raft-grpc-transport", "raft-testkit", "raft-examples");
   private static final Pattern BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
@@ -40,6 +42,8 @@ class DocSamplesTest {
   /** The imports and variables that a sample may use without declaring them. */
   private static final String TEMPLATE =
       """
+      package com.example.visits;
+
       import io.bowline.raft.*;
       import io.bowline.raft.client.*;
       import io.bowline.raft.disk.FileDisk;
@@ -47,6 +51,7 @@ class DocSamplesTest {
       import io.bowline.raft.micrometer.MicrometerMetrics;
       import io.bowline.raft.model.*;
       import io.bowline.raft.opentelemetry.*;
+      import io.bowline.raft.rocksdb.*;
       import io.bowline.raft.storage.*;
       import io.bowline.raft.storage.directory.Restoration;
       import io.bowline.raft.testkit.linearizability.*;
@@ -59,9 +64,9 @@ class DocSamplesTest {
       class Sample {
         RaftHost host;
         GrpcTransport transport;
-        GroupBuilder<String, Long> group, builder;
-        RaftNode<String, Long> node, leader;
-        RaftClient<String, Long> client;
+        GroupBuilder<Command, Reply> group, builder;
+        RaftNode<Command, Reply> node, leader;
+        RaftClient<Command, Reply> client;
         Membership members;
         ClusterId cluster;
         Path directory;
@@ -71,13 +76,6 @@ class DocSamplesTest {
         java.io.OutputStream out;
         io.micrometer.core.instrument.MeterRegistry registry;
         io.opentelemetry.api.OpenTelemetry openTelemetry;
-
-        static class Visits implements StateMachine<String, Long> {
-          static CommandType<String, Long> VISIT;
-          static QueryType<String, Long> COUNT;
-          public native void apply(CommittedBatch<String, Long> batch);
-          public native Long query(String guest);
-        }
 
         void run() throws Exception {
       %s
@@ -139,9 +137,14 @@ class DocSamplesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"RaftHost", "StateMachine", "client/RaftClient"})
-  void javadocExampleCompiles(String type) throws IOException {
-    Path source = ROOT.resolve("raft-core/src/main/java/io/bowline/raft/" + type + ".java");
+  @CsvSource({
+    "raft-core, RaftHost",
+    "raft-core, StateMachine",
+    "raft-core, client/RaftClient",
+    "raft-core/rocksdb, rocksdb/RocksService"
+  })
+  void javadocExampleCompiles(String module, String type) throws IOException {
+    Path source = ROOT.resolve(module + "/src/main/java/io/bowline/raft/" + type + ".java");
     Matcher example = JAVADOC_EXAMPLE.matcher(Files.readString(source));
 
     assertThat(example.find()).as("%s has an example", type).isTrue();
@@ -180,6 +183,9 @@ class DocSamplesTest {
                 "UTF-8",
                 "-cp",
                 classPath,
+                "-d",
+                directory.toString(),
+                TUTORIAL_SERVICE.toString(),
                 file.toString());
     return status == 0 ? "" : "javac failed:\n" + output;
   }
