@@ -33,6 +33,16 @@ interface Engine extends AutoCloseable {
      */
     boolean readPage(KeySpan span, int limit, Deque<Map.Entry<byte[], byte[]>> page);
 
+    /** Implements {@link #readPage} for a span whose entries are on the heap. */
+    static boolean copyPage(
+        Map<byte[], byte[]> entries, int limit, Deque<Map.Entry<byte[], byte[]>> page) {
+      var iterator = entries.entrySet().iterator();
+      for (int i = 0; i < limit && iterator.hasNext(); i++) {
+        page.add(Map.Entry.copyOf(iterator.next()));
+      }
+      return iterator.hasNext();
+    }
+
     /** Returns the writes that wait for disk space. They hide what the other methods return. */
     default DeferredWrites deferred() {
       return DeferredWrites.NONE;
@@ -54,6 +64,11 @@ interface Engine extends AutoCloseable {
 
   /** Returns a reader that always sees the latest writes. */
   Reader latest();
+
+  /** Like {@link #latest}, but may use a {@link ScanCache}. Commands and timers must not use it. */
+  default Reader latestForQueries() {
+    return latest();
+  }
 
   View openView();
 

@@ -75,6 +75,12 @@ final class KeySpan {
     return descending ? Arrays.compareUnsigned(b, a) : Arrays.compareUnsigned(a, b);
   }
 
+  /** Returns a view of the map's entries that a scan would visit, in its order. */
+  <V> NavigableMap<byte[], V> partOf(NavigableMap<byte[], V> map) {
+    NavigableMap<byte[], V> part = map.subMap(start, true, end, false);
+    return descending ? part.descendingMap() : part;
+  }
+
   /** Returns the first of the map's entries that a scan would visit. */
   <V> Map.@Nullable Entry<byte[], V> firstIn(NavigableMap<byte[], V> map) {
     Map.Entry<byte[], V> first = descending ? map.lowerEntry(end) : map.ceilingEntry(start);

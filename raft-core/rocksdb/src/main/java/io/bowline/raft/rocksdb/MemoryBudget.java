@@ -8,14 +8,15 @@ import org.rocksdb.Cache;
 import org.rocksdb.LRUCache;
 
 /**
- * The native memory of one or more databases: half is a common block cache, and half is write
- * buffers. Thread-safe.
+ * The memory of one or more databases: half is caches, and half is write buffers. Each database has
+ * a small {@link ScanCache}, and all share one block cache. Thread-safe.
  *
  * <p>The write buffers are divided evenly. Under RocksDB's {@code WriteBufferManager}, idle
  * databases would keep their memory and force a busy one to flush after every few writes.
  */
 final class MemoryBudget {
   static final long MIN_DATABASE_BYTES = 4L << 20;
+  private static final long MAX_SCAN_CACHE_BYTES = 4L << 20;
 
   private final long bytes;
   private final int maxDatabases;
@@ -44,6 +45,10 @@ final class MemoryBudget {
     return bytes / maxDatabases;
   }
 
+  long scanCacheBytes() {
+    return Math.min(bytesPerDatabase() / 64, MAX_SCAN_CACHE_BYTES);
+  }
+
   /** Takes one database's share, and returns the cache, which is valid until {@link #release}. */
   synchronized Cache acquire() throws IOException {
     if (databases == maxDatabases) {
@@ -53,7 +58,7 @@ final class MemoryBudget {
               + " databases. Close one, or raise maxDatabases in RocksConfig.withSharedMemory");
     }
     if (cache == null) {
-      cache = new LRUCache(bytes / 2, -1, false, 0.5);
+      cache = new LRUCache(bytes / 2 - maxDatabases * scanCacheBytes(), -1, false, 0.5);
     }
     databases++;
     return cache;

@@ -168,12 +168,7 @@ final class MemoryEngine implements Engine {
     public boolean readPage(KeySpan span, int limit, Deque<Map.Entry<byte[], byte[]>> page) {
       synchronized (MemoryEngine.this) {
         requireUsable();
-        NavigableMap<byte[], byte[]> part = entries.subMap(span.start, true, span.end, false);
-        var iterator = (span.descending ? part.descendingMap() : part).entrySet().iterator();
-        for (int i = 0; i < limit && iterator.hasNext(); i++) {
-          page.add(Map.Entry.copyOf(iterator.next()));
-        }
-        return iterator.hasNext();
+        return Reader.copyPage(span.partOf(entries), limit, page);
       }
     }
 

@@ -30,6 +30,13 @@ final class ReadCache {
 
   private final @Nullable Entry[] entries = new @Nullable Entry[SLOTS];
 
+  /** Receives the same writes, and is cleared at the same times. */
+  final ScanCache scans;
+
+  ReadCache(ScanCache scans) {
+    this.scans = scans;
+  }
+
   /** Returns the key's entry, or null if it is not cached. */
   @Nullable Entry get(byte[] key) {
     Entry entry = entries[slot(key)];
@@ -44,12 +51,14 @@ final class ReadCache {
 
   /** Updates the key only if it is cached, because most written keys are not read soon. */
   void onWritten(byte[] key, byte @Nullable [] value) {
+    scans.onWritten(key, value);
     if (get(key) != null) {
       entries[slot(key)] = fits(key, value) ? new Entry(key, value) : null;
     }
   }
 
   void clear() {
+    scans.clear();
     Arrays.fill(entries, null);
   }
 

@@ -20,7 +20,7 @@ import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 
 /**
- * The readers of the tables: one for the latest state, and the open views. It tracks the views so
+ * The readers of the tables: two for the latest state, and the open views. It tracks the views so
  * that a restore or a close can release their RocksDB snapshots. Thread-safe.
  */
 final class ReaderRegistry {
@@ -36,6 +36,7 @@ final class ReaderRegistry {
   private final Supplier<DeferredWrites> deferred;
   private final ReadCache cache;
   private final Reader latest;
+  private final Reader latestForQueries;
   private final Set<SnapshotView> views = ConcurrentHashMap.newKeySet();
 
   ReaderRegistry(
@@ -47,10 +48,15 @@ final class ReaderRegistry {
     this.deferred = deferred;
     this.cache = cache;
     this.latest = new CachingReader(pointReads);
+    this.latestForQueries = new QueryReader(pointReads);
   }
 
   Reader latest() {
     return latest;
+  }
+
+  Reader latestForQueries() {
+    return latestForQueries;
   }
 
   View openView() {
@@ -95,23 +101,25 @@ final class ReaderRegistry {
 
     @Override
     public boolean readPage(KeySpan span, int limit, Deque<Map.Entry<byte[], byte[]>> page) {
-      return read(
-          () -> {
-            page.clear(); // an earlier attempt may have failed halfway
-            try (Slice start = new Slice(span.start);
-                Slice end = new Slice(span.end);
-                ReadOptions options = new ReadOptions()) {
-              options.setSnapshot(snapshot).setFillCache(limit < UNCACHED_PAGE_ENTRIES);
-              options.setIterateLowerBound(start).setIterateUpperBound(end);
-              try (RocksIterator iterator = db.rocks().newIterator(db.tables(), options)) {
-                return fill(page, iterator, span.descending, limit);
-              }
-            }
-          });
+      return read(() -> scan(span, limit, page));
+    }
+
+    boolean scan(KeySpan span, int limit, Deque<Map.Entry<byte[], byte[]>> page)
+        throws RocksDBException {
+      page.clear(); // an earlier attempt may have failed halfway
+      try (Slice start = new Slice(span.start);
+          Slice end = new Slice(span.end);
+          ReadOptions options = new ReadOptions()) {
+        options.setSnapshot(snapshot).setFillCache(limit < UNCACHED_PAGE_ENTRIES);
+        options.setIterateLowerBound(start).setIterateUpperBound(end);
+        try (RocksIterator iterator = db.rocks().newIterator(db.tables(), options)) {
+          return fill(page, iterator, span.descending, limit);
+        }
+      }
     }
   }
 
-  private final class CachingReader extends FamilyReader {
+  private class CachingReader extends FamilyReader {
     CachingReader(ReadOptions pointReads) {
       super(pointReads, null);
     }
@@ -147,6 +155,28 @@ final class ReaderRegistry {
         byte[] value = super.lookUp(key);
         cache.onRead(key, value);
         return value;
+      }
+    }
+  }
+
+  private final class QueryReader extends CachingReader {
+    QueryReader(ReadOptions pointReads) {
+      super(pointReads);
+    }
+
+    @Override
+    boolean scan(KeySpan span, int limit, Deque<Map.Entry<byte[], byte[]>> page)
+        throws RocksDBException {
+      synchronized (cache) {
+        Map<byte[], byte[]> known = cache.scans.get(span);
+        if (known != null) {
+          return Reader.copyPage(known, limit, page);
+        }
+        boolean hasMore = super.scan(span, limit, page);
+        if (!hasMore) {
+          cache.scans.onRead(span, page);
+        }
+        return hasMore;
       }
     }
   }

@@ -37,7 +37,8 @@ public final class RocksConfig {
   }
 
   /**
-   * Gives each database its own memory for the cache and write buffers, outside the Java heap.
+   * Gives each database its own memory for the cache and write buffers, nearly all outside the Java
+   * heap.
    *
    * @param memoryBytes at least 4 MiB
    * @throws IllegalArgumentException if it is less

@@ -65,7 +65,7 @@ final class RocksEngine implements Engine {
    * Agrees with the latest state of the tables. Guarded by its own monitor, which is held across
    * the read or write that it records, and is taken inside the lock of {@link #db}.
    */
-  private final ReadCache cache = new ReadCache();
+  private final ReadCache cache;
 
   private volatile Compression compression = new Compression(0, 1);
 
@@ -83,6 +83,7 @@ final class RocksEngine implements Engine {
     this.directory = directory;
     NativeLibrary.load();
     engineOptions = new EngineOptions(config);
+    cache = new ReadCache(new ScanCache(config.budget().scanCacheBytes()));
     volume = new DatabaseVolume(disk, directory, engineOptions.bufferBytes);
     db = new GuardedDatabase(directory, engineOptions);
     writer = new DatabaseWriter(db, volume, cache, own(new WriteOptions()));
@@ -130,6 +131,11 @@ final class RocksEngine implements Engine {
   @Override
   public Reader latest() {
     return readers.latest();
+  }
+
+  @Override
+  public Reader latestForQueries() {
+    return readers.latestForQueries();
   }
 
   @Override

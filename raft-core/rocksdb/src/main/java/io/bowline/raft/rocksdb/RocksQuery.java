@@ -62,7 +62,8 @@ public final class RocksQuery<Q, A> {
             engine::openView,
             (view, request, cancelled) -> answer(new RocksView(view, cancelled, clock), request))
         : type.handledBy(
-            request -> answer(new RocksView(engine.latest(), () -> false, clock), request));
+            request ->
+                answer(new RocksView(engine.latestForQueries(), () -> false, clock), request));
   }
 
   private A answer(RocksView view, Q request) throws Exception {

@@ -196,7 +196,7 @@ public sealed class RocksStateMachine<C, R>
 
   @Override
   public R query(C query) throws Exception {
-    RocksView view = new RocksView(engine.latest(), () -> false, clock);
+    RocksView view = new RocksView(engine.latestForQueries(), () -> false, clock);
     try {
       return application.query(query, view);
     } finally {

@@ -186,21 +186,21 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
     if (since.revision() < mark(view, FORGOTTEN)) {
       return new Changes(List.of(), latest, true);
     }
-    List<Version> events = history(view, since, latest).limit(PAGE_SIZE).toList();
+    List<Version> events = history(view, since).limit(PAGE_SIZE).toList();
     long next = events.size() < PAGE_SIZE ? latest : events.get(PAGE_SIZE - 1).revision();
     return new Changes(events, next, false);
   }
 
-  private static Stream<Version> history(RocksView view, Since since, long latest) {
+  /** Scans to the end of the range, so that the cache of scans covers later revisions too. */
+  private static Stream<Version> history(RocksView view, Since since) {
     if (since.directory().isEmpty()) {
-      return view.scan(HISTORY.range().after(since.revision()).through(latest))
-          .map(Map.Entry::getValue);
+      return view.scan(HISTORY.range().after(since.revision())).map(Map.Entry::getValue);
     }
     return view.scan(
             INDEX
                 .range()
                 .after(new IndexKey(since.directory(), since.revision()))
-                .through(new IndexKey(since.directory(), latest)))
+                .through(new IndexKey(since.directory(), Long.MAX_VALUE)))
         .map(entry -> view.get(HISTORY, entry.getValue()).orElseThrow());
   }
 
