@@ -73,7 +73,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Member {{ $labels.peer }} of group {{ $labels.group }} is more than 1,000 entries behind the leader'
-          runbook: docs/operations/stalled.md
+          runbook: docs/operations/health.md#stalled-node
       - alert: BowlineSlowDisk
         expr: histogram_quantile(0.99, sum by (job, group, node, le) (rate(bowline_log_fsync_seconds_bucket[1m]))) > 0.1
         for: 1m
@@ -81,7 +81,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The p99 fsync latency of node {{ $labels.node }} in group {{ $labels.group }} is above 100 ms'
-          runbook: docs/operations/stalled.md
+          runbook: docs/operations/health.md#stalled-node
       - alert: BowlineReplacesOften
         # Each leader counts from 0, and the wiped hosts restart. Rounding undoes the extrapolation.
         expr: sum by (job, group) (round(increase(bowline_autopilot_actions_total{action="replace"}[1h]))) >= 2

@@ -44,7 +44,7 @@
   </build>
   <profiles>
     <profile>
-      <!-- The oldest supported versions, as listed in docs/operations/deployment.md. -->
+      <!-- The oldest supported versions, as listed in docs/operations/dependencies.md. -->
       <id>oldest</id>
       <properties>
         <grpc.version>1.69.0</grpc.version>

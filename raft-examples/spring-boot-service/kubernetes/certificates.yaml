@@ -1,4 +1,4 @@
-# A private CA and the certificates for visits.yaml. Needs cert-manager. See docs/operations/deployment.md.
+# A private CA and the certificates for visits.yaml. Needs cert-manager. See docs/operations/kubernetes.md.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata: { name: visits-self-signed }

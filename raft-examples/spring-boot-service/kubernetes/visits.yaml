@@ -1,4 +1,4 @@
-# A deployment of the Spring Boot example under autopilot. See docs/operations/deployment.md.
+# A deployment of the Spring Boot example under autopilot. See docs/operations/kubernetes.md.
 # Form the group once: kubectl exec visits-1 -- java -jar /srv/tools.jar admin bootstrap --nodes localhost:4000 --tls /mnt/tls/n1
 apiVersion: v1
 kind: ConfigMap

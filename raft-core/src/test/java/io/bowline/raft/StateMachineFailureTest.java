@@ -394,7 +394,7 @@ class StateMachineFailureTest {
       assertThat(one.halted().get(0))
           .startsWith("decoding the command at index ")
           .contains("unknown tag 9")
-          .contains("docs/operations/undecodable-command.md");
+          .contains("docs/operations/failing-command.md#undecodable-command");
     }
   }
 }

@@ -117,7 +117,7 @@ public final class BlockedCallDetector {
               source
                   + " has been blocked for "
                   + call.limitSeconds
-                  + " s, and delays the work that follows it; see docs/operations/stalled.md",
+                  + " s, and delays the work that follows it; see docs/operations/health.md#stalled-node",
               "more",
               suppressed == 0 ? null : suppressed);
     }

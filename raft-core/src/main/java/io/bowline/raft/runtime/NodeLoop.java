@@ -334,7 +334,7 @@ final class NodeLoop extends Actor {
         "a write to the log failed ("
             + (cause.getMessage() == null ? cause : cause.getMessage())
             + "): repair the disk and restart the process; see "
-            + "docs/operations/failed-write.md",
+            + "docs/operations/health.md#failed-write",
         cause);
   }
 

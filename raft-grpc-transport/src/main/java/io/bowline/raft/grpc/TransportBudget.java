@@ -4,8 +4,8 @@ import io.bowline.raft.model.Problems;
 
 /**
  * Limits on the resources that all clients of a host may use together
- * (docs/operations/security.md). Peers and operators have a separate budget of the same size, which
- * clients cannot consume.
+ * (docs/operations/security-reference.md). Peers and operators have a separate budget of the same
+ * size, which clients cannot consume.
  *
  * @param connections maximum open connections, 4 to 1,000,000, capped at a quarter of the process's
  *     file descriptor limit. One remote address may use a quarter of them

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rotates a group's CA while a client writes, following docs/operations/security.md. */
+/** Rotates a group's CA while a client writes, following docs/operations/security-reference.md. */
 class CaRotationTest {
   @TempDir Path directory;
   private final Map<String, PemFiles> files = new LinkedHashMap<>();

@@ -58,7 +58,7 @@ final class ApplyFailureMessages {
             + DatabaseDamage.describe(error)
             + "; see "
             + DatabaseDamage.RUNBOOK
-        : ". Check the database's disk and restart; see docs/operations/failed-write.md";
+        : ". Check the database's disk and restart; see docs/operations/health.md#failed-write";
   }
 
   private static String reasonAndFix(ApplyCursor cursor, Throwable thrown) {
@@ -72,7 +72,7 @@ final class ApplyFailureMessages {
           + " threw "
           + thrown
           + ": no entry is skipped; give all members a codec that decodes it and restart; see"
-          + " docs/operations/undecodable-command.md";
+          + " docs/operations/failing-command.md#undecodable-command";
     }
     return "applying the entry at index "
         + index

@@ -83,7 +83,7 @@ public final class ApplyMonitor {
             + batch.firstIndex()
             + " to "
             + batch.lastIndex()
-            + ", delaying all other requests; see docs/operations/stalled.md",
+            + ", delaying all other requests; see docs/operations/health.md#stalled-node",
         "more",
         suppressed == 0 ? null : suppressed);
   }

@@ -634,7 +634,7 @@ public final class ApplyPipeline extends Actor {
         retryReadLater(e);
       } else {
         stop();
-        node.halt(e.getMessage() + "; see docs/operations/failed-write.md", e);
+        node.halt(e.getMessage() + "; see docs/operations/health.md#failed-write", e);
       }
       return false;
     }

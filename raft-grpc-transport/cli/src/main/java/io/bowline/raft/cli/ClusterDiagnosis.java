@@ -451,7 +451,7 @@ final class ClusterDiagnosis {
     reportIf(
         Rank.SYMPTOM,
         isRunning && own.getCommitIndex() - own.getApplied() > MAX_APPLY_LAG_ENTRIES,
-        "%s has not applied %d committed entries: see docs/operations/stalled.md",
+        "%s has not applied %d committed entries: see docs/operations/health.md#stalled-node",
         label,
         own.getCommitIndex() - own.getApplied());
     // A peer or a backup may need a full snapshot at any time, and the log grows meanwhile. The

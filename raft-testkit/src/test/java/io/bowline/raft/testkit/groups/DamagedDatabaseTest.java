@@ -428,7 +428,7 @@ class DamagedDatabaseTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, true, damaged-database.md", "true, false, failed-write.md"})
+  @CsvSource({"false, true, damaged-database.md", "true, false, health.md#failed-write"})
   void errorThatMayNotHealHaltsWithItsRunbook(boolean healing, boolean isRead, String runbook) {
     heals = healing;
     start(Layout.GROUP_DIRECTORY);

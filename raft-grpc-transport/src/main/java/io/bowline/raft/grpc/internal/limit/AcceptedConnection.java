@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An incoming connection and the limits that apply to it: handshake deadlines, stream counts, frame
- * rate and memory (docs/operations/security.md). A stream's <em>hello</em> is its first message,
- * which identifies the caller. Stricter limits apply until the first hello.
+ * rate and memory (docs/operations/security-reference.md). A stream's <em>hello</em> is its first
+ * message, which identifies the caller. Stricter limits apply until the first hello.
  *
  * <p>Confined to the connection's event loop unless a method says otherwise.
  */
