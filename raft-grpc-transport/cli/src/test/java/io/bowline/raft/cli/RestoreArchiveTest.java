@@ -175,6 +175,12 @@ class RestoreArchiveTest {
   }
 
   @Test
+  void namesASourceThatDoesNotExist() {
+    assertThat(restore(root.resolve("archiv"), "orders", "--before=14@3").err())
+        .contains("archiv cannot be read: it does not exist");
+  }
+
+  @Test
   void backupFileAloneCannotReachATarget() throws IOException {
     assertThat(restore(file(".backup"), "orders", "--before=14@3").err())
         .contains("--before needs an archive or --log");
@@ -187,7 +193,10 @@ class RestoreArchiveTest {
     data = root.resolve("second");
 
     assertThat(restore(folder, "orders", "--before=13@3").err()).contains(".restored");
-    assertThat(restore(folder, "renamed", "--before=13@3").exit()).isZero();
+    CommandOutput renamed = restore(folder, "renamed", "--before=13@3");
+    assertThat(renamed.exit()).isZero();
+    assertThat(renamed.err()).contains("restoring group orders under the new ID renamed");
+    assertThat(renamed.out()).contains("leave the live group unchanged");
   }
 
   @ParameterizedTest
