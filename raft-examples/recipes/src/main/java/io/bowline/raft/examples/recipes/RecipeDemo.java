@@ -35,14 +35,14 @@ final class RecipeDemo implements AutoCloseable {
 
   private static <A> A show(String name, Object request, CompletableFuture<Outcome<A>> call) {
     A reply = call.join().orElseThrow();
-    System.out.printf("%-34s -> %s%n", name + " " + values(request), values(reply));
+    System.out.printf("%-64s -> %s%n", name + " " + values(request), values(reply));
     return reply;
   }
 
-  /** Omits the names of a record and its components. */
+  /** Prints a record as its labelled components, without the name of its class. */
   private static String values(Object value) {
     return value instanceof Record
-        ? value.toString().replaceAll("^\\w+\\[|\\w+=|,|]$", "").strip()
+        ? value.toString().replaceAll("^\\w+\\[|,|]$", "").strip()
         : value.toString();
   }
 

@@ -28,7 +28,14 @@ class Scheduler {
   record Done(long id, long attempt) {}
 
   /** A job that has been assigned {@code attempt} times, last to {@code worker}. */
-  record Job(long id, String task, long attempt, String worker) {}
+  record Job(long id, String task, long attempt, String worker) {
+    @Override
+    public String toString() {
+      return equals(NONE)
+          ? "no job"
+          : "id=%d task=%s attempt=%d worker=%s".formatted(id, task, attempt, worker);
+    }
+  }
 
   static final Job NONE = new Job(0, "none", 0, "");
   private static final String WORKERS = "workers";
