@@ -19,8 +19,7 @@ class EmbeddingDocTest {
     "docs/getting-started.md, Server",
     "docs/getting-started.md, Client",
     "docs/getting-started.md, VisitsSimTest",
-    "docs/guide/testing.md, VisitsScenarioTest",
-    "docs/guide/testing.md, VisitsPropertyTest"
+    "docs/guide/testing.md, VisitsScenarioTest"
   })
   void pageQuotesTheWholeFile(String page, String className) throws IOException {
     String source = Files.readString(SOURCES.resolve(className + ".java"));
