@@ -77,12 +77,13 @@ final class EngineOptions implements AutoCloseable {
   final ColumnFamilyOptions tables;
   final ColumnFamilyOptions records;
   final long bufferBytes;
+  private final MemoryBudget budget;
 
   /** Frees what this object holds, newest first. */
   private final Deque<Runnable> releases = new ArrayDeque<>();
 
   EngineOptions(RocksConfig config) throws IOException {
-    MemoryBudget budget = config.budget();
+    budget = config.budget();
     Cache cache = budget.acquire();
     releases.push(budget::release);
     long memory = budget.bytesPerDatabase();
@@ -125,6 +126,10 @@ final class EngineOptions implements AutoCloseable {
             .setMaxWriteBufferNumber(WRITE_BUFFERS);
     growThreadPools(OPEN_DATABASES.incrementAndGet());
     releases.push(OPEN_DATABASES::decrementAndGet);
+  }
+
+  long scanCacheLimit() {
+    return budget.scanCacheLimit(OPEN_DATABASES.get());
   }
 
   static void requireAdjustable(String name) {

@@ -17,6 +17,7 @@ import org.rocksdb.LRUCache;
 final class MemoryBudget {
   static final long MIN_DATABASE_BYTES = 4L << 20;
   private static final long MAX_SCAN_CACHE_BYTES = 4L << 20;
+  private static final long SCAN_CACHE_HEAP_BYTES = Runtime.getRuntime().maxMemory() / 64;
 
   private final long bytes;
   private final int maxDatabases;
@@ -47,6 +48,14 @@ final class MemoryBudget {
 
   long scanCacheBytes() {
     return Math.min(bytesPerDatabase() / 64, MAX_SCAN_CACHE_BYTES);
+  }
+
+  /**
+   * Returns how much a scan cache may hold now. The caches of a process also share a small part of
+   * the heap, because the budgets of many databases can add up to more than the whole heap.
+   */
+  long scanCacheLimit(int openDatabases) {
+    return Math.min(scanCacheBytes(), SCAN_CACHE_HEAP_BYTES / Math.max(1, openDatabases));
   }
 
   /** Takes one database's share, and returns the cache, which is valid until {@link #release}. */

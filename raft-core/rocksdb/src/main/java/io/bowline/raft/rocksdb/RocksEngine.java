@@ -83,7 +83,7 @@ final class RocksEngine implements Engine {
     this.directory = directory;
     NativeLibrary.load();
     engineOptions = new EngineOptions(config);
-    cache = new ReadCache(new ScanCache(config.budget().scanCacheBytes()));
+    cache = new ReadCache(new ScanCache(engineOptions::scanCacheLimit));
     volume = new DatabaseVolume(disk, directory, engineOptions.bufferBytes);
     db = new GuardedDatabase(directory, engineOptions);
     writer = new DatabaseWriter(db, volume, cache, own(new WriteOptions()));

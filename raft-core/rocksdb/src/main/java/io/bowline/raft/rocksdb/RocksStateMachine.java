@@ -88,7 +88,7 @@ public sealed class RocksStateMachine<C, R>
    * Opens or creates a database.
    *
    * @param directory for this replica's database alone, and not inside the node's data directory
-   * @param memoryBytes the most memory for the cache and write buffers, which is outside the Java
+   * @param memoryBytes the most memory for the cache and write buffers, nearly all outside the Java
    *     heap; at least 4 MiB
    * @throws IOException if the database is in use, corrupt, inaccessible or another program's, if a
    *     later release changed its format, or if RocksDB's native library cannot be loaded

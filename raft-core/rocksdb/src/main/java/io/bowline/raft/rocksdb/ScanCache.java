@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +21,7 @@ final class ScanCache {
   private static final int MAX_ENTRY_BYTES = 4 << 10;
   private static final int OVERHEAD_BYTES = 100;
 
-  private final long maxBytes;
+  private final LongSupplier maxBytes;
 
   /** Maps the start of each known range to its exclusive end. No two overlap. */
   private final NavigableMap<byte[], byte[]> ranges = KeySpan.newMap();
@@ -31,7 +32,7 @@ final class ScanCache {
   /** Counts everything that was added since the last {@link #clear}. */
   private long bytes;
 
-  ScanCache(long maxBytes) {
+  ScanCache(LongSupplier maxBytes) {
     this.maxBytes = maxBytes;
   }
 
@@ -79,7 +80,7 @@ final class ScanCache {
 
   private void count(byte[] key, byte[] value) {
     bytes += (long) OVERHEAD_BYTES + key.length + value.length;
-    if (bytes > maxBytes) {
+    if (bytes > maxBytes.getAsLong()) {
       clear();
     }
   }

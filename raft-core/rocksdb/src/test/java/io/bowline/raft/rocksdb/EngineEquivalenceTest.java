@@ -75,6 +75,7 @@ class EngineEquivalenceTest {
         engine.reopen();
       }
       case 4, 5, 6 -> compareViews();
+      case 7 -> loseWritesAndHeal();
       default -> write();
     }
   }
@@ -98,6 +99,17 @@ class EngineEquivalenceTest {
       Iterator<Map.Entry<byte[], byte[]>> source = entries.entrySet().iterator();
       each.replaceTables(() -> source.hasNext() ? source.next() : null);
     }
+  }
+
+  /** The model cannot tell which writes a reopening loses, so RocksDB is the reference for that. */
+  private void loseWritesAndHeal() {
+    setFull(false);
+    engine.reopen();
+    for (int query = 0; query < 20; query++) {
+      compare(engine.latestForQueries(), engine.latest());
+    }
+    engine.recreate();
+    model.recreate();
   }
 
   private void compareViews() {

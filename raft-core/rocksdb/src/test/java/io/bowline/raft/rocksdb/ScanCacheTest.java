@@ -39,7 +39,7 @@ class ScanCacheTest {
 
   @Test
   void cacheCopiesValuesAndEmptiesWhenItIsFull() {
-    ScanCache cache = new ScanCache(1_000);
+    ScanCache cache = new ScanCache(() -> 1_000);
     cache.onRead(END, List.of());
     byte[] reused = new byte[400];
 
@@ -49,6 +49,15 @@ class ScanCacheTest {
 
     cache.onWritten(EVENTS.encodeKey(7L), reused);
     assertThat(cache.get(END)).isNull();
+  }
+
+  @Test
+  void cachesOfManyDatabasesWithTheirOwnMemoryFitTheHeap() {
+    long each = new MemoryBudget(256 << 20, 1).scanCacheLimit(/* openDatabases= */ 1_000);
+
+    assertThat(1_000 * each)
+        .isPositive()
+        .isLessThanOrEqualTo(Runtime.getRuntime().maxMemory() / 64);
   }
 
   @Test
