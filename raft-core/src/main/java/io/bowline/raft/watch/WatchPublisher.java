@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * pending while its subscriber has demand, and none otherwise, so it buffers nothing.
  *
  * @param await receives the request, and a mode that sees at least the state of the previous reply.
- *     The mode is null at the start and after a refusal
+ *     The mode is null at the start, after a refusal, and after two replies from the same state
  */
 public record WatchPublisher<Q, A>(
     QueryType<Q, A> type,
@@ -59,6 +59,7 @@ public record WatchPublisher<Q, A>(
     private volatile boolean ended;
     private volatile @Nullable RuntimeException invalidDemand;
     private Q request = first;
+    private long previousIndex;
     private @Nullable ReadMode sincePrevious;
     private @Nullable CompletableFuture<Outcome<A>> pending;
 
@@ -112,8 +113,13 @@ public record WatchPublisher<Q, A>(
       if (!ended && pending != null && pending.isDone()) {
         Outcome<A> outcome = pending.join();
         pending = null;
-        sincePrevious =
-            outcome instanceof Outcome.Committed<A> done ? ReadMode.atLeast(done) : null;
+        sincePrevious = null;
+        // A node that is cut off refuses only reads that must wait. A query that is always ready
+        // would otherwise get that node's last state for ever.
+        if (outcome instanceof Outcome.Committed<A> done && done.index() > previousIndex) {
+          previousIndex = done.index();
+          sincePrevious = ReadMode.atLeast(done);
+        }
         // A temporary refusal arrives only at the end of the wait, so retrying needs no delay.
         if (!(outcome instanceof Outcome.NotCommitted<A> refused
             && WatchProtocol.isTemporary(refused.refusal()))) {

@@ -242,6 +242,16 @@ class RaftClientWatchTest extends RaftClientTestBase {
     assertThat(lastMode()).isEqualTo(ReadMode.linearizable());
   }
 
+  @Test
+  void monotonicFollowLooksForTheLeaderAfterTwoRepliesFromOneState() {
+    subscribe(client.followMonotonic(GET, "a", (key, value) -> key, WAIT));
+
+    answer(leader, "1");
+    answer(leader, "1");
+
+    assertThat(lastMode()).isEqualTo(ReadMode.linearizable());
+  }
+
   private static void assertReadsAtLeast(ScriptedConnection node, long index) {
     assertThat(((ClientRequest.Query) node.lastRequest()).mode())
         .isInstanceOfSatisfying(

@@ -131,8 +131,8 @@ public record BowlineStore(KeySpace keys) implements Adapter {
             .followMonotonic(MetadataApi.CHANGES, first, Since::after, REFRESH)
             .subscribe(watcher);
       }
-      applied(); // Waits for the watchers' first reads, as the caller of etcd waits for its
-      // watches.
+      // Wait for the watchers' first reads, as the caller of etcd waits for its watches.
+      applied();
       return () -> watchers.forEach(watcher -> watcher.subscription().join().cancel());
     }
   }
