@@ -4,6 +4,7 @@ import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.threads.DaemonThreadFactory;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -47,7 +48,9 @@ public final class CipherWarmup {
   public static void start() {
     if (STARTED.compareAndSet(false, true)) {
       try {
-        new DaemonThreadFactory("bowline-cipher-warmup").newThread(CipherWarmup::run).start();
+        new DaemonThreadFactory("bowline-cipher-warmup")
+            .newThread(() -> run(CipherWarmup::newCipher))
+            .start();
       } catch (OutOfMemoryError noThread) {
         // The warm-up is optional, and must not fail the caller's connection.
       }
@@ -65,11 +68,19 @@ public final class CipherWarmup {
     return STARTED.get();
   }
 
-  private static void run() {
+  static Cipher newCipher() throws GeneralSecurityException {
+    return Cipher.getInstance("AES/GCM/NoPadding");
+  }
+
+  static void run(Callable<Cipher> ciphers) {
     try {
-      encryptAndDecrypt(FAST_RECORDS + SLOW_RECORDS);
-    } catch (GeneralSecurityException | RuntimeException e) {
-      // A FIPS provider may refuse a key or nonce that it did not generate.
+      Cipher cipher = ciphers.call();
+      // Only the JDK's own provider gets the AES instructions from the JIT compiler.
+      if (cipher.getProvider().getName().equals("SunJCE")) {
+        encryptAndDecrypt(cipher, FAST_RECORDS + SLOW_RECORDS);
+      }
+    } catch (Exception | Error e) {
+      // An uncaught error could end the application, and FIPS providers refuse with errors.
       GuardedLogger.of(CipherWarmup.class).debug("skipped the warm-up of AES-GCM: " + e);
     }
   }
@@ -79,12 +90,11 @@ public final class CipherWarmup {
    * and with records of many lengths. The compiler omits every path that it has not seen, so the
    * first real record on such a path would discard the optimized code.
    */
-  static void encryptAndDecrypt(int records) throws GeneralSecurityException {
+  static void encryptAndDecrypt(Cipher cipher, int records) throws GeneralSecurityException {
     SecretKeySpec key = new SecretKeySpec(new byte[16], "AES"); // It protects nothing.
     byte[] header = new byte[5];
     ByteBuffer direct = ByteBuffer.allocateDirect(2 * LARGE_RECORD_BYTES);
     ByteBuffer heap = ByteBuffer.allocate(2 * LARGE_RECORD_BYTES);
-    Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
     for (int i = 0; i < records; i++) {
       if (i >= FAST_RECORDS) {
         LockSupport.parkNanos(SLOW_RECORD_NANOS);
