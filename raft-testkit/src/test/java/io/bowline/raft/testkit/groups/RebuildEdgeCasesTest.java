@@ -60,14 +60,12 @@ class RebuildEdgeCasesTest {
     cluster.awaitHealthy();
     machine.crash();
     Path log = cluster.directory(GROUP).resolve("log");
-    String oldest =
-        machine.disk.list(log).stream()
-            .filter(name -> name.endsWith(".log"))
-            .findFirst()
-            .orElseThrow();
-    assertThat(oldest).doesNotEndWith("01.log");
+    List<String> segments =
+        machine.disk.list(log).stream().filter(name -> name.endsWith(".log")).toList();
+    assertThat(segments.get(0)).doesNotEndWith("01.log");
 
-    flip(machine, log.resolve(oldest), 24);
+    // If the snapshot reached a later segment with an intact header, the log would start there.
+    segments.forEach(name -> flip(machine, log.resolve(name), 24));
 
     assertRebuilds(cluster, machine);
   }
