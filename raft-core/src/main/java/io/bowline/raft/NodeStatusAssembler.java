@@ -136,7 +136,7 @@ record NodeStatusAssembler(
       CoreStatus.Condition condition, CoreStatus.Replication peer) {
     if (condition.stateLost()) {
       return Optional.of(
-          "the member's snapshots are corrupt; it is waiting for one from the leader");
+          "the member's state is corrupt or lost; it is waiting for a snapshot from the leader");
     }
     Optional<String> current = trouble(peer.problem());
     return current.isPresent() || condition.lostUpTo() == 0
