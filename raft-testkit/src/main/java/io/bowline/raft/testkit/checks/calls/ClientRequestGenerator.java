@@ -12,6 +12,7 @@ public final class ClientRequestGenerator<C> {
   private BiFunction<Prng, Long, C> commands;
   private boolean onlyCommands;
   private boolean onlyQueries;
+  private boolean writesStopped;
 
   ClientRequestGenerator(Served<C, ?> application) {
     this.application = application;
@@ -37,9 +38,14 @@ public final class ClientRequestGenerator<C> {
     onlyQueries = only;
   }
 
+  /** Like {@link #onlyQueries}, but also overrides {@link #onlyCommands}. */
+  public void stopWrites(boolean stop) {
+    writesStopped = stop;
+  }
+
   /** Returns the next request. Falls back to a command if the service has no queries. */
   Request<C> next(boolean query, Prng random, long serial) {
-    boolean asksQuery = (query || onlyQueries) && !onlyCommands;
+    boolean asksQuery = writesStopped || ((query || onlyQueries) && !onlyCommands);
     @Nullable C asked = asksQuery ? application.query(random) : null;
     return asked == null
         ? new Request<>(commands.apply(random, serial), false)

@@ -125,9 +125,9 @@ public final class ConvergenceChecks {
                 + ", ready "
                 + ready);
       }
-      cluster.history().requestGenerator().onlyQueries(simulation.now() - start > WRITING_NANOS);
+      cluster.history().requestGenerator().stopWrites(simulation.now() - start > WRITING_NANOS);
       simulation.runUntil(simulation.now() + SECOND / 5);
     }
-    cluster.history().requestGenerator().onlyQueries(false);
+    cluster.history().requestGenerator().stopWrites(false);
   }
 }

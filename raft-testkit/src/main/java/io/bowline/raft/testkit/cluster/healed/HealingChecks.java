@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.cluster.healed;
 
+import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
@@ -9,6 +10,7 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -60,10 +62,10 @@ public final class HealingChecks {
   }
 
   private void stopWrites(boolean stop) {
-    cluster.history().requestGenerator().onlyQueries(stop);
+    cluster.history().requestGenerator().stopWrites(stop);
     ServiceRunContext<?, ?> neighbour = cluster.neighbour();
     if (neighbour != null) {
-      neighbour.history().requestGenerator().onlyQueries(stop);
+      neighbour.history().requestGenerator().stopWrites(stop);
     }
   }
 
@@ -81,16 +83,36 @@ public final class HealingChecks {
     }
   }
 
-  /**
-   * Corrupts every host at once, so that each must repair its files from memory. The cluster must
-   * have applied all its entries.
-   */
+  /** Corrupts every host at once, so that each must repair its files from memory. */
   public void corruptAllAndAwaitRepair(Prng random) {
+    // A replica halts if an entry that it has yet to apply is corrupt. A settled cluster has
+    // applied all commands, but not always the other entries.
+    long deadline = simulation.now() + HEALING_NANOS;
+    while (!hasAppliedAllEntries()) {
+      if (simulation.now() > deadline) {
+        throw simulation.failure("LIVENESS", "a replica does not apply its last entries");
+      }
+    }
     for (SimulatedNode node : cluster.nodes()) {
       node.corruption().corrupt(random.nextInt(1, 5), false, random);
       node.corruption().corrupt(random.nextInt(16) == 0 ? 1 : 0, true, random);
     }
     awaitHealed();
+  }
+
+  private boolean hasAppliedAllEntries() {
+    long committed = cluster.protocol().commitIndex();
+    List<CompletableFuture<NodeStatus>> answers = new ArrayList<>();
+    for (SimulatedNode machine : cluster.nodes()) {
+      RaftNode<?, ?> node = machine.node();
+      if (node != null) {
+        simulation.run(() -> answers.add(node.status()));
+      }
+    }
+    simulation.runUntil(simulation.now() + SECOND / 5);
+    return answers.stream()
+        .map(answer -> answer.getNow(null))
+        .allMatch(status -> status != null && status.lastApplied() >= committed);
   }
 
   /** Cuts all power. The repairs were complete and durable if no start finds corruption. */
