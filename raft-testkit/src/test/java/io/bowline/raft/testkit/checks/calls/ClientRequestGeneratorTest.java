@@ -1,0 +1,22 @@
+package io.bowline.raft.testkit.checks.calls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.testkit.service.Ledger;
+import io.bowline.raft.testkit.simulation.Prng;
+import org.junit.jupiter.api.Test;
+
+class ClientRequestGeneratorTest {
+  @Test
+  void stopsWritesEvenInARunWithoutQueries() {
+    var generator = new ClientRequestGenerator<>(new Ledger());
+    Prng random = new Prng(1);
+    generator.onlyCommands();
+
+    generator.stopWrites(true);
+    assertThat(generator.next(false, random, 1).query()).isTrue();
+
+    generator.stopWrites(false);
+    assertThat(generator.next(true, random, 2).query()).isFalse();
+  }
+}
