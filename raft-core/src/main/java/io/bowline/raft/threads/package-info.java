@@ -1,5 +1,6 @@
 /**
- * Threading utilities: a stack space check for callers' threads, and batching of thread wake-ups.
+ * Threading utilities: a stack space check for callers' threads, batching of thread wake-ups, and
+ * polling.
  */
 @NullMarked
 package io.bowline.raft.threads;

@@ -222,8 +222,9 @@ public final class BowlineAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  ClientTransport raftClientTransport(SharedTls sharedTls) {
-    GrpcClientTransport.Builder transport = GrpcClientTransport.builder();
+  ClientTransport raftClientTransport(SharedTls sharedTls, RaftSettings settings) {
+    GrpcClientTransport.Builder transport =
+        GrpcClientTransport.builder().lowLatency(settings.lowLatency());
     sharedTls.tls().ifPresentOrElse(transport::tls, transport::plaintext);
     return transport.build();
   }

@@ -10,6 +10,7 @@ import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.grpc.DecompressorRegistry;
@@ -20,6 +21,7 @@ import io.grpc.Status;
 import java.net.ConnectException;
 import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Creates outgoing gRPC channels for peers and clients, and classifies their failures. */
 public final class GrpcChannels {
@@ -46,10 +48,21 @@ public final class GrpcChannels {
   /** Opens a channel with its own connection. Callbacks run on that connection's event loop. */
   public static ManagedChannel open(
       String address, int maxMessageBytes, AccessControl accessControl) {
+    return open(address, maxMessageBytes, accessControl, null);
+  }
+
+  /** Opens a channel on the given event loops, or on gRPC's shared ones if they are null. */
+  public static ManagedChannel open(
+      String address,
+      int maxMessageBytes,
+      AccessControl accessControl,
+      @Nullable NettyEventLoops loops) {
+    String target = AddressResolverProvider.target(address, accessControl.isLoopbackOnly());
+    ChannelCredentials credentials = accessControl.channelCredentials();
     return open(
-        Grpc.newChannelBuilder(
-            AddressResolverProvider.target(address, accessControl.isLoopbackOnly()),
-            accessControl.channelCredentials()),
+        loops == null
+            ? Grpc.newChannelBuilder(target, credentials)
+            : loops.newChannelBuilder(target, credentials),
         maxMessageBytes);
   }
 
@@ -65,11 +78,7 @@ public final class GrpcChannels {
 
   /** Opens a channel to a peer, using the host's event loops. */
   static ManagedChannel toPeer(String address, NettyEventLoops loops, AccessControl accessControl) {
-    return open(
-        loops.newChannelBuilder(
-            AddressResolverProvider.target(address, accessControl.isLoopbackOnly()),
-            accessControl.channelCredentials()),
-        NetworkInputChecks.MAX_INBOUND_BYTES);
+    return open(address, NetworkInputChecks.MAX_INBOUND_BYTES, accessControl, loops);
   }
 
   private static ManagedChannel open(ManagedChannelBuilder<?> builder, int maxMessageBytes) {

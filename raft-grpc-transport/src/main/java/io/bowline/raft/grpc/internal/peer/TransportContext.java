@@ -76,6 +76,7 @@ public final class TransportContext {
       TransportLimits limits,
       ThrottledWarnings warnings,
       AccessControl accessControl,
+      NettyEventLoops loops,
       Scheduler timer,
       Consumer<NodeId> onInboundConnection,
       Consumer<NodeId> ensureSnapshotConnection) {
@@ -85,7 +86,7 @@ public final class TransportContext {
     this.warnings = warnings;
     this.accessControl = accessControl;
     this.admission = new StreamAdmission(limits.budget(), accessControl, warnings, timer);
-    this.loops = new NettyEventLoops(warnings);
+    this.loops = loops;
     this.timer = timer;
     this.onInboundConnection = onInboundConnection;
     this.ensureSnapshotConnection = ensureSnapshotConnection;

@@ -31,17 +31,20 @@ import org.jspecify.annotations.Nullable;
  * Counters on Bowline with its default settings, and its client with sessions. Several groups share
  * a host directory, and each write goes to a random one.
  *
- * <p>This class also runs on the baseline's library, so it must use only released APIs.
+ * <p>This class also runs on the baseline's library, so it may call a newer API only if an option
+ * asks for it.
  *
  * @param certificates null for plaintext
  */
-public record BowlineCounter(int groups, @Nullable Certificates certificates) implements Adapter {
+public record BowlineCounter(int groups, @Nullable Certificates certificates, boolean lowLatency)
+    implements Adapter {
   static final ClusterId CLUSTER = ClusterId.of("peers");
 
   @Override
   public AutoCloseable startServer(int number, Path directory, Endpoints endpoints)
       throws RaftException {
-    RaftHost host = hostBuilder(number, endpoints, certificates).open();
+    RaftHost.Builder builder = hostBuilder(number, endpoints, certificates);
+    RaftHost host = (lowLatency ? builder.lowLatency(true) : builder).open();
     if (groups == 1) {
       counter(host, group(0)).directory(directory).bootstrapOrResume(members(endpoints));
     } else {
@@ -94,7 +97,8 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
 
   @Override
   public Client connect(Endpoints endpoints) {
-    GrpcClientTransport transport = clientTransport(certificates).build();
+    GrpcClientTransport.Builder builder = clientTransport(certificates);
+    GrpcClientTransport transport = (lowLatency ? builder.lowLatency(true) : builder).build();
     List<RaftClient<byte[], Long>> clients = new ArrayList<>();
     for (int number = 0; number < groups; number++) {
       clients.add(
