@@ -533,7 +533,6 @@ public final class RaftHost implements AutoCloseable {
     private @Nullable Duration quiesceAfter;
     private long cacheBytes = 256 << 20;
     private boolean balancingEnabled;
-    private boolean lowLatency;
     private @Nullable AutopilotConfig autopilot;
 
     /** Null unless set. The default depends on {@link #autopilot}. */
@@ -728,20 +727,6 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Lets the threads of the host, its transport and its nodes' clients poll for up to 2 ms before
-     * they sleep. This shortens writes where waking a core is slow, as on many virtual machines. A
-     * busy host then uses more CPU time, but an idle one still sleeps. Avoid it under a CPU quota;
-     * see docs/operations/configuration.md.
-     *
-     * @param enabled false by default
-     * @return this builder
-     */
-    public Builder lowLatency(boolean enabled) {
-      lowLatency = enabled;
-      return this;
-    }
-
-    /**
      * Enables leader balancing. The hosts that enable it transfer leaderships to each other, to
      * even out the number and load of the groups that they lead. Requires a transport that supports
      * host messages, which hosts exchange outside of any group.
@@ -884,10 +869,6 @@ public final class RaftHost implements AutoCloseable {
       }
       boolean opened = false;
       try {
-        if (lowLatency) {
-          nodeEnvironment.enableLowLatency();
-          hostTransport.enableLowLatency();
-        }
         RaftHost host = new RaftHost(clusterId, self, hostTransport, nodeEnvironment, this);
         hostTransport.start(
             new LocalNode(clusterId, self, Membership.FEATURE_LEVEL, maxMessageBytes),

@@ -36,7 +36,6 @@ public final class RaftSettings {
   private final RaftConfig config;
   private final SnapshotConfig snapshots;
   private final StorageOptions storageOptions;
-  private final boolean lowLatency;
   private final List<Consumer<RaftHost.Builder>> hostSetters = new ArrayList<>();
   private final List<String> keys;
   private final List<String> warnings;
@@ -45,9 +44,6 @@ public final class RaftSettings {
     config = reader.validate(() -> readConfig(reader), RaftConfig.defaults());
     snapshots = reader.validate(() -> readSnapshots(reader), SnapshotConfig.defaults());
     storageOptions = reader.validate(() -> readStorage(reader), StorageOptions.defaults());
-    Optional<Boolean> polls = reader.flag("low-latency");
-    lowLatency = polls.orElse(false);
-    setOnHost(polls, RaftHost.Builder::lowLatency);
     readHost(reader);
     keys = reader.knownKeys();
     warnings = reader.unknownKeyWarnings(otherKeys);
@@ -253,15 +249,6 @@ public final class RaftSettings {
    */
   public StorageOptions storageOptions() {
     return storageOptions;
-  }
-
-  /**
-   * Returns {@code bowline.low-latency}, for the builder of a client's transport.
-   *
-   * @return whether threads poll before they sleep; false by default
-   */
-  public boolean lowLatency() {
-    return lowLatency;
   }
 
   /**

@@ -129,7 +129,6 @@ class RaftSettingsTest {
             "bowline.scrub.bytes-per-second=0",
             "bowline.scrub.pause=1h",
             "bowline.balance-leaders=on",
-            "bowline.low-latency=true",
             "bowline.rebuild-from-peers=true",
             "bowline.rebuild-wait=5m");
 
@@ -143,9 +142,7 @@ class RaftSettingsTest {
                 .scrubBytesPerSecond(0)
                 .scrubPause(Duration.ofHours(1))
                 .balanceLeaders()
-                .lowLatency(true)
                 .rebuildFromPeers(Duration.ofMinutes(5)));
-    assertThat(settings.lowLatency()).isTrue();
     assertThat(parse("bowline.rebuild-from-peers=true").applyTo(RaftHost.builder()))
         .usingRecursiveComparison()
         .isEqualTo(RaftHost.builder().rebuildFromPeers());

@@ -1,6 +1,5 @@
 /**
- * Threading utilities: a stack space check for callers' threads, batching of thread wake-ups, and
- * polling.
+ * Threading utilities: a stack space check for callers' threads, and batching of thread wake-ups.
  */
 @NullMarked
 package io.bowline.raft.threads;

@@ -18,12 +18,6 @@ public interface Transport extends AutoCloseable {
   /** Maximum size in bytes of a message passed to {@link #sendHostMessage}. */
   int MAX_WORD_BYTES = 500 << 10;
 
-  /**
-   * Called before {@link #start} if the host is in low-latency mode. The transport's threads may
-   * then poll briefly before they sleep. The default does nothing.
-   */
-  default void enableLowLatency() {}
-
   /** Starts listening and passing events to the handler. The host calls this once. */
   void start(LocalNode local, TransportHandler handler) throws IOException;
 

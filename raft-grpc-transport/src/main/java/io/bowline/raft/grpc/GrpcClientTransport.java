@@ -7,9 +7,7 @@ import io.bowline.raft.grpc.internal.client.GrpcClientConnection;
 import io.bowline.raft.grpc.internal.net.DependencyCheck;
 import io.bowline.raft.grpc.internal.net.HostPort;
 import io.bowline.raft.grpc.internal.net.LoopbackPolicy;
-import io.bowline.raft.grpc.internal.net.NettyEventLoops;
 import io.bowline.raft.grpc.internal.net.SystemScheduler;
-import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClientRequest;
@@ -39,10 +37,6 @@ public final class GrpcClientTransport implements ClientTransport {
       "the token is not printable ASCII. If it comes from a file, strip the trailing line break";
 
   private final ClientChannelPool channels;
-
-  /** Null unless in low-latency mode, because gRPC's shared threads cannot poll. */
-  private final @Nullable NettyEventLoops loops;
-
   private final AccessControl accessControl;
   private final @Nullable Supplier<String> token;
   private final GrpcClientConnection.Context context;
@@ -67,14 +61,8 @@ public final class GrpcClientTransport implements ClientTransport {
         builder.tls == null && !builder.plaintext
             ? AccessControl.loopbackOnly()
             : new AccessControl(Tls.contextOrNull(builder.tls), null, Authorizer.ALL_GROUPS);
-    GuardedLogger log = GuardedLogger.of(GrpcClientTransport.class);
-    this.loops =
-        builder.lowLatency
-            ? new NettyEventLoops(new ThrottledWarnings(log, timer::nanoTime), true)
-            : null;
     this.channels =
-        new ClientChannelPool(
-            builder.maxReplyBytes + REPLY_HEADER_BYTES, accessControl, loops, timer);
+        new ClientChannelPool(builder.maxReplyBytes + REPLY_HEADER_BYTES, accessControl, timer);
     this.context =
         new GrpcClientConnection.Context(
             channels,
@@ -85,7 +73,7 @@ public final class GrpcClientTransport implements ClientTransport {
             connections::remove);
     accessControl.open();
     if (accessControl.isLoopbackOnly()) {
-      log.warn(null, LoopbackPolicy.WARNING);
+      GuardedLogger.of(GrpcClientTransport.class).warn(null, LoopbackPolicy.WARNING);
     }
   }
 
@@ -204,9 +192,6 @@ public final class GrpcClientTransport implements ClientTransport {
     tokenThread.shutdown();
     timer.close();
     accessControl.close();
-    if (loops != null) {
-      loops.close();
-    }
   }
 
   /** Configures a client transport. {@link #build} reports all invalid settings together. */
@@ -218,7 +203,6 @@ public final class GrpcClientTransport implements ClientTransport {
     private @Nullable Supplier<String> token;
 
     private boolean plaintext;
-    private boolean lowLatency;
 
     private Builder() {}
 
@@ -266,15 +250,6 @@ public final class GrpcClientTransport implements ClientTransport {
      */
     public Builder queueBytes(long bytes) {
       queueBytes = bytes;
-      return this;
-    }
-
-    /**
-     * Gives the transport its own network threads, which poll briefly before they sleep, as {@link
-     * io.bowline.raft.RaftHost.Builder#lowLatency} describes. Off by default.
-     */
-    public Builder lowLatency(boolean enabled) {
-      lowLatency = enabled;
       return this;
     }
 

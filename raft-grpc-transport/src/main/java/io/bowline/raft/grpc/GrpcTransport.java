@@ -9,7 +9,6 @@ import io.bowline.raft.grpc.internal.limit.TransportLimits;
 import io.bowline.raft.grpc.internal.net.DependencyCheck;
 import io.bowline.raft.grpc.internal.net.HostPort;
 import io.bowline.raft.grpc.internal.net.LoopbackPolicy;
-import io.bowline.raft.grpc.internal.net.NettyEventLoops;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.grpc.internal.net.SystemScheduler;
@@ -66,7 +65,6 @@ public final class GrpcTransport implements Transport, ClientTransportProvider {
   private volatile @Nullable GrpcListener listener;
   private volatile @Nullable String address;
   private boolean closed;
-  private boolean lowLatency;
 
   private final GrpcClientTransport.Builder clientSettings;
 
@@ -99,12 +97,6 @@ public final class GrpcTransport implements Transport, ClientTransportProvider {
   }
 
   @Override
-  public synchronized void enableLowLatency() {
-    lowLatency = true;
-    clientSettings.lowLatency(true);
-  }
-
-  @Override
   public synchronized void start(LocalNode local, TransportHandler handler) throws IOException {
     if (context != null || closed) {
       throw new IllegalStateException("a transport can only be started once; build a new one");
@@ -118,7 +110,6 @@ public final class GrpcTransport implements Transport, ClientTransportProvider {
             limits,
             warnings,
             accessControl,
-            new NettyEventLoops(warnings, lowLatency),
             timer,
             this::onInboundConnection,
             this::ensureSnapshotConnection);

@@ -39,11 +39,6 @@ record IsolatableTransport(GrpcTransport real, Predicate<NodeId> isCutOff)
   }
 
   @Override
-  public void enableLowLatency() {
-    real.enableLowLatency();
-  }
-
-  @Override
   public void start(LocalNode local, TransportHandler handler) throws IOException {
     real.start(local, handler);
   }

@@ -29,7 +29,7 @@ class CommandBatchingTest {
 
   private final ManualScheduler timer = new ManualScheduler();
   private final AccessControl access = AccessControl.loopbackOnly();
-  private final ClientChannelPool channels = new ClientChannelPool(MAX_BYTES, access, null, timer);
+  private final ClientChannelPool channels = new ClientChannelPool(MAX_BYTES, access, timer);
   private final List<GrpcClientConnection> streams = new ArrayList<>();
   private TestHost node;
 

@@ -72,7 +72,7 @@ class SharedStreamLifetimeTest {
     InheritableThreadLocal<String> tenant = new InheritableThreadLocal<>();
     tenant.set("caller");
     NettyEventLoops loops =
-        new NettyEventLoops(new ThrottledWarnings(GuardedLogger.of(getClass()), () -> 0), false);
+        new NettyEventLoops(new ThrottledWarnings(GuardedLogger.of(getClass()), () -> 0));
     try {
       assertThat(loops.workers.submit(() -> Optional.ofNullable(tenant.get())).get()).isEmpty();
     } finally {

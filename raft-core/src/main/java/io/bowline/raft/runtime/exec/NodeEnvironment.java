@@ -22,9 +22,6 @@ public interface NodeEnvironment extends AutoCloseable {
     return new RealEnvironment(name, callbacks, disk);
   }
 
-  /** Lets the threads of a write poll before they sleep. Call it before submitting any task. */
-  default void enableLowLatency() {}
-
   /** Stops the threads once queued tasks have finished. Called by the environment's creator. */
   @Override
   default void close() {}

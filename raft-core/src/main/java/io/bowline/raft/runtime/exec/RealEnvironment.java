@@ -5,7 +5,6 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.threads.DaemonThreadFactory;
-import io.bowline.raft.threads.IdlePoller;
 import java.security.SecureRandom;
 import java.util.EnumMap;
 import java.util.List;
@@ -112,14 +111,6 @@ public final class RealEnvironment implements NodeEnvironment {
 
   private void scheduleScaleUp(Runnable task) {
     Runnable unused = schedule(nanoTime() + SCALE_UP_DELAY_NANOS, task);
-  }
-
-  @Override
-  public void enableLowLatency() {
-    for (Stage stage : List.of(Stage.RAFT, Stage.LOG, Stage.APPLY, Stage.CALLBACK)) {
-      Objects.requireNonNull(executors.get(stage))
-          .pollWhenIdle(() -> new IdlePoller(System::nanoTime));
-    }
   }
 
   @Override

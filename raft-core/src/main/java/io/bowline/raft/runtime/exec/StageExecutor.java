@@ -3,7 +3,6 @@ package io.bowline.raft.runtime.exec;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.threads.DaemonThreadFactory;
 import io.bowline.raft.threads.DeferredWakeups;
-import io.bowline.raft.threads.IdlePoller;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -12,7 +11,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,7 +64,6 @@ final class StageExecutor implements Executor {
   private volatile int started;
   private volatile boolean closed;
   private volatile boolean batchesWakeups;
-  private volatile @Nullable Supplier<IdlePoller> pollers;
 
   private final AtomicInteger detachedThreads = new AtomicInteger();
   private final AtomicBoolean longTaskCheckScheduled = new AtomicBoolean();
@@ -148,11 +145,6 @@ final class StageExecutor implements Executor {
    */
   void batchWakeups() {
     batchesWakeups = true;
-  }
-
-  /** Gives each new worker a poller, with which it waits for a wakeup before it parks. */
-  void pollWhenIdle(Supplier<IdlePoller> pollers) {
-    this.pollers = pollers;
   }
 
   /** Enables the check for long tasks. {@code scheduler} runs each check after a delay. */
@@ -325,7 +317,6 @@ final class StageExecutor implements Executor {
     private final int slot;
     private final int bit;
     private final AtomicReference<TaskState> taskState = new AtomicReference<>(TaskState.NONE);
-    private final @Nullable IdlePoller poller;
     private boolean exited; // confined to this thread
     private @Nullable Runnable running; // confined to this thread
 
@@ -333,8 +324,6 @@ final class StageExecutor implements Executor {
       super(null, null, name + "-" + slot, 0, false);
       this.slot = slot;
       this.bit = 1 << slot;
-      Supplier<IdlePoller> factory = pollers;
-      this.poller = factory == null ? null : factory.get();
       threadFactory.configure(this);
     }
 
@@ -365,7 +354,7 @@ final class StageExecutor implements Executor {
             if (closed && tryExit()) {
               return;
             }
-            if (!closed && !isWokenWhilePolling() && parkTimesOut() && tryExit()) {
+            if (!closed && parkTimesOut() && tryExit()) {
               return;
             }
             parkedMask.getAndUpdate(mask -> mask & ~bit);
@@ -401,20 +390,6 @@ final class StageExecutor implements Executor {
         run(task);
         count++;
       }
-    }
-
-    /**
-     * Polls in place of parking. The worker counts as parked meanwhile, so a submitter wakes it
-     * instead of a sleeping one. The unused permit only makes a later park return early.
-     */
-    private boolean isWokenWhilePolling() {
-      while (poller != null && poller.tryYield()) {
-        if ((parkedMask.get() & bit) == 0) {
-          poller.onWork();
-          return true;
-        }
-      }
-      return false;
     }
 
     private boolean parkTimesOut() {

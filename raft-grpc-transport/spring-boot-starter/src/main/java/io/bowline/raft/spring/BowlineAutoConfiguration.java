@@ -222,9 +222,8 @@ public final class BowlineAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  ClientTransport raftClientTransport(SharedTls sharedTls, RaftSettings settings) {
-    GrpcClientTransport.Builder transport =
-        GrpcClientTransport.builder().lowLatency(settings.lowLatency());
+  ClientTransport raftClientTransport(SharedTls sharedTls) {
+    GrpcClientTransport.Builder transport = GrpcClientTransport.builder();
     sharedTls.tls().ifPresentOrElse(transport::tls, transport::plaintext);
     return transport.build();
   }

@@ -17,7 +17,6 @@ import java.util.Set;
 /** A system in the comparison. Systems of the same kind run at the same time, in this order. */
 enum Peer {
   BOWLINE("Bowline", Kind.COUNTER),
-  LOW_LATENCY("Bowline, low latency", Kind.COUNTER),
   BASELINE("Bowline baseline", Kind.COUNTER),
   TLS("Bowline with TLS", Kind.COUNTER),
   GROUPS("Bowline, 64 groups", Kind.COUNTER),
@@ -87,10 +86,9 @@ enum Peer {
   Adapter adapter(int keyCount, String etcdProgram, Certificates certificates) {
     KeySpace keys = new KeySpace(keyCount, kind == Kind.BANK ? Long.BYTES : KeySpace.VALUE_BYTES);
     return switch (this) {
-      case BOWLINE, BASELINE -> new BowlineCounter(1, null, false);
-      case LOW_LATENCY -> new BowlineCounter(1, null, true);
-      case TLS -> new BowlineCounter(1, certificates, false);
-      case GROUPS -> new BowlineCounter(64, null, false);
+      case BOWLINE, BASELINE -> new BowlineCounter(1, null);
+      case TLS -> new BowlineCounter(1, certificates);
+      case GROUPS -> new BowlineCounter(64, null);
       case PLAIN -> new PlainReplication();
       case JRAFT -> new JRaftCounter();
       case AERON -> new AeronCounter();

@@ -77,10 +77,6 @@ final class Results {
     }
     printRateTarget(Peer.BOWLINE, Peer.PLAIN, Workload.SMALL_1, 0.85);
     printWorstCell();
-    for (Workload workload : Peer.LOW_LATENCY.workloads()) {
-      printRateTarget(
-          Peer.LOW_LATENCY, Peer.AERON, workload, workload.outstanding < 1_024 ? 0.7 : 1);
-    }
     printRateTarget(Peer.GROUPS, Peer.BOWLINE, Workload.SMALL_1024, 0.35);
     printRateTarget(Peer.GROUPS, Peer.BOWLINE, Workload.LARGE_1024, 0.5);
     printTarget(

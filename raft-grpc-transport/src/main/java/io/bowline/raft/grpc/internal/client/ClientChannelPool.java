@@ -1,7 +1,6 @@
 package io.bowline.raft.grpc.internal.client;
 
 import io.bowline.raft.grpc.internal.net.DialTimeout;
-import io.bowline.raft.grpc.internal.net.NettyEventLoops;
 import io.bowline.raft.grpc.internal.net.ReconnectBackoff;
 import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
@@ -124,18 +123,11 @@ public final class ClientChannelPool {
 
   private final int maxMessageBytes;
   private final AccessControl accessControl;
-  private final @Nullable NettyEventLoops loops;
   private final Scheduler timer;
   private final Map<String, SharedChannel> channels = new HashMap<>();
   private final Map<String, Failure> failed = new LinkedHashMap<>();
 
-  /** Creates an empty pool. Without {@code loops}, its channels use gRPC's shared threads. */
-  public ClientChannelPool(
-      int maxMessageBytes,
-      AccessControl accessControl,
-      @Nullable NettyEventLoops loops,
-      Scheduler timer) {
-    this.loops = loops;
+  public ClientChannelPool(int maxMessageBytes, AccessControl accessControl, Scheduler timer) {
     this.timer = timer;
     this.accessControl = accessControl;
     this.maxMessageBytes = maxMessageBytes;
@@ -152,7 +144,7 @@ public final class ClientChannelPool {
       shared =
           new SharedChannel(
               address,
-              GrpcChannels.open(address, maxMessageBytes, accessControl, loops),
+              GrpcChannels.open(address, maxMessageBytes, accessControl),
               !accessControl.isPlaintext(),
               timer);
       channels.put(address, shared);

@@ -1,13 +1,10 @@
 package io.bowline.raft.grpc.internal.net;
 
 import io.bowline.raft.threads.DaemonThreadFactory;
-import io.bowline.raft.threads.IdlePoller;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.channel.DefaultSelectStrategyFactory;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.SelectStrategyFactory;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollEventLoopGroup;
@@ -17,7 +14,6 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
-import java.nio.channels.spi.SelectorProvider;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -27,8 +23,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * The network threads of a host. Incoming and outgoing connections share one worker per processor.
  * Accepting and TLS handshakes each have a separate thread, so that a connection flood cannot delay
- * heartbeats. A client transport in low-latency mode has an instance too, and uses only its
- * workers.
+ * heartbeats.
  *
  * <p>Uses Netty's deprecated event loop groups, because every supported gRPC version has them.
  */
@@ -40,23 +35,16 @@ public final class NettyEventLoops {
   public final EventLoopGroup workers;
   public final ExecutorService handshakes;
 
-  /** Creates the loops, whose threads start on demand. If {@code polls}, busy workers poll. */
-  public NettyEventLoops(ThrottledWarnings warnings, boolean polls) {
-    this.acceptor = group(1, threads("bowline-grpc-acceptor", warnings), false);
+  public NettyEventLoops(ThrottledWarnings warnings) {
+    this.acceptor = group(1, threads("bowline-grpc-acceptor", warnings));
     this.workers =
-        group(Runtime.getRuntime().availableProcessors(), threads("bowline-grpc", warnings), polls);
+        group(Runtime.getRuntime().availableProcessors(), threads("bowline-grpc", warnings));
     this.handshakes =
         Executors.newSingleThreadExecutor(threads("bowline-grpc-handshakes", warnings));
   }
 
-  private static EventLoopGroup group(int size, ThreadFactory threads, boolean polls) {
-    SelectStrategyFactory strategy =
-        polls
-            ? () -> new NettyPollingStrategy(new IdlePoller(System::nanoTime))
-            : DefaultSelectStrategyFactory.INSTANCE;
-    return EPOLL
-        ? new EpollEventLoopGroup(size, threads, strategy)
-        : new NioEventLoopGroup(size, threads, SelectorProvider.provider(), strategy);
+  private static EventLoopGroup group(int size, ThreadFactory threads) {
+    return EPOLL ? new EpollEventLoopGroup(size, threads) : new NioEventLoopGroup(size, threads);
   }
 
   private static ThreadFactory threads(String name, ThrottledWarnings warnings) {

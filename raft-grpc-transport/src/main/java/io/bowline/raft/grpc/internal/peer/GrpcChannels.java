@@ -10,7 +10,6 @@ import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.grpc.DecompressorRegistry;
@@ -21,7 +20,6 @@ import io.grpc.Status;
 import java.net.ConnectException;
 import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Creates outgoing gRPC channels for peers and clients, and classifies their failures. */
 public final class GrpcChannels {
@@ -48,21 +46,10 @@ public final class GrpcChannels {
   /** Opens a channel with its own connection. Callbacks run on that connection's event loop. */
   public static ManagedChannel open(
       String address, int maxMessageBytes, AccessControl accessControl) {
-    return open(address, maxMessageBytes, accessControl, null);
-  }
-
-  /** Opens a channel on the given event loops, or on gRPC's shared ones if they are null. */
-  public static ManagedChannel open(
-      String address,
-      int maxMessageBytes,
-      AccessControl accessControl,
-      @Nullable NettyEventLoops loops) {
-    String target = AddressResolverProvider.target(address, accessControl.isLoopbackOnly());
-    ChannelCredentials credentials = accessControl.channelCredentials();
     return open(
-        loops == null
-            ? Grpc.newChannelBuilder(target, credentials)
-            : loops.newChannelBuilder(target, credentials),
+        Grpc.newChannelBuilder(
+            AddressResolverProvider.target(address, accessControl.isLoopbackOnly()),
+            accessControl.channelCredentials()),
         maxMessageBytes);
   }
 
@@ -78,7 +65,11 @@ public final class GrpcChannels {
 
   /** Opens a channel to a peer, using the host's event loops. */
   static ManagedChannel toPeer(String address, NettyEventLoops loops, AccessControl accessControl) {
-    return open(address, NetworkInputChecks.MAX_INBOUND_BYTES, accessControl, loops);
+    return open(
+        loops.newChannelBuilder(
+            AddressResolverProvider.target(address, accessControl.isLoopbackOnly()),
+            accessControl.channelCredentials()),
+        NetworkInputChecks.MAX_INBOUND_BYTES);
   }
 
   private static ManagedChannel open(ManagedChannelBuilder<?> builder, int maxMessageBytes) {

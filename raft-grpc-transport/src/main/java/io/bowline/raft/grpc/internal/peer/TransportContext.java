@@ -76,7 +76,6 @@ public final class TransportContext {
       TransportLimits limits,
       ThrottledWarnings warnings,
       AccessControl accessControl,
-      NettyEventLoops loops,
       Scheduler timer,
       Consumer<NodeId> onInboundConnection,
       Consumer<NodeId> ensureSnapshotConnection) {
@@ -86,7 +85,7 @@ public final class TransportContext {
     this.warnings = warnings;
     this.accessControl = accessControl;
     this.admission = new StreamAdmission(limits.budget(), accessControl, warnings, timer);
-    this.loops = loops;
+    this.loops = new NettyEventLoops(warnings);
     this.timer = timer;
     this.onInboundConnection = onInboundConnection;
     this.ensureSnapshotConnection = ensureSnapshotConnection;

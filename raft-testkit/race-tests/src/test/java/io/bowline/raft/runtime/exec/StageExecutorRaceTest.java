@@ -5,7 +5,6 @@ import static io.bowline.raft.races.Races.concurrently;
 
 import io.bowline.raft.races.Races;
 import io.bowline.raft.threads.DeferredWakeups;
-import io.bowline.raft.threads.IdlePoller;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.pastalab.fray.junit.junit5.FrayTestExtension;
@@ -65,53 +64,5 @@ class StageExecutorRaceTest {
 
     awaitWithoutTimers(nested);
     pool.close();
-  }
-
-  @FrayTest(resetClassLoaderPerIteration = false, iterations = 300)
-  void taskSubmittedWhileTheWorkerPollsOrStopsPollingIsRun() {
-    StageExecutor pool = pollingPool(1);
-    for (int round = 0; round < ROUNDS; round++) {
-      runAndAwait(pool);
-    }
-    pool.close();
-  }
-
-  @FrayTest(resetClassLoaderPerIteration = false, iterations = 300)
-  void taskSubmittedWhileAPollingPoolClosesIsRun() throws Exception {
-    StageExecutor pool = pollingPool(1);
-    runAndAwait(pool);
-
-    concurrently(pool::close, () -> runAndAwait(pool));
-  }
-
-  @FrayTest(resetClassLoaderPerIteration = false, iterations = 300)
-  void blockedTaskDoesNotDelayTheNextWhileAWorkerPolls() {
-    StageExecutor pool = pollingPool(2);
-    for (int round = 0; round < ROUNDS; round++) {
-      CompletableFuture<Boolean> release = new CompletableFuture<>();
-      pool.execute(release::join);
-      runAndAwait(pool);
-      release.complete(true);
-    }
-    pool.close();
-  }
-
-  private static StageExecutor pollingPool(int threads) {
-    StageExecutor pool = new StageExecutor("stage", threads);
-    pool.pollWhenIdle(StageExecutorRaceTest::busyPoller);
-    return pool;
-  }
-
-  /** Returns a poller that has seen enough work to poll, and whose window lasts two looks. */
-  private static IdlePoller busyPoller() {
-    long[] now = {0};
-    long[] step = {0};
-    IdlePoller poller = new IdlePoller(() -> now[0] += step[0]);
-    for (int work = 0; work < 100; work++) {
-      poller.tryYield();
-      poller.onWork();
-    }
-    step[0] = 600_000;
-    return poller;
   }
 }

@@ -31,20 +31,17 @@ import org.jspecify.annotations.Nullable;
  * Counters on Bowline with its default settings, and its client with sessions. Several groups share
  * a host directory, and each write goes to a random one.
  *
- * <p>This class also runs on the baseline's library, so it may call a newer API only if an option
- * asks for it.
+ * <p>This class also runs on the baseline's library, so it must use only released APIs.
  *
  * @param certificates null for plaintext
  */
-public record BowlineCounter(int groups, @Nullable Certificates certificates, boolean lowLatency)
-    implements Adapter {
+public record BowlineCounter(int groups, @Nullable Certificates certificates) implements Adapter {
   static final ClusterId CLUSTER = ClusterId.of("peers");
 
   @Override
   public AutoCloseable startServer(int number, Path directory, Endpoints endpoints)
       throws RaftException {
-    RaftHost.Builder builder = hostBuilder(number, endpoints, certificates);
-    RaftHost host = (lowLatency ? builder.lowLatency(true) : builder).open();
+    RaftHost host = hostBuilder(number, endpoints, certificates).open();
     if (groups == 1) {
       counter(host, group(0)).directory(directory).bootstrapOrResume(members(endpoints));
     } else {
@@ -97,8 +94,7 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates, bo
 
   @Override
   public Client connect(Endpoints endpoints) {
-    GrpcClientTransport.Builder builder = clientTransport(certificates);
-    GrpcClientTransport transport = (lowLatency ? builder.lowLatency(true) : builder).build();
+    GrpcClientTransport transport = clientTransport(certificates).build();
     List<RaftClient<byte[], Long>> clients = new ArrayList<>();
     for (int number = 0; number < groups; number++) {
       clients.add(
