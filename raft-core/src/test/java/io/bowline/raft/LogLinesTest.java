@@ -1,20 +1,22 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.exec.ForwardingEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -129,20 +131,39 @@ class LogLinesTest {
   }
 
   @Test
-  void slowApplyIsLoggedOncePerMinute() {
-    NodeId leader = hosts.leader();
-    hosts
-        .machine(leader)
-        .setHook("apply slow", () -> await().pollDelay(Duration.ofMillis(600)).until(() -> true));
+  void slowApplyIsLoggedOncePerMinute() throws RaftException {
+    AtomicLong skippedNanos = new AtomicLong();
+    CountingMachine machine = new CountingMachine();
+    machine.onApply = command -> skippedNanos.addAndGet(command.equals("slow") ? 600_000_000 : 0);
+    try (NodeEnvironment real = NodeEnvironment.real("slow", null, new FileDisk());
+        OneNodeGroups groups = new OneNodeGroups(directory)) {
+      NodeEnvironment skipping =
+          new ForwardingEnvironment(real) {
+            @Override
+            public long nanoTime() {
+              return super.nanoTime() + skippedNanos.get();
+            }
 
-    hosts.commit("slow");
-    hosts.commit("slow");
+            @Override
+            public Runnable schedule(long deadlineNanos, Runnable task) {
+              return super.schedule(deadlineNanos - skippedNanos.get(), task);
+            }
+          };
+      RaftNode<String, Long> node =
+          groups
+              .group(groups.host(host -> host.environment(skipping)), "slow", machine)
+              .config(RaftConfig.builder().build())
+              .bootstrap(OneNodeGroups.SINGLE_MEMBER);
+      OneNodeGroups.awaitServing(node);
+
+      OneNodeGroups.committed(node.propose("slow"));
+      OneNodeGroups.committed(node.propose("slow"));
+    }
 
     assertThat(log.lines("apply took"))
         .singleElement()
         .asString()
-        .matches(
-            "WARN node " + leader + ", group g, term \\d+: apply took \\d+ ms for the entries .*");
+        .matches("WARN node n1, group slow, term \\d+: apply took \\d+ ms for the entries .*");
   }
 
   @Test

@@ -13,7 +13,11 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import org.awaitility.Awaitility;
@@ -25,10 +29,15 @@ import org.junit.jupiter.api.io.TempDir;
  * throws.
  */
 class RaftStageFailureTest {
+  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(1);
+
   @TempDir Path directory;
   private final CountDownLatch release = new CountDownLatch(1);
   private volatile boolean held;
   private volatile boolean breaks;
+
+  /** The deadlines of the pending timers that are short enough to belong to a request. */
+  private final Set<Long> timers = ConcurrentHashMap.newKeySet();
 
   /**
    * Pauses the node's Raft event loop so that several requests queue up, and then makes the
@@ -66,7 +75,16 @@ class RaftStageFailureTest {
       if (breaks && Thread.currentThread().getName().contains("-raft-")) {
         throw new IllegalStateException("no timer");
       }
-      return super.schedule(deadlineNanos, task);
+      if (deadlineNanos - nanoTime() <= PROPOSAL_TIMEOUT.toNanos()) {
+        timers.add(deadlineNanos);
+      }
+      Runnable cancel = super.schedule(deadlineNanos, () -> end(deadlineNanos, task));
+      return () -> end(deadlineNanos, cancel);
+    }
+
+    private void end(long deadlineNanos, Runnable taskOrCancel) {
+      taskOrCancel.run();
+      timers.remove(deadlineNanos);
     }
   }
 
@@ -83,12 +101,14 @@ class RaftStageFailureTest {
                       RaftConfig.builder()
                           .heartbeatInterval(Duration.ofMillis(20))
                           .electionTimeout(Duration.ofMillis(150))
-                          .proposalTimeout(Duration.ofSeconds(1))
+                          .proposalTimeout(PROPOSAL_TIMEOUT)
                           .build())
                   .bootstrap(SINGLE_MEMBER));
       // The injected exception is thrown when the node schedules a timer. Wait until its current
       // timer has expired, so that the next request needs a new one.
-      Awaitility.await().pollDelay(Duration.ofMillis(1_200)).until(node::isLeader);
+      List<Long> current = List.copyOf(timers);
+      Awaitility.await().until(() -> Collections.disjoint(timers, current));
+      assertThat(node.status().join().role()).hasToString("LEADER");
       held = true;
       CompletableFuture<Outcome<Long>> appended = node.propose("x");
       CompletableFuture<Outcome<Long>> taken = node.read("x");

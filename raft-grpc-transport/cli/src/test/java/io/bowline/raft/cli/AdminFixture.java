@@ -166,7 +166,7 @@ final class AdminFixture implements AutoCloseable {
    * Returns a port that this fixture has not used before, because the address of a closed host may
    * still be in the membership.
    */
-  private int unusedPort() {
+  int unusedPort() {
     int port;
     do {
       port = Ports.free(1).get(0);
@@ -191,6 +191,10 @@ final class AdminFixture implements AutoCloseable {
 
   /** Runs a command without adding it to the transcript. */
   CommandOutput runUnrecorded(String command) {
+    return runUnrecorded(command, new ByteArrayOutputStream());
+  }
+
+  private CommandOutput runUnrecorded(String command, ByteArrayOutputStream out) {
     List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
     words.addAll(List.of("--output", format));
     if (!command.startsWith("restore")) {
@@ -200,7 +204,6 @@ final class AdminFixture implements AutoCloseable {
               ? List.of()
               : List.of("--tls", authority.directory() + "/admin/ann"));
     }
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
     StringWriter err = new StringWriter();
     TERMINAL.set(out);
     try {
@@ -216,8 +219,13 @@ final class AdminFixture implements AutoCloseable {
 
   /** Runs a command on a new thread. Pass the result to {@link #recordAndAssert} to record it. */
   CompletableFuture<CommandOutput> runAsync(String command) {
+    return runAsync(command, new ByteArrayOutputStream());
+  }
+
+  /** Also lets the caller read the output while the command runs. */
+  CompletableFuture<CommandOutput> runAsync(String command, ByteArrayOutputStream out) {
     return CompletableFuture.supplyAsync(
-        () -> runUnrecorded(command), task -> new Thread(task).start());
+        () -> runUnrecorded(command, out), task -> new Thread(task).start());
   }
 
   String recordAndAssert(String command, CommandOutput output, int exit, String... words) {

@@ -18,9 +18,11 @@ import java.util.stream.Stream;
  */
 final class AdminRefusalScenarios {
   private final AdminFixture tour;
+  private final String unusedAddress;
 
   AdminRefusalScenarios(AdminFixture tour) {
     this.tour = tour;
+    this.unusedAddress = "127.0.0.1:" + tour.unusedPort();
   }
 
   void invalidRequests() {
@@ -29,23 +31,23 @@ final class AdminRefusalScenarios {
     tour.assertRefused("remove n9", "UNKNOWN_MEMBER");
     tour.assertRefused("remove-learner n2", "WRONG_ROLE");
     tour.assertRefused("replace n2 n2 " + tour.address(2), "SAME_DIRECTORY");
-    tour.assertRefused("add n2 127.0.0.1:1", "ID_TAKEN");
+    tour.assertRefused("add n2 " + unusedAddress, "ID_TAKEN");
     tour.assertRefused("add n9 " + tour.address(2), "ADDRESS_TAKEN");
     tour.assertRefused("move n2 " + tour.address(2), "UNCHANGED");
     tour.assertRefused("set --sessions 0", "INVALID");
     tour.assertRefused("raise-application-level 3", "TOO_OLD");
     tour.assertRefused("demote n2 --at 1", "CONFLICT");
     tour.assertRefused("remove n2 --group odrers", "NOT_SERVED");
-    tour.assertRefused("add n9 127.0.0.1:1 --within 2", "NOT_REACHED");
+    tour.assertRefused("add n9 " + unusedAddress + " --within 2", "NOT_REACHED");
     tour.note("in another terminal, add n9 waits");
-    CompletableFuture<CommandOutput> waits = tour.runAsync("admin add n9 127.0.0.1:1");
+    CompletableFuture<CommandOutput> waits = tour.runAsync("admin add n9 " + unusedAddress);
     await()
         .until(
             () ->
                 waits.isDone() || tour.runUnrecorded("admin remove n9").out().contains("RUNNING"));
     tour.assertRefused("demote n2", "RUNNING");
     tour.assertSucceeds("cancel");
-    tour.assertRefused("add n9 127.0.0.1:1", waits.join(), "CANCELLED");
+    tour.assertRefused("add n9 " + unusedAddress, waits.join(), "CANCELLED");
     tour.assertRefused("transfer n3 --only --nodes " + tour.address(2), "NOT_LEADER");
     tour.assertRefused("transfer n1", "SELF");
     tour.assertRefused("transfer n9", "UNKNOWN_MEMBER");
@@ -60,7 +62,7 @@ final class AdminRefusalScenarios {
     tour.authority.issue("expired", "shop/admin/ann", -1);
     tour.run("admin status --tls " + certificates + "/expired", 4, "has expired");
     tour.run("admin status --plaintext", 4, "NO_ANSWER");
-    tour.run("admin status --nodes 127.0.0.1:1", 4, "connection refused");
+    tour.run("admin status --nodes " + unusedAddress, 4, "connection refused");
     tour.assertRefused("remove n2 --tls " + certificates + "/node/n1", "NOT_ALLOWED");
   }
 

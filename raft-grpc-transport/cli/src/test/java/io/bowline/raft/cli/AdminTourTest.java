@@ -1,5 +1,6 @@
 package io.bowline.raft.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,10 +12,10 @@ import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.TransferOutcome;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -98,9 +99,15 @@ class AdminTourTest {
     tour.run("admin pause", 1, "no node that answers runs autopilot");
     tour.run("admin resume", 1, "no node that answers runs autopilot");
     tour.assertSucceeds("view --port 0 --watch 1", "http://localhost:");
-    CompletableFuture<CommandOutput> events = tour.runAsync("admin events --watch 20");
-    // Give the events command time to subscribe; it does not signal when it is ready.
-    await().pollDelay(Duration.ofSeconds(2)).until(() -> true);
+    ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    CompletableFuture<CommandOutput> events = tour.runAsync("admin events --watch 20", printed);
+    // The command does not say when it has subscribed, so cause events until it prints one.
+    await()
+        .until(
+            () -> {
+              tour.runUnrecorded("admin snapshot");
+              return printed.toString(UTF_8).contains("taken at index");
+            });
     tour.assertSucceeds("transfer n2", "n2 leads");
     tour.assertSucceeds(
         "hand-over --nodes " + tour.address(2), "leads in term", "n2 leads no group");

@@ -53,7 +53,7 @@ class EtcdComparisonTest {
   private static final int REQUESTS_PER_ROUND = 50;
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
-  /** etcd sends past events every 100 ms. */
+  /** How long the watches must agree, because etcd sends past events only every 100 ms. */
   private static final Duration CATCH_UP_TIME = Duration.ofMillis(300);
 
   private final Random random = new Random(SEED);
@@ -118,7 +118,7 @@ class EtcdComparisonTest {
       compare(KVGrpc.getRangeMethod(), allKeysAt(0));
       await()
           .atMost(Duration.ofSeconds(20))
-          .pollDelay(CATCH_UP_TIME)
+          .during(CATCH_UP_TIME)
           .untilAsserted(
               () ->
                   assertThat(ours.transcript())

@@ -135,9 +135,18 @@ class LiveViewTest {
     await().until(() -> !text("#members td:nth-child(5)").equals(applied));
   }
 
+  /** Waits until the first chart shows this many points. It gains one each second. */
+  private void awaitChartPoints(long count) {
+    String points =
+        "return document.querySelector('#charts path').getAttribute('d').split('h0').length - 1";
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> (Long) browser.executeScript(points) >= count);
+  }
+
   private void checkEvents() {
-    long half = Long.getLong("view.seconds", 0) * 500;
-    await().pollDelay(Duration.ofMillis(half)).forever().until(() -> true);
+    long seconds = Long.getLong("view.seconds", 0);
+    awaitChartPoints(seconds / 2);
     cluster.leader().snapshot().join();
     awaitText("#events", "snapshot: taken at index");
     TransferOutcome moved =
@@ -149,7 +158,7 @@ class LiveViewTest {
     awaitText("#events", "starting leadership transfer");
     cluster.leader().admin().describe(NodeId.of("n1"), 0, List.of("zone a")).join();
     awaitText("#events", "membership: index");
-    await().pollDelay(Duration.ofMillis(half)).forever().until(() -> true);
+    awaitChartPoints(seconds);
   }
 
   private void checkKeyboardNavigation() {
