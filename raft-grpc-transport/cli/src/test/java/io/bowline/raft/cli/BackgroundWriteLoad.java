@@ -2,7 +2,6 @@ package io.bowline.raft.cli;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.fixtures.OpenLoopDriver;
@@ -16,85 +15,44 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicLong;
 
 /** Generates open-loop write load from 16 clients. Each client increments its own counter. */
 final class BackgroundWriteLoad implements AutoCloseable {
-  private static final long SLOW_NANOS = 500_000_000L;
-
   private final GrpcClientTransport transport;
-  private final OpenLoopDriver pace;
+  private final OpenLoopDriver driver;
   private final Map<String, RaftClient<String, Long>> clients = new TreeMap<>();
 
   /** Log indexes of the acknowledged increments, by counter. */
   private final Map<String, List<Long>> indexes = new TreeMap<>();
 
-  private final Queue<Object> failures = new ConcurrentLinkedQueue<>();
-  private final AtomicLong inFlight = new AtomicLong();
-  private volatile long lastReportNanos = System.nanoTime();
-
   BackgroundWriteLoad(List<String> addresses, Tls tls, int perSecond) throws InterruptedException {
     transport = GrpcClientTransport.builder().tls(tls).build();
-    pace = new OpenLoopDriver(transport);
+    driver = new OpenLoopDriver(transport, Duration.ofSeconds(30));
     for (int i = 0; i < 16; i++) {
-      RaftClient<String, Long> client =
-          RaftClient.builder()
-              .group(GroupId.of("orders"))
-              .commands(Codec.utf8())
-              .replies(Codec.int64())
-              .addresses(addresses)
-              .transport(pace.transport())
-              .callbackExecutor(Runnable::run)
-              .maxInFlight(4_096)
-              .timeout(Duration.ofSeconds(30))
-              .open();
-      clients.put("word" + i, client);
-      indexes.put("word" + i, Collections.synchronizedList(new ArrayList<>()));
-      client.queryAndWait("");
+      addClient("word" + i, addresses);
     }
-    pace.start(clients.keySet().stream().<Runnable>map(word -> () -> write(word)).toList());
-    for (int step = 1; step <= 10; step++) { // ramp up during JIT warm-up
-      pace.rate(perSecond * step / 10);
-      await().pollDelay(Duration.ofMillis(perSecond / 5)).until(() -> inFlight.get() < 1_000);
-    }
+    driver.rampUp(perSecond, Duration.ofMillis(2L * perSecond)); // higher rates warm up longer
   }
 
-  private void write(String word) {
-    inFlight.incrementAndGet();
-    long began = System.nanoTime();
-    CompletableFuture<?> unused =
-        requireNonNull(clients.get(word))
-            .submit(word)
-            .thenAccept(
-                outcome -> {
-                  if (outcome instanceof Outcome.Committed<Long> done) {
-                    requireNonNull(indexes.get(word)).add(done.index());
-                  } else {
-                    failures.add(outcome);
-                  }
-                  inFlight.decrementAndGet();
-                  reportIfSlow(word, began);
-                });
-  }
-
-  /** Prints slow writes as they complete, so the console shows which admin command delayed them. */
-  private void reportIfSlow(String word, long began) {
-    long now = System.nanoTime();
-    if (now - began > SLOW_NANOS && now - lastReportNanos > SLOW_NANOS / 2) {
-      lastReportNanos = now;
-      System.out.println(
-          "a write of "
-              + word
-              + " took "
-              + (now - began) / 1_000_000
-              + " ms; "
-              + inFlight
-              + " in flight");
-    }
+  private void addClient(String word, List<String> addresses) throws InterruptedException {
+    List<Long> acknowledged = Collections.synchronizedList(new ArrayList<>());
+    RaftClient<String, Long> client =
+        driver.addClient(
+            RaftClient.builder()
+                .group(GroupId.of("orders"))
+                .commands(Codec.utf8())
+                .replies(Codec.int64())
+                .addresses(addresses),
+            word,
+            (outcome, sentNanos) -> {
+              if (outcome instanceof Outcome.Committed<Long> done) {
+                acknowledged.add(done.index());
+              }
+            });
+    clients.put(word, client);
+    indexes.put(word, acknowledged);
+    client.queryAndWait("");
   }
 
   /**
@@ -102,9 +60,8 @@ final class BackgroundWriteLoad implements AutoCloseable {
    * writes.
    */
   long stopAndVerify() throws InterruptedException {
-    pace.close();
-    await().atMost(Duration.ofSeconds(40)).until(() -> inFlight.get() == 0);
-    assertThat(failures).isEmpty();
+    driver.drain();
+    assertThat(driver.failed.sum()).as("failed writes (last: %s)", driver.lastFailure()).isZero();
     Map<String, Long> all = countsAt(Long.MAX_VALUE);
     for (String word : all.keySet()) {
       assertThat(requireNonNull(clients.get(word)).queryAndWait(word))
@@ -127,8 +84,7 @@ final class BackgroundWriteLoad implements AutoCloseable {
 
   @Override
   public void close() {
-    pace.close();
-    clients.values().forEach(RaftClient::close);
+    driver.close();
     transport.close();
   }
 }

@@ -103,7 +103,8 @@ class ChangesUnderLoadTest {
     int replica = addAReadReplica();
 
     load.stopAndVerify();
-    System.out.printf(Locale.ROOT, "%,d writes, each applied once%n", load.acknowledged());
+    System.out.printf(
+        Locale.ROOT, "%,d writes, each applied once%n", load.driver.acknowledged.sum());
     String state = cluster.report(cluster.leader()).text("fingerprint");
     voters.add(replica);
     for (int node : voters) {
@@ -116,10 +117,7 @@ class ChangesUnderLoadTest {
   /** Ramps up the load so that the JIT compiles the hot paths of the clients and initial nodes. */
   private void warmUp() {
     load.connect();
-    for (int step = 1; step <= 10; step++) {
-      load.rate(RATE * step / 10);
-      FaultDuration.elapse(Duration.ofSeconds(2));
-    }
+    load.driver.rampUp(RATE, Duration.ofSeconds(20));
     load.takeGap();
     System.out.println(
         "| operation | duration s | writes/s | longest gap ms | limit ms | gap "
@@ -197,7 +195,7 @@ class ChangesUnderLoadTest {
         MAX_GAP_SAME_LEADER,
         () -> {
           two.forEach(NodeProcess::pause);
-          FaultDuration.elapse(Duration.ofMillis(500));
+          load.runFor(Duration.ofMillis(500));
           two.forEach(NodeProcess::resume);
         });
     return replica;
@@ -239,9 +237,9 @@ class ChangesUnderLoadTest {
    */
   private void kill(int node) {
     cluster.nodes.process(node).kill();
-    FaultDuration.elapse(Duration.ofSeconds(1));
+    load.runFor(Duration.ofSeconds(1));
     carryGapToNextStep();
-    FaultDuration.elapse(MEMORY_RETURN_TIME);
+    load.runFor(MEMORY_RETURN_TIME);
     checkGap("after killing " + name(node), load.takeGap().toMillis(), MAX_GAP_LEADER_CHANGE);
   }
 
@@ -291,14 +289,14 @@ class ChangesUnderLoadTest {
    */
   private void measure(String description, Duration bound, Step step) throws IOException {
     long begin = System.nanoTime();
-    long before = load.acknowledged();
+    long before = load.driver.acknowledged.sum();
     step.run();
     long done = System.nanoTime();
     catchingUp.forEach(process -> process.nice(0));
     catchingUp.clear();
-    FaultDuration.elapse(SETTLE_TIME);
+    load.runFor(SETTLE_TIME);
     long gap = Math.max(load.takeGap().toMillis(), gapBeforeStart.toMillis());
-    double rate = (load.acknowledged() - before) * 1e9 / (System.nanoTime() - begin);
+    double rate = (load.driver.acknowledged.sum() - before) * 1e9 / (System.nanoTime() - begin);
     System.out.printf(
         Locale.ROOT,
         "| %s | %.1f | %,.0f | %d | %,d | %s | %d |%n",
@@ -308,7 +306,7 @@ class ChangesUnderLoadTest {
         gap,
         bound.toMillis(),
         startGap,
-        load.failed());
+        load.driver.failed.sum());
     checkGap(description, gap, bound);
     startGap = "";
     gapBeforeStart = Duration.ZERO;

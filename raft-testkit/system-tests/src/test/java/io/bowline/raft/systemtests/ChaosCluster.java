@@ -1,5 +1,6 @@
 package io.bowline.raft.systemtests;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.examples.lab.LocalCluster;
@@ -211,6 +212,12 @@ final class ChaosCluster implements AutoCloseable {
         && nodeReport.get().number("term") == leaderReport.get().number("term")
         && nodeReport.get().number("applied")
             >= target.applyAsLong(leaderReport.get().number("applied"));
+  }
+
+  /** Asserts that the node remains the leader for the given time. */
+  void assertLeads(int node, Duration span) {
+    FaultDuration.assertThroughout(
+        span, () -> assertThat(report(node).text("role")).isEqualTo("LEADER"));
   }
 
   /** Returns a follower other than the given node. Pass -1 for any follower. */

@@ -58,8 +58,10 @@ class DnsAddressChangeTest {
       await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.nodes.leader().isPresent());
       cluster.nodes.start(2); // Start this node last, so that it cannot win the first election.
       await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.nodes.report(2).isPresent());
-      FaultDuration.elapse(Duration.ofSeconds(8)); // let failed lookups enter the DNS cache
-      assertThat(cluster.nodes.report(2).orElseThrow().text("leader")).isEqualTo("null");
+      // Meanwhile, failed lookups enter the DNS cache.
+      FaultDuration.assertThroughout(
+          Duration.ofSeconds(8),
+          () -> assertThat(cluster.report(2).text("leader")).isEqualTo("null"));
 
       HostNameClusters.publish(network, 0, 1, 2);
       assertFollows(cluster, 2, "late name", ttlSeconds, DEFAULT_NEGATIVE_DNS_TTL);
@@ -100,8 +102,8 @@ class DnsAddressChangeTest {
       }
       // The nodes start while their host names still resolve to their old IP addresses.
       cluster.nodes.startAll();
-      FaultDuration.elapse(Duration.ofSeconds(8));
-      assertThat(cluster.nodes.leader()).isEmpty();
+      FaultDuration.assertThroughout(
+          Duration.ofSeconds(8), () -> assertThat(cluster.nodes.leader()).isEmpty());
       HostNameClusters.publish(network, 0, 1, 2);
       long begin = System.nanoTime();
       cluster.awaitConverged();

@@ -3,21 +3,28 @@ package io.bowline.raft.systemtests;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
+import org.awaitility.core.ThrowingRunnable;
 
 /** Controls how long faults last in the long tests: {@code -Dbowline.bad.seconds}, default 30. */
 final class FaultDuration {
-  private static final Duration CONFIGURED =
-      Duration.ofSeconds(Long.getLong("bowline.bad.seconds", 30));
+  static final Duration CONFIGURED = Duration.ofSeconds(Long.getLong("bowline.bad.seconds", 30));
+
+  private static final int CHECKS = 30;
 
   private FaultDuration() {}
 
-  /** Blocks for the configured fault duration. */
-  static void elapse() {
-    elapse(CONFIGURED);
-  }
-
-  static void elapse(Duration span) {
-    await().pollDelay(span).atMost(span.plusSeconds(10)).until(() -> true);
+  /**
+   * Checks an invariant at even intervals while a fault lasts for the given time, and fails at the
+   * first violation. Under an open-loop load, {@link OpenLoopWorkload#runFor} is an alternative.
+   */
+  static void assertThroughout(Duration span, ThrowingRunnable invariant) {
+    await()
+        .during(span)
+        .atMost(span.plus(ChaosCluster.TIMEOUT))
+        .pollDelay(Duration.ZERO)
+        .pollInterval(span.dividedBy(CHECKS))
+        .failFast(invariant)
+        .untilAsserted(invariant);
   }
 
   /**

@@ -6,11 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -29,7 +27,7 @@ class FdatasyncCountTest {
     try (ChaosCluster cluster = new ChaosCluster("strace", "real");
         IncrementWorkload load =
             new IncrementWorkload(
-                cluster.nodes.addresses(), Duration.ofSeconds(20), new CounterHistory())) {
+                cluster.nodes.addresses(), ChaosCluster.TIMEOUT, new CounterHistory())) {
       List<Process> tracers = new ArrayList<>();
       List<Path> counts = new ArrayList<>();
       for (int node = 0; node < cluster.nodes.size(); node++) {
@@ -39,9 +37,7 @@ class FdatasyncCountTest {
       }
 
       load.start(1);
-      while (load.acks.count() < CALLS) {
-        LockSupport.parkNanos(1_000_000);
-      }
+      load.awaitAcks(CALLS);
       load.stop();
       int calls = load.acks.count();
       for (Process tracer : tracers) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.examples.counter.ClientCommands;
 import io.bowline.raft.examples.counter.CounterMain;
 import io.bowline.raft.examples.counter.Counters;
@@ -37,7 +38,7 @@ final class IncrementWorkload implements AutoCloseable {
   private final Duration timeout;
   private final CounterHistory history;
   private final Random random = new Random();
-  private final ClosedLoopDriver driver = new ClosedLoopDriver();
+  private final List<ClosedLoopDriver> callers = new ArrayList<>();
   final ConcurrentLinkedQueue<Call> calls = new ConcurrentLinkedQueue<>();
   final AckTimes acks = new AckTimes();
 
@@ -48,31 +49,44 @@ final class IncrementWorkload implements AutoCloseable {
   }
 
   static RaftClient<Command, List<Count>> client(List<String> addresses, Duration timeout) {
+    return clientBuilder(addresses).timeout(timeout).open();
+  }
+
+  static RaftClientBuilder<Command, List<Count>> clientBuilder(List<String> addresses) {
     return RaftClient.builder()
         .group(CounterMain.GROUP)
         .commands(Counters.COMMANDS)
         .replies(Counters.COUNTS)
         .addresses(addresses)
-        .transport(ClientCommands.TRANSPORT)
-        .timeout(timeout)
-        .open();
+        .transport(ClientCommands.TRANSPORT);
   }
 
   IncrementWorkload start(int slots) {
     for (int slot = 0; slot < slots; slot++) {
       int clientId = history.newClientId();
-      driver.addCaller(() -> submit(clientId));
+      ClosedLoopDriver caller = new ClosedLoopDriver(() -> submit(clientId));
+      callers.add(caller);
+      caller.start(1);
     }
     return this;
   }
 
+  /** Waits until this many further calls are acknowledged. */
+  void awaitAcks(int count) {
+    int target = acks.count() + count;
+    await()
+        .pollInterval(Duration.ofMillis(1))
+        .atMost(timeout)
+        .until(acks::count, now -> now >= target);
+  }
+
   /** Stops submitting and asserts that all calls in flight complete by their deadline. */
   void stop() {
-    driver.stop();
+    callers.forEach(ClosedLoopDriver::stop);
     await("all calls complete by their deadline")
         .pollInterval(Duration.ofMillis(1))
         .atMost(timeout.plusSeconds(5))
-        .until(() -> driver.activeCallers() == 0);
+        .until(() -> callers.stream().allMatch(caller -> caller.drain(0)));
   }
 
   private CompletableFuture<Outcome<List<Count>>> submit(int clientId) {
@@ -149,7 +163,7 @@ final class IncrementWorkload implements AutoCloseable {
 
   @Override
   public void close() {
-    driver.stop();
+    callers.forEach(ClosedLoopDriver::stop);
     client.close();
   }
 }

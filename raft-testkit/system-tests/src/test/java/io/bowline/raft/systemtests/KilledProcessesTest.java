@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -71,14 +70,12 @@ class KilledProcessesTest {
       Random random = new Random();
       load.start(OUTSTANDING);
       for (int round = 0; round < rounds; round++) {
-        int before = load.acks.count();
-        awaitAcks(load, before + 100);
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(1_000)));
+        load.awaitAcks(100 + random.nextInt(1_000)); // kill at a random point
         cluster.nodes.killAll();
         cluster.nodes.startAll();
         cluster.awaitLeader();
       }
-      awaitAcks(load, load.acks.count() + 100);
+      load.awaitAcks(100);
       load.stop();
       Map<String, Long> outcomes =
           load.calls.stream()
@@ -90,14 +87,6 @@ class KilledProcessesTest {
       history.assertLinearizable(name);
       return load.acknowledged();
     }
-  }
-
-  private static void awaitAcks(IncrementWorkload load, int count) {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (load.acks.count() < count && System.nanoTime() < deadline) {
-      LockSupport.parkNanos(1_000_000);
-    }
-    assertThat(load.acks.count()).as("acknowledgements").isGreaterThanOrEqualTo(count);
   }
 
   /** Asserts that each entry was fsynced on two nodes before it was acknowledged. */

@@ -89,9 +89,9 @@ class LargeSnapshotTest {
       cluster.nodes.startAll();
       cluster.awaitConverged();
       try (OpenLoopWorkload writes = OpenLoopWorkload.recording(network.addresses(), 2_000)) {
-        FaultDuration.elapse(WARM_UP);
+        writes.runFor(WARM_UP);
         long quiet = System.nanoTime();
-        FaultDuration.elapse(BASELINE_TIME);
+        writes.runFor(BASELINE_TIME);
         Duration before = writes.p99Since(quiet);
 
         int leader = cluster.awaitLeader();

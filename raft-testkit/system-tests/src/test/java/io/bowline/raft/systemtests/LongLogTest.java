@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -128,17 +129,20 @@ class LongLogTest {
 
   /** Generates load on the leader until {@link #COMMANDS} are applied. Returns the actual count. */
   private static long fill(ChaosCluster cluster, int first) {
-    int loaded = first;
-    cluster.send(loaded, FULL_LOAD);
-    while (cluster.report(loaded).number("commands") < COMMANDS) {
-      FaultDuration.elapse(Duration.ofMillis(200));
-      if (!cluster.report(loaded).isLeader()) {
-        cluster.send(loaded, "rest");
-        loaded = cluster.awaitLeader();
-        cluster.send(loaded, FULL_LOAD);
-      }
-    }
-    int last = loaded;
+    AtomicInteger loaded = new AtomicInteger(first);
+    cluster.send(first, FULL_LOAD);
+    await()
+        .atMost(Duration.ofMinutes(5))
+        .until(
+            () -> {
+              if (!cluster.report(loaded.get()).isLeader()) {
+                cluster.send(loaded.get(), "rest");
+                loaded.set(cluster.awaitLeader());
+                cluster.send(loaded.get(), FULL_LOAD);
+              }
+              return cluster.report(loaded.get()).number("commands") >= COMMANDS;
+            });
+    int last = loaded.get();
     cluster.send(last, "rest");
     await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.report(last).number("pending") == 0);
     return cluster.report(last).number("commands");

@@ -36,7 +36,7 @@ class MajorityWithEmptyDirectoriesTest {
         hideDataDirectory(cluster.nodes.data(node));
         cluster.nodes.start(node);
       }
-      FaultDuration.elapse(OBSERVATION_TIME);
+      assertNoneServes(cluster, EMPTIED);
       for (int node : EMPTIED) {
         assertServesNothing(cluster.send(node, "propose"));
       }
@@ -47,7 +47,7 @@ class MajorityWithEmptyDirectoriesTest {
             .atMost(ChaosCluster.TIMEOUT)
             .until(() -> Files.readString(cluster.nodes.log(node)).contains("stays out"));
       }
-      FaultDuration.elapse(OBSERVATION_TIME);
+      assertNoneServes(cluster, List.of(0, 1, 2));
       System.out.println(Files.readString(cluster.nodes.log(0)));
 
       for (int node = 0; node < ChaosCluster.SIZE; node++) {
@@ -109,9 +109,18 @@ class MajorityWithEmptyDirectoriesTest {
     return written;
   }
 
-  private static void assertServesNothing(Report report) {
+  private static void assertNoneServes(ChaosCluster cluster, List<Integer> nodes) {
+    FaultDuration.assertThroughout(
+        OBSERVATION_TIME, () -> nodes.forEach(node -> assertNotServing(cluster.report(node))));
+  }
+
+  private static void assertServesNothing(Report call) {
+    assertNotServing(call);
+    assertThat(call.text("outcome")).startsWith("NotCommitted");
+  }
+
+  private static void assertNotServing(Report report) {
     assertThat(report.text("serves")).isEqualTo("false");
-    assertThat(report.text("outcome")).startsWith("NotCommitted");
     assertThat(report.text("role")).isNotEqualTo("LEADER");
   }
 

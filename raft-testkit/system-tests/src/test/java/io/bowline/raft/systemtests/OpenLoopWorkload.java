@@ -5,10 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.ClientCommands;
-import io.bowline.raft.examples.counter.Counters;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
-import io.bowline.raft.examples.fixtures.AckGapTracker;
 import io.bowline.raft.examples.fixtures.OpenLoopDriver;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
@@ -17,10 +15,9 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An open-loop workload in which clients each increment their own counter with 32-byte commands. A
@@ -29,22 +26,12 @@ import org.jspecify.annotations.Nullable;
 final class OpenLoopWorkload implements AutoCloseable {
   private static final int CLIENTS = 16;
 
-  /**
-   * Maximum calls in flight per client, equal to the number of replies that the servers cache per
-   * session. At 30,000 calls per second in total, one client sends this many in about two seconds.
-   */
-  private static final int IN_FLIGHT = 4_096;
-
   private record Call(long sentNanos, long latencyNanos, boolean committed) {}
 
-  private final OpenLoopDriver driver = new OpenLoopDriver(ClientCommands.TRANSPORT);
+  final OpenLoopDriver driver =
+      new OpenLoopDriver(ClientCommands.TRANSPORT, Duration.ofSeconds(10));
   private final List<Caller> callers = new ArrayList<>();
-
-  private final LongAdder acknowledged = new LongAdder();
-  private final LongAdder failed = new LongAdder();
-  private final AckGapTracker gaps = new AckGapTracker();
   private final StolenTime stolenTime = new StolenTime();
-  private volatile String lastFailure = "none";
 
   /** The completed calls. Empty unless recording, because at high rates it would fill the heap. */
   private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
@@ -61,13 +48,12 @@ final class OpenLoopWorkload implements AutoCloseable {
     for (int i = 0; i < clients; i++) {
       callers.add(new Caller("client-%017d".formatted(i), addresses));
     }
-    driver.start(callers);
   }
 
   /** Starts one client at the given rate, and records the latency and outcome of each call. */
   static OpenLoopWorkload recording(List<String> addresses, int perSecond) {
     OpenLoopWorkload workload = new OpenLoopWorkload(addresses, 1, true);
-    workload.rate(perSecond);
+    workload.driver.rate(perSecond);
     return workload;
   }
 
@@ -81,21 +67,14 @@ final class OpenLoopWorkload implements AutoCloseable {
     }
   }
 
-  void rate(int value) {
-    driver.rate(value);
+  /** Waits until the calls of the given time from now have completed. */
+  void runFor(Duration span) {
+    driver.awaitCalls(span);
   }
 
   /** Returns the longest gap between acknowledgements since the previous call. */
   Duration takeGap() {
-    return gaps.getAndReset();
-  }
-
-  long acknowledged() {
-    return acknowledged.sum();
-  }
-
-  long failed() {
-    return failed.sum();
+    return driver.gaps.getAndReset();
   }
 
   /**
@@ -129,10 +108,8 @@ final class OpenLoopWorkload implements AutoCloseable {
 
   /** Stops the load and asserts that every call was committed and applied exactly once. */
   void stopAndVerify() throws InterruptedException {
-    driver.close();
-    long sent = callers.stream().mapToLong(caller -> caller.sent).sum();
-    await().atMost(Duration.ofSeconds(20)).until(() -> acknowledged() + failed() == sent);
-    assertThat(failed()).as("failed calls (last failure: %s)", lastFailure).isZero();
+    driver.drain();
+    assertThat(driver.failed.sum()).as("failed calls (last: %s)", driver.lastFailure()).isZero();
     for (Caller caller : callers) {
       caller.check();
     }
@@ -142,60 +119,35 @@ final class OpenLoopWorkload implements AutoCloseable {
   public void close() {
     driver.close();
     stolenTime.close();
-    callers.forEach(caller -> caller.client.close());
   }
 
-  private final class Caller implements Runnable {
+  private final class Caller {
     private final Command add;
     private final RaftClient<Command, List<Count>> client;
     private final BitSet receivedCounts = new BitSet();
-    private int sent;
+    private final AtomicInteger completed = new AtomicInteger();
 
     Caller(String name, List<String> addresses) {
       add = new Command(name, 1);
-      client =
-          RaftClient.builder()
-              .group(ClientCommands.GROUP)
-              .commands(Counters.COMMANDS)
-              .replies(Counters.COUNTS)
-              .addresses(addresses)
-              .transport(driver.transport())
-              .callbackExecutor(Runnable::run)
-              .timeout(Duration.ofSeconds(10))
-              .maxInFlight(IN_FLIGHT)
-              .open();
+      client = driver.addClient(IncrementWorkload.clientBuilder(addresses), add, this::onOutcome);
     }
 
-    @Override
-    public void run() {
-      sent++;
-      long sentNanos = System.nanoTime();
-      var unused =
-          client
-              .submit(add)
-              .whenComplete((outcome, thrown) -> onOutcome(sentNanos, outcome, thrown));
-    }
-
-    private void onOutcome(
-        long sentNanos, @Nullable Outcome<List<Count>> outcome, @Nullable Throwable thrown) {
+    private void onOutcome(Outcome<List<Count>> outcome, long sentNanos) {
+      completed.incrementAndGet();
       if (isRecording) {
         calls.add(
             new Call(
                 sentNanos, System.nanoTime() - sentNanos, outcome instanceof Outcome.Committed));
       }
       if (outcome instanceof Outcome.Committed<List<Count>> done) {
-        gaps.acknowledged(System.nanoTime());
         synchronized (receivedCounts) {
           receivedCounts.set(Math.toIntExact(done.reply().get(0).value()));
         }
-        acknowledged.increment();
-      } else {
-        lastFailure = String.valueOf(thrown == null ? outcome : thrown);
-        failed.increment();
       }
     }
 
     void check() throws InterruptedException {
+      int sent = completed.get();
       synchronized (receivedCounts) {
         assertThat(receivedCounts.nextClearBit(1) - 1)
             .as("consecutive counts received by %s", add.name())

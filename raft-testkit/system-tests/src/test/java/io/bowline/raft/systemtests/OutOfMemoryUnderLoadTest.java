@@ -6,14 +6,13 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.examples.fixtures.ClosedLoopDriver;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.model.Outcome;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 class OutOfMemoryUnderLoadTest {
   private static final int CALLS = 64;
   private static final int COMMAND_BYTES = 4 << 20;
-  private static final long RETRY_NANOS = 50_000_000;
 
   private volatile String lastRefusal = "";
 
@@ -39,31 +37,18 @@ class OutOfMemoryUnderLoadTest {
     try (ChaosCluster cluster =
         ChaosCluster.throttled("little-memory", "-Xmx96m", "-XX:MaxDirectMemorySize=32m")) {
       cluster.startAll();
-      AtomicLong acknowledged = new AtomicLong();
-      AtomicLong unknown = new AtomicLong();
       AtomicLong restarts = new AtomicLong();
       try (RaftClient<Command, List<Count>> client =
           IncrementWorkload.client(cluster.nodes.addresses(), Duration.ofSeconds(20))) {
         Command large = new Command("large " + "x".repeat(COMMAND_BYTES - 100), 1);
-        AtomicBoolean running = new AtomicBoolean(true);
-        AtomicLong callers = new AtomicLong(CALLS);
-        for (int i = 0; i < CALLS; i++) {
-          Thread caller =
-              new Thread(
-                  () -> {
-                    submitUntilStopped(client, large, running, acknowledged, unknown);
-                    callers.decrementAndGet();
-                  });
-          caller.setDaemon(true);
-          caller.start();
-        }
-        long end = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-        while (System.nanoTime() - end < 0) {
-          FaultDuration.elapse(Duration.ofSeconds(1));
-          restarts.addAndGet(restartHaltedNodes(cluster));
-        }
-        running.set(false);
-        await().atMost(ChaosCluster.TIMEOUT).until(() -> callers.get() == 0);
+        ClosedLoopDriver load =
+            new ClosedLoopDriver(() -> client.submit(large).thenApply(this::recordFailure));
+        load.start(CALLS);
+        FaultDuration.assertThroughout(
+            Duration.ofSeconds(30), () -> restarts.addAndGet(restartHaltedNodes(cluster)));
+        assertThat(load.drain(60)).as("all calls completed").isTrue();
+        long acknowledged = load.committed.sum();
+        long unknown = load.unknown.sum();
         await()
             .atMost(ChaosCluster.TIMEOUT)
             .until(
@@ -76,8 +61,8 @@ class OutOfMemoryUnderLoadTest {
         System.out.printf(
             "%d commands of 4 MiB acknowledged, %d unknown, %d halted nodes "
                 + "restarted, last failure: %s%n",
-            acknowledged.get(), unknown.get(), restarts.get(), lastRefusal);
-        assertThat(acknowledged.get()).isPositive();
+            acknowledged, unknown, restarts.get(), lastRefusal);
+        assertThat(acknowledged).isPositive();
         assertThat(all)
             .isInstanceOfSatisfying(
                 Outcome.Committed.class,
@@ -87,32 +72,16 @@ class OutOfMemoryUnderLoadTest {
                             Count.class,
                             count ->
                                 assertThat(count.value())
-                                    .isBetween(
-                                        acknowledged.get(), acknowledged.get() + unknown.get())));
+                                    .isBetween(acknowledged, acknowledged + unknown)));
       }
     }
   }
 
-  private void submitUntilStopped(
-      RaftClient<Command, List<Count>> client,
-      Command large,
-      AtomicBoolean running,
-      AtomicLong acknowledged,
-      AtomicLong unknown) {
-    while (running.get()) {
-      try {
-        Outcome<List<Count>> outcome = client.submitAndWait(large);
-        if (outcome instanceof Outcome.Committed) {
-          acknowledged.incrementAndGet();
-        } else {
-          unknown.addAndGet(outcome instanceof Outcome.Unknown ? 1 : 0);
-          lastRefusal = outcome.toString();
-          LockSupport.parkNanos(RETRY_NANOS);
-        }
-      } catch (InterruptedException e) {
-        return;
-      }
+  private Outcome<?> recordFailure(Outcome<?> outcome) {
+    if (!(outcome instanceof Outcome.Committed)) {
+      lastRefusal = outcome.toString();
     }
+    return outcome;
   }
 
   /** Restarts halted nodes, asserting that each ran out of memory. Returns the number restarted. */

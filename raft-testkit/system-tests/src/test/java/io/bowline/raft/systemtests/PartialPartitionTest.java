@@ -29,20 +29,21 @@ class PartialPartitionTest {
     assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
   }
 
-  /** A fault injected into the link between leader and follower. */
+  /** A fault injected into the link between leader and follower while the writes run. */
   @FunctionalInterface
   private interface LinkFault {
-    void inject(NamespaceNetwork network, int leader, int follower) throws IOException;
+    void inject(NamespaceNetwork network, int leader, int follower, OpenLoopWorkload writes)
+        throws IOException;
   }
 
   @Test
   void leaderIsStableWhenLinkIsCutBothWays() throws Exception {
     assertLeaderStays(
         "cut both ways",
-        (network, leader, follower) -> {
+        (network, leader, follower, writes) -> {
           network.drop(leader, follower);
           network.drop(follower, leader);
-          FaultDuration.elapse();
+          writes.runFor(FaultDuration.CONFIGURED);
         });
   }
 
@@ -50,9 +51,9 @@ class PartialPartitionTest {
   void leaderIsStableWhenPacketsToFollowerAreDropped() throws Exception {
     assertLeaderStays(
         "leader to follower cut",
-        (network, leader, follower) -> {
+        (network, leader, follower, writes) -> {
           network.drop(leader, follower);
-          FaultDuration.elapse();
+          writes.runFor(FaultDuration.CONFIGURED);
         });
   }
 
@@ -60,9 +61,9 @@ class PartialPartitionTest {
   void leaderIsStableWhenPacketsFromFollowerAreDropped() throws Exception {
     assertLeaderStays(
         "follower to leader cut",
-        (network, leader, follower) -> {
+        (network, leader, follower, writes) -> {
           network.drop(follower, leader);
-          FaultDuration.elapse();
+          writes.runFor(FaultDuration.CONFIGURED);
         });
   }
 
@@ -70,14 +71,14 @@ class PartialPartitionTest {
   void leaderIsStableWhenLinkFlaps() throws Exception {
     assertLeaderStays(
         "flapping",
-        (network, leader, follower) -> {
+        (network, leader, follower, writes) -> {
           Random random = new Random();
           for (int flap = 0; flap < FaultDuration.rounds(10); flap++) {
             network.drop(leader, follower);
             network.drop(follower, leader);
-            FaultDuration.elapse(Duration.ofMillis(300 + random.nextInt(2_700)));
+            writes.runFor(Duration.ofMillis(300 + random.nextInt(2_700)));
             network.restoreAllLinks();
-            FaultDuration.elapse(Duration.ofMillis(300 + random.nextInt(2_700)));
+            writes.runFor(Duration.ofMillis(300 + random.nextInt(2_700)));
           }
         });
   }
@@ -90,10 +91,10 @@ class PartialPartitionTest {
       int leader = cluster.awaitLeader();
       int follower = cluster.followerOtherThan(-1);
       long term = cluster.term(leader);
-      FaultDuration.elapse(Duration.ofSeconds(2)); // let some writes commit first
+      writes.runFor(Duration.ofSeconds(2));
       long begin = System.nanoTime();
 
-      fault.inject(network, leader, follower);
+      fault.inject(network, leader, follower, writes);
       long during = cluster.term(leader);
       network.restoreAllLinks();
       Duration catchUpTime = cluster.awaitCaughtUp(follower, CATCH_UP_TIMEOUT);

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -59,13 +58,14 @@ class PausedLeaderTest {
       long paused = System.nanoTime();
       cluster.nodes.process(leader).pause();
       long beforePause = writes.acknowledged.get();
-      LockSupport.parkNanos(PAUSE.toNanos());
+      await("a probe is acknowledged after the minimum pause")
+          .atMost(ChaosCluster.TIMEOUT)
+          .until(() -> probes.acks.firstAfter(paused + PAUSE.toNanos()) != 0);
       // Wait for two more acknowledged writes to prove that a new leader works. The first may have
       // been committed before the old leader was paused.
       await("writes during the pause")
           .atMost(ChaosCluster.TIMEOUT)
           .until(() -> writes.acknowledged.get() > beforePause + 1);
-      long resumed = System.nanoTime();
       cluster.nodes.process(leader).resume();
 
       await()
@@ -73,13 +73,12 @@ class PausedLeaderTest {
           .until(() -> cluster.nodes.report(leader).map(r -> r.number("term")).orElse(0L) > term);
       // Keep reading from the resumed leader for a second, so that any stale read would be
       // noticed.
-      LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
+      FaultDuration.assertThroughout(
+          Duration.ofSeconds(1), () -> StaleReadDetector.assertFresh(reads.served()));
       List<StaleReadDetector.ServedRead> served = reads.stop();
 
       StaleReadDetector.assertFresh(served);
       assertThat(served).as("reads before the pause").isNotEmpty();
-      assertThat(probes.acks.firstAfter(paused)).isNotZero();
-      assertThat(Duration.ofNanos(resumed - paused)).isGreaterThanOrEqualTo(PAUSE);
       return probes.acks.gapAfter(paused);
     }
   }

@@ -31,7 +31,8 @@ class RestartedFollowerTest {
       List<Long> catchUpMillis = new ArrayList<>();
       for (int round = 0; round < FaultDuration.rounds(12); round++) {
         catchUpMillis.add(
-            restart(cluster, follower, PAUSES_MILLIS[round % PAUSES_MILLIS.length]).toMillis());
+            restart(cluster, leader, follower, PAUSES_MILLIS[round % PAUSES_MILLIS.length])
+                .toMillis());
         assertThat(cluster.term(leader)).as("term after restart %s", round).isEqualTo(term);
       }
       System.out.println(
@@ -90,7 +91,7 @@ class RestartedFollowerTest {
         network.refuse(leader, follower);
         cluster.nodes.start(follower);
         cluster.nodes.awaitListening(follower, ChaosCluster.TIMEOUT);
-        FaultDuration.elapse(Duration.ofMillis(1_900));
+        cluster.assertLeads(leader, Duration.ofMillis(1_900));
         network.heal();
         catchUpMillis.add(cluster.awaitCaughtUp(follower, ChaosCluster.TIMEOUT).toMillis());
         assertThat(cluster.term(leader)).as("term after start %s", round).isEqualTo(term);
@@ -101,10 +102,10 @@ class RestartedFollowerTest {
   }
 
   /** Kills the node, restarts it after a pause, and returns how long it then took to catch up. */
-  private static Duration restart(ChaosCluster cluster, int node, long pauseMillis)
+  private static Duration restart(ChaosCluster cluster, int leader, int node, long pauseMillis)
       throws Exception {
     cluster.nodes.process(node).kill();
-    FaultDuration.elapse(Duration.ofMillis(pauseMillis));
+    cluster.assertLeads(leader, Duration.ofMillis(pauseMillis));
     cluster.nodes.start(node);
     return cluster.awaitCaughtUp(node, ChaosCluster.TIMEOUT);
   }

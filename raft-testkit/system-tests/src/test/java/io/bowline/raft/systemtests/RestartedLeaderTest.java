@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -63,18 +64,16 @@ class RestartedLeaderTest {
     long term = cluster.term(leader);
     cluster.nodes.process(leader).kill();
     long killed = System.nanoTime();
-    Thread starter =
-        new Thread(
+    CompletableFuture<Void> starter =
+        CompletableFuture.runAsync(
             () -> {
-              FaultDuration.elapse(Duration.ofMillis(pauseMillis));
               try {
                 cluster.nodes.start(leader);
               } catch (IOException e) {
                 throw new UncheckedIOException(e);
               }
             },
-            "starter");
-    starter.start();
+            CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS));
     await()
         .atMost(ChaosCluster.TIMEOUT)
         .pollInterval(Duration.ofMillis(10))

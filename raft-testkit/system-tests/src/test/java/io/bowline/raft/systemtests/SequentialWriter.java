@@ -16,14 +16,15 @@ import java.util.concurrent.atomic.AtomicLong;
 final class SequentialWriter implements AutoCloseable {
   private final RaftClient<Command, List<Count>> client;
   private final CounterHistory history;
-  private final ClosedLoopDriver driver = new ClosedLoopDriver();
+  private final ClosedLoopDriver driver;
   final AtomicLong acknowledged = new AtomicLong();
 
   SequentialWriter(List<String> addresses, CounterHistory history) {
     this.history = history;
     client = IncrementWorkload.client(addresses, Duration.ofSeconds(20));
     int clientId = history.newClientId();
-    driver.addCaller(() -> write(clientId));
+    driver = new ClosedLoopDriver(() -> write(clientId));
+    driver.start(1);
   }
 
   private CompletableFuture<Outcome<List<Count>>> write(int clientId) {

@@ -54,14 +54,14 @@ class ShortLivedLinkTest {
       long linesBefore = lines(cluster, leader);
       network.resetAfterBytes(leader, follower, BYTES_BEFORE_RESET);
       // Wait until the delay between reconnection attempts has grown to its maximum.
-      FaultDuration.elapse(Duration.ofSeconds(10));
+      writes.runFor(Duration.ofSeconds(10));
 
       int before =
           network.connectionAttempts(leader, follower)
               + network.connectionAttempts(follower, leader);
       long since = System.nanoTime();
       long cpu = cpuMillis(cluster, leader);
-      FaultDuration.elapse();
+      writes.runFor(FaultDuration.CONFIGURED);
       double seconds = (System.nanoTime() - since) / 1e9;
       int attempts =
           network.connectionAttempts(leader, follower)
@@ -98,12 +98,12 @@ class ShortLivedLinkTest {
       long term = cluster.term(leader);
       long begin = System.nanoTime();
       cluster.send(follower, "damage");
-      FaultDuration.elapse(Duration.ofSeconds(10));
+      writes.runFor(Duration.ofSeconds(10));
 
       Report before = cluster.send(follower, "status");
       int dialled = network.connectionAttempts(leader, follower);
       long since = System.nanoTime();
-      FaultDuration.elapse();
+      writes.runFor(FaultDuration.CONFIGURED);
       double seconds = (System.nanoTime() - since) / 1e9;
       Report after = cluster.send(follower, "status");
       double damaged = (after.number("damaged") - before.number("damaged")) / seconds;

@@ -111,7 +111,7 @@ class SilentPeerTest {
 
   private static Duration p99(OpenLoopWorkload writes, Duration span) {
     long begin = System.nanoTime();
-    FaultDuration.elapse(span);
+    writes.runFor(span);
     return writes.p99Since(begin);
   }
 
@@ -123,7 +123,7 @@ class SilentPeerTest {
     cluster.send(follower, "clear");
     cluster.send(leader, "clear");
     long begin = System.nanoTime();
-    FaultDuration.elapse();
+    writes.runFor(FaultDuration.CONFIGURED);
     Report followerReport = cluster.send(follower, "status");
     long stalls = followerReport.number("stall") + cluster.send(leader, "status").number("stall");
     Duration during = writes.p99Since(begin);

@@ -36,7 +36,7 @@ class SlowApplyTest {
       int leader = cluster.startAll();
       int stuck = (leader + 1) % ChaosCluster.SIZE;
       cluster.send(leader, FULL_LOAD);
-      FaultDuration.elapse(Duration.ofSeconds(8));
+      cluster.assertLeads(leader, Duration.ofSeconds(8)); // warm up
       List<Double> ratios = new ArrayList<>();
       List<Long> heapSamples = new ArrayList<>();
       long behind = 0;
@@ -78,10 +78,10 @@ class SlowApplyTest {
       // small; otherwise its size would depend on how many commands happen to commit together.
       assertThat(isCommitted(cluster.send(leader, "propose"))).isTrue();
       cluster.send(leader, "rate=10000 bytes=1024");
-      FaultDuration.elapse(Duration.ofSeconds(6));
-      List<Long> heapSamples = sampleHeap(cluster, leader, 3);
+      awaitOffered(cluster, leader, 60_000);
+      List<Long> heapSamples = sampleHeap(cluster, leader, leader, 3);
       Report settled = cluster.report(leader);
-      heapSamples.addAll(sampleHeap(cluster, leader, 3));
+      heapSamples.addAll(sampleHeap(cluster, leader, leader, 3));
       Report slow = cluster.report(leader);
       sendToAll(cluster, "apply=go");
       long unblockedNanos = System.nanoTime();
@@ -119,16 +119,16 @@ class SlowApplyTest {
     try (ChaosCluster cluster = ChaosCluster.throttled("all-stuck", "-Xmx128m", "timeout=3000")) {
       int leader = cluster.startAll();
       cluster.send(leader, "rate=10000 bytes=1024");
-      FaultDuration.elapse(Duration.ofSeconds(3));
+      awaitOffered(cluster, leader, 30_000);
       sendToAll(cluster, "apply=block");
-      FaultDuration.elapse(Duration.ofSeconds(4));
+      awaitOffered(cluster, leader, 40_000);
       List<List<Long>> heapSamples = new ArrayList<>();
       for (int node = 0; node < ChaosCluster.SIZE; node++) {
-        heapSamples.add(sampleHeap(cluster, node, 2));
+        heapSamples.add(sampleHeap(cluster, leader, node, 2));
       }
       Report stuck = cluster.report(leader);
       for (int node = 0; node < ChaosCluster.SIZE; node++) {
-        heapSamples.get(node).addAll(sampleHeap(cluster, node, 1));
+        heapSamples.get(node).addAll(sampleHeap(cluster, leader, node, 1));
       }
       // Unblock only after the last sample: once the leader accepts writes again, a blocked
       // follower falls behind its log cache and frees it.
@@ -159,7 +159,7 @@ class SlowApplyTest {
   private static double measureCommitRate(ChaosCluster cluster, int node, Duration time) {
     long before = cluster.report(node).number("committed");
     long started = System.nanoTime();
-    FaultDuration.elapse(time);
+    cluster.assertLeads(node, time);
     long after = cluster.report(node).number("committed");
     return (after - before) * 1e9 / (System.nanoTime() - started);
   }
@@ -170,10 +170,18 @@ class SlowApplyTest {
     }
   }
 
-  private static List<Long> sampleHeap(ChaosCluster cluster, int node, int samples) {
+  /** Waits until the leader's load generator has made this many further calls. */
+  private static void awaitOffered(ChaosCluster cluster, int leader, long calls) {
+    long target = cluster.report(leader).number("sent") + calls;
+    await()
+        .atMost(ChaosCluster.TIMEOUT)
+        .until(() -> cluster.report(leader).number("sent") >= target);
+  }
+
+  private static List<Long> sampleHeap(ChaosCluster cluster, int leader, int node, int samples) {
     List<Long> heapSamples = new ArrayList<>();
     for (int sample = 0; sample < samples; sample++) {
-      FaultDuration.elapse(Duration.ofSeconds(4));
+      awaitOffered(cluster, leader, 40_000);
       heapSamples.add(cluster.liveHeapBytes(node));
     }
     return heapSamples;

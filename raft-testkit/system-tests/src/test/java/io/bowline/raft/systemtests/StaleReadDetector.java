@@ -3,14 +3,12 @@ package io.bowline.raft.systemtests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.examples.counter.SingleNodeClient;
+import io.bowline.raft.examples.fixtures.Pacer;
 import io.bowline.raft.model.ClientReply;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -20,7 +18,6 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class StaleReadDetector implements AutoCloseable {
   static final String COUNTER = "fresh";
-  private static final long INTERVAL_MILLIS = 5;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /** A read that was served. */
@@ -30,7 +27,7 @@ final class StaleReadDetector implements AutoCloseable {
   private final AtomicLong acknowledged;
   private final CounterHistory history;
   private final int client;
-  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+  private final Pacer pacer;
   private final ConcurrentLinkedQueue<ServedRead> served = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<CompletableFuture<?>> replies = new ConcurrentLinkedQueue<>();
 
@@ -43,7 +40,7 @@ final class StaleReadDetector implements AutoCloseable {
     this.acknowledged = acknowledged;
     this.history = history;
     this.client = history.newClientId();
-    var unused = timer.scheduleAtFixedRate(this::read, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    pacer = Pacer.repeating(Duration.ofMillis(5), 200, this::read);
   }
 
   private void read() {
@@ -63,11 +60,15 @@ final class StaleReadDetector implements AutoCloseable {
 
   /** Stops polling, waits for pending replies and returns all successful reads. */
   List<ServedRead> stop() throws Exception {
-    timer.shutdown();
-    assertThat(timer.awaitTermination(5, TimeUnit.SECONDS)).isTrue();
+    pacer.close();
     CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
         .get(TIMEOUT.plusSeconds(5).toMillis(), TimeUnit.MILLISECONDS);
-    return new ArrayList<>(served);
+    return served();
+  }
+
+  /** Returns the successful reads so far. */
+  List<ServedRead> served() {
+    return List.copyOf(served);
   }
 
   static void assertFresh(List<ServedRead> reads) {
@@ -78,7 +79,7 @@ final class StaleReadDetector implements AutoCloseable {
 
   @Override
   public void close() {
-    timer.shutdownNow();
+    pacer.close();
     connection.close();
   }
 }

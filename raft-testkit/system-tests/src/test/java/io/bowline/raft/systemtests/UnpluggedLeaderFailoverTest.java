@@ -26,7 +26,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 class UnpluggedLeaderFailoverTest {
   private static final int RATE = Integer.getInteger("bowline.rate", 13_000);
   private static final int ROUNDS = Integer.getInteger("bowline.rounds", 5);
-  private static final Duration SECOND = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = ChaosCluster.ELECTION_TIMEOUT;
   private static final List<String> FLAGS =
       List.of(
@@ -47,10 +46,7 @@ class UnpluggedLeaderFailoverTest {
       cluster.nodes.startAll();
       cluster.awaitConverged();
       load.connect();
-      for (int step = 1; step <= 10; step++) {
-        load.rate(RATE * step / 10);
-        FaultDuration.elapse(SECOND);
-      }
+      load.driver.rampUp(RATE, Duration.ofSeconds(10));
       System.out.println("| round | leader | terms | gap ms |\n|---|---|---|---|");
       while (gaps.size() < ROUNDS) {
         gaps.add(unplugLeaderAndMeasureGap(cluster, network, load, gaps.size() + 1));
@@ -71,9 +67,7 @@ class UnpluggedLeaderFailoverTest {
     long term = cluster.term(leader);
     load.takeGap();
     network.unplug(leader);
-    FaultDuration.elapse(SECOND.dividedBy(2));
-    long before = load.acknowledged();
-    await().atMost(ChaosCluster.TIMEOUT).until(() -> load.acknowledged() > before + 2L * RATE);
+    load.runFor(TIMEOUT.multipliedBy(3)); // these calls can complete only under a new leader
     Duration gap = load.takeGap();
 
     network.plug(leader);
@@ -81,7 +75,7 @@ class UnpluggedLeaderFailoverTest {
     await()
         .atMost(ChaosCluster.TIMEOUT)
         .until(() -> cluster.send(leader, "status").number("applied") >= committed);
-    FaultDuration.elapse(SECOND.multipliedBy(2));
+    load.runFor(Duration.ofSeconds(2));
     System.out.printf(
         Locale.ROOT,
         "| %d | %s | %d to %d | %,d |%n",

@@ -10,6 +10,7 @@ import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.examples.fixtures.Pacer;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
@@ -27,11 +28,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /** Three in-process hosts with several groups. A client writes continuously to the first group. */
 final class ClusterUnderLoad implements AutoCloseable {
@@ -40,7 +36,7 @@ final class ClusterUnderLoad implements AutoCloseable {
 
   final List<RaftHost> hosts = new ArrayList<>();
   private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
-  private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
+  private final Pacer pacer;
   private final RaftClient<String, Long> client;
 
   ClusterUnderLoad(Path directory) throws RaftException {
@@ -77,12 +73,13 @@ final class ClusterUnderLoad implements AutoCloseable {
             .addresses(hosts.stream().map(RaftHost::address).toList())
             .transport(transport)
             .open();
-    Future<?> unused =
-        scheduler.scheduleAtFixedRate(
-            () -> Stream.generate(() -> client.submit("one")).limit(10).forEach(call -> {}),
-            0,
-            20,
-            TimeUnit.MILLISECONDS);
+    pacer =
+        Pacer.repeating(
+            Duration.ofMillis(20),
+            500,
+            () -> {
+              var unused = client.submit("one");
+            });
   }
 
   /** The node that leads the first group. */
@@ -101,7 +98,7 @@ final class ClusterUnderLoad implements AutoCloseable {
 
   @Override
   public void close() {
-    scheduler.shutdownNow();
+    pacer.close();
     client.close();
     transport.close();
     hosts.forEach(RaftHost::close);

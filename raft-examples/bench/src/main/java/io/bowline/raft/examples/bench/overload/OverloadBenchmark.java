@@ -9,6 +9,8 @@ import io.bowline.raft.examples.bench.cluster.BenchNode;
 import io.bowline.raft.examples.bench.cluster.Benchmark;
 import io.bowline.raft.examples.bench.cluster.CommandCounter;
 import io.bowline.raft.examples.bench.measure.GcStats;
+import io.bowline.raft.examples.bench.measure.Sleeper;
+import io.bowline.raft.examples.fixtures.Pacer;
 import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.examples.lab.ScratchDirectory;
 import io.bowline.raft.grpc.GrpcTransport;
@@ -22,7 +24,6 @@ import io.bowline.raft.model.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -129,25 +130,23 @@ public final class OverloadBenchmark extends Benchmark {
     byte[] payload = new byte[payloadBytes];
     List<OverloadSample> samples = new ArrayList<>();
     long begun = System.nanoTime();
-    long end = begun + (long) (minutes * 60e9);
-    long offered = 0;
-    long nextSample = begun + 1_000_000_000L;
-    for (long now = begun; now - end < 0; now = System.nanoTime()) {
-      long due = (long) ((now - begun) / 1e9 * 10 * capacity);
-      for (; offered < due; offered++) {
-        CompletableFuture<?> unused = node.propose(payload).thenAccept(this::onCompletion);
-      }
-      if (now - nextSample >= 0) {
-        nextSample += 1_000_000_000L;
+    Runnable propose =
+        () -> {
+          var unused = node.propose(payload).thenAccept(this::onCompletion);
+        };
+    Pacer pacer = Pacer.repeating(Duration.ofNanos(TICK_NANOS), 10 * capacity, propose);
+    try (pacer) {
+      for (int second = 1; second < minutes * 60; second++) {
+        Sleeper.seconds(second - (System.nanoTime() - begun) / 1e9);
+        double elapsed = (System.nanoTime() - begun) / 1e9;
         if (samples.size() % SECONDS_BETWEEN_COLLECTIONS == 0) {
           heapBytes = GcStats.liveHeapBytes();
         }
-        samples.add(sample((now - begun) / 1e9, waiting));
+        samples.add(sample(elapsed, waiting));
         if (samples.size() % 10 == 0) {
           System.out.println(samples.get(samples.size() - 1).row());
         }
       }
-      LockSupport.parkNanos(TICK_NANOS);
     }
     return samples;
   }

@@ -4,13 +4,12 @@ import io.bowline.raft.examples.bench.cluster.BenchCluster;
 import io.bowline.raft.examples.bench.load.ClosedLoop;
 import io.bowline.raft.examples.bench.measure.Cell;
 import io.bowline.raft.examples.bench.measure.JsonObjectBuilder;
+import io.bowline.raft.examples.fixtures.Pacer;
 import io.bowline.raft.examples.lab.AckTimes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -18,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 public final class FailoverBenchmark {
   private static final int OUTSTANDING = 64;
   private static final int PAYLOAD_BYTES = 32;
-  private static final long PROBE_MILLIS = 10;
+  private static final int PROBE_MILLIS = 10;
   private static final long LOAD_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long RECOVERY_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -66,24 +65,19 @@ public final class FailoverBenchmark {
   public Result run(int rounds) throws IOException {
     AckTimes acks = new AckTimes();
     ClosedLoop loop = new ClosedLoop(cluster.client, Cell.Op.WRITE, PAYLOAD_BYTES).recording(acks);
-    ScheduledExecutorService prober = Executors.newSingleThreadScheduledExecutor();
-    try {
-      loop.start(OUTSTANDING);
-      var unused =
-          prober.scheduleAtFixedRate(
-              loop::probe, PROBE_MILLIS, PROBE_MILLIS, TimeUnit.MILLISECONDS);
-      List<Long> gaps = new ArrayList<>();
+    loop.start(OUTSTANDING);
+    List<Long> gaps = new ArrayList<>();
+    Pacer prober =
+        Pacer.repeating(Duration.ofMillis(PROBE_MILLIS), 1_000 / PROBE_MILLIS, loop::probe);
+    try (prober) {
       for (int round = 0; round < rounds; round++) {
         LockSupport.parkNanos(LOAD_NANOS);
         gaps.add(gap(acks).toMillis());
       }
-      prober.shutdown();
-      loop.drain(DRAIN_SECONDS);
-      return new Result(
-          gaps, List.of(loop.committed.sum(), loop.notCommitted.sum(), loop.unknown.sum()));
-    } finally {
-      prober.shutdownNow();
     }
+    loop.drain(DRAIN_SECONDS);
+    return new Result(
+        gaps, List.of(loop.committed.sum(), loop.notCommitted.sum(), loop.unknown.sum()));
   }
 
   private Duration gap(AckTimes acks) throws IOException {

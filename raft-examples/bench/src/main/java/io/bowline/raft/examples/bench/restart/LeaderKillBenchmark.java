@@ -80,7 +80,7 @@ public final class LeaderKillBenchmark implements Callable<Integer> {
     Sleeper.seconds(SETTLE_SECONDS);
     load.awaitBacklog();
     Sleeper.seconds(SETTLE_SECONDS);
-    long gap = load.gaps.getAndReset().toMillis();
+    long gap = load.driver.gaps.getAndReset().toMillis();
     RestartBenchmarkSupport.StartupGaps back =
         RestartBenchmarkSupport.restartNode(cluster, load, leader);
     System.out.printf(

@@ -94,7 +94,7 @@ final class RestartBenchmarkSupport {
     cluster.ask(node, "snapshot");
     Sleeper.seconds(pauseSeconds);
     load.awaitBacklog();
-    load.gaps.getAndReset();
+    load.driver.gaps.getAndReset();
   }
 
   /**
@@ -110,11 +110,11 @@ final class RestartBenchmarkSupport {
       throws IOException {
     cluster.nodes.start(node);
     cluster.ask(node, "status");
-    long starting = load.gaps.getAndReset().toMillis();
+    long starting = load.driver.gaps.getAndReset().toMillis();
     cluster.awaitCaughtUp(node);
     // Wait a second time, because the leader committed more entries while the node was catching
     // up.
     cluster.awaitCaughtUp(node);
-    return new StartupGaps(starting, load.gaps.getAndReset().toMillis());
+    return new StartupGaps(starting, load.driver.gaps.getAndReset().toMillis());
   }
 }

@@ -72,7 +72,7 @@ public final class RollingRestartBenchmark implements Callable<Integer> {
     }
     long ended = (System.nanoTime() - begin) / 1_000_000;
     Sleeper.seconds(1);
-    long gap = load.gaps.getAndReset().toMillis();
+    long gap = load.driver.gaps.getAndReset().toMillis();
     RestartBenchmarkSupport.StartupGaps back =
         RestartBenchmarkSupport.restartNode(cluster, load, node);
     System.out.printf(

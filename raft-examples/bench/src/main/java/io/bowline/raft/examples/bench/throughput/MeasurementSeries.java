@@ -52,11 +52,8 @@ final class MeasurementSeries {
     double elapsed = (System.nanoTime() - begin) / 1e9;
     Histogram latencies = new Histogram(3);
     long calls = 0;
-    for (ClosedLoop loop : loops) {
-      // Stop all clients from sending first, so that none keeps up its load while another's calls
-      // are awaited.
-      loop.drain(0);
-    }
+    // Stop all clients first, so that none keeps up its load while another's calls are awaited.
+    loops.forEach(ClosedLoop::stop);
     for (ClosedLoop loop : loops) {
       if (!loop.drain(DRAIN_SECONDS) || loop.notCommitted.sum() + loop.unknown.sum() > 0) {
         throw new IOException(
