@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.Report;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -114,19 +115,12 @@ final class ChaosCluster implements AutoCloseable {
   }
 
   private List<String> command(LocalCluster cluster, int number, Class<?> main, String disk) {
-    List<String> all = new ArrayList<>();
-    for (int peer = 0; peer < cluster.size(); peer++) {
-      all.add(cluster.name(peer) + "=" + network.addresses().get(peer));
-    }
     List<String> routes = new ArrayList<>();
     network.routes(number).forEach((peer, to) -> routes.add(cluster.name(peer) + "=" + to));
     List<String> flags = new ArrayList<>(FLAGS);
     List<String> arguments =
         new ArrayList<>(
             List.of(
-                "node=" + cluster.name(number),
-                "data=" + cluster.data(number),
-                "nodes=" + String.join(",", all),
                 "routes=" + String.join(",", routes),
                 "start=" + (cluster.wasStarted(number) ? "later" : "first"),
                 "disk=" + disk));
@@ -134,7 +128,10 @@ final class ChaosCluster implements AutoCloseable {
         Stream.concat(options.apply(number).stream(), laterOptions.stream()).toList()) {
       (option.startsWith("-") ? flags : arguments).add(option);
     }
-    List<String> command = new ArrayList<>(LocalCluster.java(flags, main.getName(), arguments));
+    List<String> command =
+        new ArrayList<>(
+            LocalCluster.java(
+                flags, main.getName(), NodeArguments.format(cluster, number, arguments)));
     long maxOpenFiles = Report.of(arguments).number("maxOpenFiles");
     if (maxOpenFiles > 0) {
       command.addAll(

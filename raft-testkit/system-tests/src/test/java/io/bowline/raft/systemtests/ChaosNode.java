@@ -17,6 +17,7 @@ import io.bowline.raft.examples.counter.Counters;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
 import io.bowline.raft.examples.counter.NodeTerminal;
+import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.grpc.GrpcTransport;
@@ -39,10 +40,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Main class of a counter node whose disk and transport are wrapped for fault injection.
  *
- * <p>It takes the {@link NodeArguments}, disk and start ({@code first} to bootstrap, {@code later}
- * to resume, or {@code either}). Optional arguments are heartbeat, election and timeout
- * (milliseconds), segment (bytes), snapshots (log bytes between snapshots), speed (snapshot bytes
- * per second) and padding (bytes added to each snapshot).
+ * <p>It takes the {@link NodeArguments}, routes (the proxy address of each peer), disk and start
+ * ({@code first} to bootstrap, {@code later} to resume, or {@code either}). Optional arguments are
+ * heartbeat, election and timeout (milliseconds), segment (bytes), snapshots (log bytes between
+ * snapshots), speed (snapshot bytes per second) and padding (bytes added to each snapshot).
  *
  * <p>The argument apply sets the node up for load tests. It then runs a {@link
  * ThrottledStateMachine} in the given mode, takes no snapshots, and connects to its peers directly.
@@ -84,7 +85,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     chaos.throttled.setMode(isThrottled ? options.text("apply") : "go");
     RaftConfig config = config(options);
     ProxyRoutingTransport routed =
-        new ProxyRoutingTransport(transport, arguments.routes(), chaos.monitor);
+        new ProxyRoutingTransport(transport, addresses(options.text("routes")), chaos.monitor);
     try (RaftHost host =
         arguments
             .hostBuilder("counter")

@@ -7,6 +7,7 @@ import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.StateMachineFactory;
+import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.Codec;

@@ -6,27 +6,23 @@ import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.examples.fixtures.OpenSslCa;
+import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.grpc.GrpcTransport;
-import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.rocksdb.KeyCodec;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.Table;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
 /**
  * Main class of a host that runs a {@link RocksService} under autopilot, with mutual TLS. It takes
- * the arguments of {@link ChaosNode}, {@code tls}, the directory of its certificate, and {@code
- * level}, the highest application level that it supports.
+ * the {@link NodeArguments}, and {@code level}, the highest application level that it supports.
  */
 final class RowsHost {
   static final String CLUSTER = "shop";
@@ -68,17 +64,12 @@ final class RowsHost {
   }
 
   public static void main(String[] args) throws Exception {
-    Report options = Report.of(List.of(args));
-    NodeId self = NodeId.of(options.text("node"));
-    GrpcTransport transport =
-        GrpcTransport.builder()
-            .listen(ChaosNode.addresses(options.text("nodes")).get(self))
-            .tls(OpenSslCa.tls(Path.of(options.text("tls"))))
-            .build();
+    NodeArguments arguments = NodeArguments.parse(args);
+    Report options = arguments.options();
+    GrpcTransport transport = arguments.newTransport();
     try (RaftHost host =
-        RaftHost.builder()
-            .cluster(ClusterId.of(CLUSTER))
-            .node(self)
+        arguments
+            .hostBuilder(CLUSTER)
             .transport(transport)
             .autopilot(AutopilotConfig.of(options.text("nodes")))
             .open()) {
@@ -86,7 +77,7 @@ final class RowsHost {
       RaftNode<?, ?> node =
           host.group(GROUP, service(options.number("level")))
               .config(RaftConfig.builder().electionTimeout(Duration.ofSeconds(3)).build())
-              .directory(Path.of(options.text("data")))
+              .directory(arguments.data())
               .open();
       ParentLink.serve(line -> "leads=" + node.isLeader());
     }

@@ -33,6 +33,11 @@ public record Report(Map<String, String> values) {
     return Long.parseLong(values.getOrDefault(name, "0"));
   }
 
+  /** Returns whether the named value is {@code true}. */
+  public boolean flag(String name) {
+    return Boolean.parseBoolean(text(name));
+  }
+
   /** Returns whether the node reports itself as leader. */
   public boolean isLeader() {
     return text("role").equals("LEADER");

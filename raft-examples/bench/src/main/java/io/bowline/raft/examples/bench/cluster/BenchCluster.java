@@ -7,6 +7,7 @@ import io.bowline.raft.examples.bench.measure.Sleeper;
 import io.bowline.raft.examples.bench.measure.SystemStats;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.lab.ScratchDirectory;
@@ -78,23 +79,28 @@ public final class BenchCluster implements AutoCloseable {
     this(directory, size, flags, withTls, BenchNode.class);
   }
 
-  /** Starts servers whose main class takes the same arguments as {@link BenchNode}. */
+  /** Starts servers whose main class takes the {@link NodeArguments}. */
   public BenchCluster(
       Path directory, int size, List<String> flags, boolean withTls, Class<?> server)
       throws IOException {
     ScratchDirectory.clear(directory);
-    List<String> jvmFlags = new ArrayList<>(flags);
     this.authority = withTls ? new OpenSslCa(directory.resolve("certificates"), "bench") : null;
     this.tls = authority == null ? null : OpenSslCa.tls(issueCertificates(authority, size));
-    if (authority != null) {
-      jvmFlags.add(BenchNode.tlsFlag(authority));
-    }
     this.nodes =
         new LocalCluster(
-            directory, size, (cluster, number) -> command(cluster, number, jvmFlags, server));
+            directory,
+            size,
+            (cluster, number) ->
+                command(cluster, number, flags, server, tlsArguments(cluster.name(number))));
     nodes.startAll();
     nodes.awaitLeader(TIMEOUT);
     this.client = clientBuilder().transport(transport()).open();
+  }
+
+  private List<String> tlsArguments(String node) {
+    return authority == null
+        ? List.of()
+        : List.of("tls=" + authority.directory().resolve("node/" + node));
   }
 
   /**
@@ -173,18 +179,19 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /** Returns the command line of one server. */
+  /** Returns the command line of one server, which also gets the given arguments. */
   public static List<String> command(
-      LocalCluster cluster, int number, List<String> jvmFlags, Class<?> server) {
-    List<String> arguments = new ArrayList<>();
-    arguments.add(Integer.toString(number));
-    arguments.add(cluster.data(number).toString());
-    arguments.addAll(cluster.addresses());
+      LocalCluster cluster,
+      int number,
+      List<String> jvmFlags,
+      Class<?> server,
+      List<String> arguments) {
     List<String> flags = new ArrayList<>(jvmFlags);
     flags.replaceAll(flag -> flag.replace(NODE_PATH_PLACEHOLDER, cluster.data(number).toString()));
     flags.add(SystemStats.KEEP_COMPILER_THREADS);
     flags.add(GcStats.flag(gcLog(cluster, number)));
-    return LocalCluster.java(flags, server.getName(), arguments);
+    return LocalCluster.java(
+        flags, server.getName(), NodeArguments.format(cluster, number, arguments));
   }
 
   private static Path gcLog(LocalCluster cluster, int number) {

@@ -16,6 +16,7 @@ import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.examples.lab.ProgressBars;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.directory.Recovery;
@@ -141,7 +142,9 @@ public final class DatabaseBenchmark extends Benchmark {
   private Result measure(String name, int megabytes, int featureLevel) throws Exception {
     System.out.printf("== %d MB at feature level %d%n", megabytes, featureLevel);
     Path root = directory.resolve(name);
-    List<String> flags = withFlag(DatabaseNode.LEVEL + "=" + featureLevel);
+    List<String> flags =
+        Stream.concat(jvm.stream(), Stream.of("-D" + DatabaseNode.LEVEL + "=" + featureLevel))
+            .toList();
     Result result = new Result();
     try (BenchCluster cluster = new BenchCluster(root, 3, flags, false, DatabaseNode.class)) {
       fill(cluster, megabytes);
@@ -167,10 +170,6 @@ public final class DatabaseBenchmark extends Benchmark {
       }
     }
     return result;
-  }
-
-  private List<String> withFlag(String property) {
-    return Stream.concat(jvm.stream(), Stream.of("-D" + property)).toList();
   }
 
   private static void fill(BenchCluster cluster, int megabytes) throws Exception {
@@ -343,7 +342,7 @@ public final class DatabaseBenchmark extends Benchmark {
     Path restored = root.resolve("restored");
     var target =
         new Restoration.Wish(
-            DatabaseNode.CLUSTER,
+            ClusterId.of(BenchNode.CLUSTER),
             BenchNode.GROUP,
             DatabaseNode.id(0),
             nodes.addresses().get(0),
@@ -372,12 +371,12 @@ public final class DatabaseBenchmark extends Benchmark {
 
   private LocalCluster startAlone(Path root, List<String> addresses, int number, String how)
       throws IOException {
-    List<String> flags = withFlag(DatabaseNode.START + "=" + how);
     LocalCluster alone =
         new LocalCluster(
             root,
             addresses,
-            (nodes, n) -> BenchCluster.command(nodes, n, flags, DatabaseNode.class));
+            (nodes, n) ->
+                BenchCluster.command(nodes, n, jvm, DatabaseNode.class, List.of("start=" + how)));
     alone.start(number);
     return alone;
   }

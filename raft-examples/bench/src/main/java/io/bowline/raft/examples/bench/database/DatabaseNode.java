@@ -12,14 +12,10 @@ import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.examples.bench.cluster.BenchNode;
 import io.bowline.raft.examples.bench.measure.CountingDisk;
 import io.bowline.raft.examples.bench.measure.GcStats;
+import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.ParentLink;
-import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.BackupOutcome;
-import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
-import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.SnapshotOutcome;
@@ -30,26 +26,21 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
- * A server process that runs {@link Rows} on RocksDB: {@code NUMBER DIRECTORY ADDRESS...}. A long
- * control command starts a job, whose result appears in the status.
+ * A server process that runs {@link Rows} on RocksDB. It takes the {@link NodeArguments}, and
+ * optionally start ({@code join} or {@code resume}). A long control command starts a job, whose
+ * result appears in the status.
  */
 public final class DatabaseNode implements RaftListener {
-  static final ClusterId CLUSTER = ClusterId.of("bench");
   static final long COMPACTION_BYTES = 8 << 20;
 
   /** The property for the group's feature level. Below level 3, snapshots are only on request. */
   static final String LEVEL = "bench.featureLevel";
-
-  /** The property that says how to open the group: {@code join} or {@code resume}. */
-  static final String START = "bench.start";
 
   private static final long SNAPSHOT_BYTES_PER_SECOND = 256 << 20;
   private static final Duration JOB_TIMEOUT = Duration.ofHours(1);
@@ -82,19 +73,17 @@ public final class DatabaseNode implements RaftListener {
   }
 
   public static void main(String[] args) throws Exception {
-    new DatabaseNode()
-        .serve(Integer.parseInt(args[0]), Path.of(args[1]), List.of(args).subList(2, args.length));
+    new DatabaseNode().serve(NodeArguments.parse(args));
   }
 
-  private void serve(int number, Path directory, List<String> addresses) throws Exception {
+  private void serve(NodeArguments arguments) throws Exception {
+    Path directory = arguments.data();
     int level = Integer.getInteger(LEVEL, 3);
     try (var state = RocksStateMachine.open(database(directory), new Rows());
         RaftHost host =
-            RaftHost.builder()
-                .cluster(CLUSTER)
-                .node(id(number))
-                .transport(
-                    GrpcTransport.builder().listen(addresses.get(number)).plaintext().build())
+            arguments
+                .hostBuilder(BenchNode.CLUSTER)
+                .transport(arguments.newTransport())
                 .disk(disk)
                 .open()) {
       GroupBuilder<byte[], Long> group =
@@ -108,15 +97,11 @@ public final class DatabaseNode implements RaftListener {
                       .withEveryLogBytes(level < 3 ? 1L << 30 : COMPACTION_BYTES)
                       .withBytesPerSecond(SNAPSHOT_BYTES_PER_SECOND))
               .listener(this);
-      List<Member> voters =
-          IntStream.range(0, 3).mapToObj(i -> Member.voter(id(i), addresses.get(i))).toList();
       RaftNode<byte[], Long> node =
-          switch (System.getProperty(START, "")) {
+          switch (arguments.options().text("start")) {
             case "join" -> group.join();
             case "resume" -> group.resume();
-            default ->
-                group.bootstrapOrResume(
-                    new Membership(voters, GroupSettings.defaults().withLevels(level, 1)));
+            default -> group.bootstrapOrResume(arguments.membership().withFeatureLevel(level));
           };
       ParentLink.serve(line -> answer(line.split(" ", 2), node, state));
     }

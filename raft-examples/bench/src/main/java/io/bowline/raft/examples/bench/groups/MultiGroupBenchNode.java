@@ -8,22 +8,20 @@ import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.examples.bench.cluster.BenchNode;
 import io.bowline.raft.examples.bench.cluster.CommandCounter;
 import io.bowline.raft.examples.bench.measure.CountingDisk;
 import io.bowline.raft.examples.bench.measure.GcStats;
 import io.bowline.raft.examples.bench.measure.ResourceCounts;
+import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.ParentLink;
-import io.bowline.raft.grpc.GrpcTransport;
-import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.StorageOptions;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -32,10 +30,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /**
- * A benchmark server process that hosts many Raft groups. Its arguments are {@code NUMBER DIRECTORY
- * GROUPS shared|own balanced|left bootstrap|resume ADDRESS...}. The groups share one write-ahead
- * log ({@code shared}) or each have their own ({@code own}). Leaders are spread evenly over the
- * hosts ({@code balanced}) or left where they were elected ({@code left}).
+ * A benchmark server process that hosts many Raft groups. It takes the {@link NodeArguments}, the
+ * number of groups, and three Boolean arguments: shared (the groups share one write-ahead log),
+ * balanced (leaders are spread evenly over the hosts) and resume (do not bootstrap).
  */
 final class MultiGroupBenchNode {
   private static final long SNAPSHOT_EVERY_BYTES = 16 << 20;
@@ -57,26 +54,18 @@ final class MultiGroupBenchNode {
   }
 
   public static void main(String[] args) throws Exception {
-    List<String> addresses = List.of(args).subList(6, args.length);
-    Member[] members =
-        IntStream.range(0, addresses.size())
-            .mapToObj(i -> Member.voter(NodeId.of("n" + (i + 1)), addresses.get(i)))
-            .toArray(Member[]::new);
-    Member self = members[Integer.parseInt(args[0])];
+    NodeArguments arguments = NodeArguments.parse(args);
+    Report options = arguments.options();
     CountingDisk counts = new CountingDisk(new FileDisk());
     SerialFsyncDisk disk = new SerialFsyncDisk(counts);
     RaftHost.Builder builder =
-        RaftHost.builder()
-            .cluster(ClusterId.of("bench"))
-            .node(self.id())
-            .transport(GrpcTransport.builder().plaintext().listen(self.address()).build())
-            .disk(disk);
-    try (RaftHost host = (args[4].equals("balanced") ? builder.balanceLeaders() : builder).open()) {
+        arguments.hostBuilder(BenchNode.CLUSTER).transport(arguments.newTransport()).disk(disk);
+    try (RaftHost host = (options.flag("balanced") ? builder.balanceLeaders() : builder).open()) {
       MultiGroupBenchNode node = new MultiGroupBenchNode(host, disk, counts);
       Map<GroupId, Membership> groups = new TreeMap<>();
-      IntStream.range(0, Integer.parseInt(args[2]))
-          .forEach(number -> groups.put(group(number), Membership.of(members)));
-      node.open(Path.of(args[1]), groups, args[3].equals("shared"), args[5].equals("resume"));
+      IntStream.range(0, (int) options.number("groups"))
+          .forEach(number -> groups.put(group(number), arguments.membership()));
+      node.open(arguments.data(), groups, options.flag("shared"), options.flag("resume"));
       ParentLink.serve(node::handleCommand);
     }
   }

@@ -8,6 +8,7 @@ import io.bowline.raft.examples.bench.measure.ResourceCounts;
 import io.bowline.raft.examples.bench.measure.Sleeper;
 import io.bowline.raft.examples.bench.measure.SystemStats;
 import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.lab.ScratchDirectory;
 import io.bowline.raft.grpc.GrpcClientTransport;
@@ -54,21 +55,17 @@ final class MultiGroupCluster implements AutoCloseable {
             SIZE,
             (cluster, number) -> {
               List<String> arguments =
-                  new ArrayList<>(
-                      List.of(
-                          "" + number,
-                          cluster.data(number).toString(),
-                          "" + groups,
-                          isShared ? "shared" : "own",
-                          isBalanced ? "balanced" : "left",
-                          cluster.wasStarted(number) ? "resume" : "bootstrap"));
-              arguments.addAll(cluster.addresses());
+                  List.of(
+                      "groups=" + groups,
+                      "shared=" + isShared,
+                      "balanced=" + isBalanced,
+                      "resume=" + cluster.wasStarted(number));
               return LocalCluster.java(
                   Stream.concat(
                           Stream.of("-Xmx1g", SystemStats.KEEP_COMPILER_THREADS), jvm.stream())
                       .toList(),
                   MultiGroupBenchNode.class.getName(),
-                  arguments);
+                  NodeArguments.format(cluster, number, arguments));
             });
   }
 
