@@ -75,4 +75,6 @@ jobs:
           path: |
             **/target/surefire-reports/
             **/target/sim/
+            **/target/fray-reports/
+            **/target/chaos/*/*.log
             target/simulate/
