@@ -36,13 +36,15 @@ import org.jspecify.annotations.Nullable;
  * loopback ports, and a temporary directory that {@link #close} deletes.
  *
  * <pre>{@code
- * try (var cluster = LocalCluster.<String, Long>start(3, node ->
- *     node.group(new Guestbook()).commands(Codec.utf8()).replies(Codec.int64()))) {
- *   cluster.client().submitAndWait("ada");
- *   cluster.isolate(cluster.leader());
- *   cluster.client().submitAndWait("ada"); // Commits under the next leader.
+ * try (var nodes = LocalCluster.start(3, member -> member.group(Visits.SERVICE))) {
+ *   nodes.client().submitAndWait(Visits.VISIT, "ada");
+ *   nodes.isolate(nodes.leader());
+ *   nodes.client().submitAndWait(Visits.VISIT, "ada"); // Commits under the next leader.
  * }
  * }</pre>
+ *
+ * <p>{@code Visits} is the example of {@code RocksService}. A state machine with plain commands
+ * also needs its codecs, as in {@code member.group(machine).commands(codec).replies(codec)}.
  *
  * <p>A stopped node loses no writes. To test crashes and disk faults, use the simulator in {@code
  * raft-testkit}.

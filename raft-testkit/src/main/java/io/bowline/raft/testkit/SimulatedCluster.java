@@ -46,13 +46,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * SimulatedCluster cluster = SimulatedCluster.of(3);
- * SimulatedService<String, String> diary = cluster.serve(Diary::new, Codec.utf8(), Codec.utf8());
+ * var visits = cluster.serve(ServiceUnderTest.of(Visits.SERVICE::inMemory));
  * cluster.isolate(cluster.leader());
- * diary.write("rain");
+ * visits.write(Visits.VISIT, "ada");
  * cluster.heal();
  * cluster.settle();
- * assertThat(diary.copies("")).containsOnly("rain");
+ * long count = visits.read(Visits.COUNT, "ada"); // 1
  * }</pre>
+ *
+ * <p>{@code Visits} is the example of {@code RocksService}.
  */
 public final class SimulatedCluster {
   private static final int CLIENTS = 1;

@@ -3,11 +3,11 @@ package io.bowline.raft.rocksdb;
 import java.util.List;
 
 /**
- * The commands and queries of a service whose state is in {@link Table}s. A {@link
- * RocksStateMachine} runs it.
+ * The plain commands and queries of a service whose state is in {@link Table}s. A {@link
+ * RocksStateMachine} runs it. For a new service, use {@link RocksService} instead.
  *
  * <pre>{@code
- * class Visits implements RocksApplication<String, Long> {
+ * class Guestbook implements RocksApplication<String, Long> {
  *   static final Table<String, Long> COUNTS = Table.of("counts", KeyCodec.utf8(), Codec.int64());
  *
  *   public Long apply(String guest, RocksTransaction tx) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     RocksConfig.defaults()
  *         .withSharedMemory(2L << 30, 100)
  *         .withOption("bottommost_compression", "kZSTD");
- * var state = RocksStateMachine.open(directory, new Accounts(), config); // for each group
+ * RocksService service = Visits.SERVICE.config(config); // for all groups of the host
  * }</pre>
  */
 public final class RocksConfig {

@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a {@link RocksApplication} on a RocksDB database, and provides everything else that a node
- * needs: transactions, syncs, snapshots, restores and views.
+ * needs: transactions, syncs, snapshots, restores and views. A {@link RocksService} opens one
+ * itself, so only a service with plain commands needs code like this:
  *
  * <pre>{@code
  * try (var state = RocksStateMachine.open(databasePath, new Accounts());

@@ -10,15 +10,19 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Names a set of timers in the database: a {@link TimerMap} for a {@link TimedRocksApplication}.
- * Each key has one deadline in replicated time, and timers with equal deadlines fire in the order
- * in which they were set. Declare it as a constant. Immutable and thread-safe.
+ * Names a set of timers in the database: the counterpart of a {@link TimerMap} in memory. Each key
+ * has one deadline in replicated time, and timers with equal deadlines fire in the order in which
+ * they were set. Declare it as a constant. Immutable and thread-safe.
  *
  * <pre>{@code
- * EXPIRIES.schedule(tx, key, Duration.ofSeconds(30)); // set or renew
+ * EXPIRIES.schedule(tx, key, Duration.ofSeconds(30)); // set or renew, in a handler
  * EXPIRIES.remove(tx, key); // cancel
- * EXPIRIES.removeDue(tx).forEach(due -> tx.delete(VALUES, due)); // fire
+ *
+ * RocksService.create().timers(EXPIRIES, (due, tx) -> tx.delete(VALUES, due)); // fire
  * }</pre>
+ *
+ * <p>A {@link TimedRocksApplication} fires its timers itself, with {@link
+ * #removeDue(RocksTransaction)}.
  *
  * @param <K> the key type
  */

@@ -6,7 +6,8 @@ import java.util.Objects;
 
 /**
  * The state machine and its codecs, which an application declares as a bean to enable the starter.
- * The node then owns the state machine; access it only through the node or the client.
+ * The node then owns the state machine; access it only through the node or the client. A service
+ * with typed commands declares its {@code RocksService} as the bean instead.
  *
  * @param machine the state machine, which must be empty unless it persists its own state
  * @param commands the codec for commands and queries

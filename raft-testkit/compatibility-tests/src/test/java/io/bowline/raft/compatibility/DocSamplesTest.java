@@ -54,6 +54,8 @@ class DocSamplesTest {
       import io.bowline.raft.rocksdb.*;
       import io.bowline.raft.storage.*;
       import io.bowline.raft.storage.directory.Restoration;
+      import io.bowline.raft.testkit.ServiceUnderTest;
+      import io.bowline.raft.testkit.SimulatedCluster;
       import io.bowline.raft.testkit.linearizability.*;
       import java.nio.file.*;
       import java.security.SecureRandom;
@@ -141,7 +143,10 @@ class DocSamplesTest {
     "raft-core, RaftHost",
     "raft-core, StateMachine",
     "raft-core, client/RaftClient",
-    "raft-core/rocksdb, rocksdb/RocksService"
+    "raft-core/rocksdb, rocksdb/RocksConfig",
+    "raft-core/rocksdb, rocksdb/RocksService",
+    "raft-grpc-transport, grpc/LocalCluster",
+    "raft-testkit, testkit/SimulatedCluster"
   })
   void javadocExampleCompiles(String module, String type) throws IOException {
     Path source = ROOT.resolve(module + "/src/main/java/io/bowline/raft/" + type + ".java");
