@@ -165,7 +165,8 @@ record NodeStatusAssembler(
         : Optional.of(
             "a node with a different data directory (another incarnation, "
                 + other
-                + ") is using this member's ID. To admit it, replace the member");
+                + ") is using this member's ID. Autopilot replaces the member with that node;"
+                + " without autopilot, replace the member yourself");
   }
 
   private SnapshotStatus snapshots() {

@@ -35,7 +35,7 @@ public final class BootstrapCall {
     NodeId first = Collections.min(host.list().hosts().keySet());
     if (runtime.bootstrapId() == null && !first.equals(host.self)) {
       return CompletableFuture.completedFuture(
-          new Refused(Reason.NOT_LEADER, "only the first host bootstraps: ask " + first, first));
+          new Refused(Reason.NOT_LEADER, "the bootstrap needs the first host, " + first, first));
     }
     BootstrapCall call = new BootstrapCall(runtime, environment, timeoutNanos);
     Runnable endPermission = runtime.permitBootstrap();

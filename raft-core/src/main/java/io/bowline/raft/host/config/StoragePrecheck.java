@@ -138,7 +138,7 @@ public record StoragePrecheck(
             ? "is resuming incarnation " + opened.incarnation() + ", " + describeHistory(owner)
             : "found no data and created incarnation "
                 + opened.incarnation()
-                + (opened.past().joined() ? ", which is waiting to be added" : " for a new group");
+                + (opened.past().joined() ? ", which is waiting to be added" : "");
     return call + " in " + storageName + " " + done;
   }
 

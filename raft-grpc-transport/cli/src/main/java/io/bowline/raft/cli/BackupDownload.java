@@ -108,6 +108,6 @@ final class BackupDownload {
     int missing = BackupFormat.HEAD_BYTES - head.size();
     head = head.concat(part.substring(0, Math.min(part.size(), missing)));
     progressNanos = System.nanoTime();
-    runner.setProgress(Table.formatBytes(out.position()) + " received");
+    runner.setProgress(Table.formatBytes(out.position()) + " received so far");
   }
 }

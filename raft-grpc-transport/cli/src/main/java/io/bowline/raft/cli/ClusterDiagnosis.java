@@ -329,7 +329,7 @@ final class ClusterDiagnosis {
             + "never merge, so stop one of them, or destroy the leftovers of a destroyed group");
     reportIfDifferent(
         Rank.NOTE,
-        "the application levels of group " + id,
+        "the supported application levels of group " + id,
         all,
         node,
         seen -> seen.group().getApplicationLevel(),

@@ -67,7 +67,7 @@ final class PlacementDiagnosis {
     root.reports().forEach(seen -> lacking.remove(seen.host().getNode()));
     for (String node : lacking) {
       findings.add(
-          "%s runs no replica of the root group %s: start or restart that host with its data, and autopilot adds it"
+          "%s runs no replica of the root group %s: start or restart that host with its data, unless it is still starting"
               .formatted(node, root.id()));
     }
   }
