@@ -23,25 +23,26 @@ class FdatasyncCountTest {
 
   @Test
   void eachSequentialWriteCausesAtLeastTwoFdatasyncs() throws Exception {
-    assumeTrue(Files.isExecutable(Path.of("/usr/bin/strace")), "needs strace");
+    assumeTrue(Strace.isInstalled(), "needs strace");
     try (ChaosCluster cluster = new ChaosCluster("strace", "real");
         IncrementWorkload load =
             new IncrementWorkload(
                 cluster.nodes.addresses(), ChaosCluster.TIMEOUT, new CounterHistory())) {
-      List<Process> tracers = new ArrayList<>();
+      List<Strace> tracers = new ArrayList<>();
       List<Path> counts = new ArrayList<>();
       for (int node = 0; node < cluster.nodes.size(); node++) {
         Path count = cluster.nodes.log(node).resolveSibling("strace." + node);
         counts.add(count);
-        tracers.add(attach(cluster.nodes.process(node).pid(), count));
+        tracers.add(
+            new Strace(cluster.nodes.process(node).pid(), count, "-c", "--trace=fdatasync"));
       }
 
       load.start(1);
       load.awaitAcks(CALLS);
       load.stop();
       int calls = load.acks.count();
-      for (Process tracer : tracers) {
-        detach(tracer);
+      for (Strace tracer : tracers) {
+        tracer.detach();
       }
 
       long syncs = 0;
@@ -51,34 +52,6 @@ class FdatasyncCountTest {
       System.out.println(calls + " calls at 1 outstanding, " + syncs + " fdatasyncs on all nodes");
       assertThat(syncs).isGreaterThanOrEqualTo(2L * calls);
     }
-  }
-
-  private static Process attach(long pid, Path count) throws IOException {
-    Process tracer =
-        new ProcessBuilder(
-                "strace",
-                "-f",
-                "-c",
-                "-e",
-                "trace=fdatasync",
-                "-o",
-                count.toString(),
-                "-p",
-                Long.toString(pid))
-            .redirectErrorStream(true)
-            .start();
-    // Wait for strace's first line, which reports that it has attached.
-    String attached = tracer.inputReader().readLine();
-    assumeTrue(
-        attached != null && attached.contains("attached"),
-        "needs permission to trace: " + attached);
-    return tracer;
-  }
-
-  /** Stops strace with SIGINT, which makes it write its summary. */
-  private static void detach(Process tracer) throws Exception {
-    new ProcessBuilder("kill", "-INT", Long.toString(tracer.pid())).start().waitFor();
-    assertThat(tracer.waitFor(10, TimeUnit.SECONDS)).isTrue();
   }
 
   /** Reads the number of fdatasync calls from an strace summary. */

@@ -7,6 +7,7 @@ import io.bowline.raft.disk.ForwardingDiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.function.LongSupplier;
 
 /**
  * A disk whose free space a test can take away, as another program on the same volume would.
@@ -21,14 +22,17 @@ final class FillableDisk extends ForwardingDisk {
     STAYS_FULL
   }
 
+  private final LongSupplier volumeFreeBytes;
   private volatile Mode mode = Mode.FREE;
 
   // Guarded by this.
   private long freeBytes;
   private long refusedWrites;
 
-  FillableDisk(Disk disk) {
+  /** The supplier gives the free space of the volume, which limits the disk in every mode. */
+  FillableDisk(Disk disk, LongSupplier volumeFreeBytes) {
     super(disk);
+    this.volumeFreeBytes = volumeFreeBytes;
   }
 
   synchronized void setMode(Mode next) {
@@ -43,11 +47,12 @@ final class FillableDisk extends ForwardingDisk {
   }
 
   private synchronized long limit(long realFreeBytes) {
-    return mode == Mode.FREE ? realFreeBytes : Math.min(freeBytes, realFreeBytes);
+    long onVolume = Math.min(volumeFreeBytes.getAsLong(), realFreeBytes);
+    return mode == Mode.FREE ? onVolume : Math.min(freeBytes, onVolume);
   }
 
   private synchronized void allocate(long bytes) throws IOException {
-    if (mode != Mode.FREE && bytes > freeBytes) {
+    if (bytes > limit(Long.MAX_VALUE)) {
       refusedWrites++;
       throw new IOException("No space left on device");
     }
@@ -89,8 +94,9 @@ final class FillableDisk extends ForwardingDisk {
 
       @Override
       public void write(ByteBuffer source, long position) throws IOException {
-        if (mode != Mode.FREE) {
-          allocate(Math.max(0, position + source.remaining() - size()));
+        long growth = position + source.remaining() - size();
+        if (growth > 0) {
+          allocate(growth);
         }
         super.write(source, position);
       }

@@ -168,7 +168,8 @@ class MetadataAutopilotTest {
   private void recover() throws IOException, InterruptedException {
     cluster.kill(2);
     String directory = MetadataHost.hostDirectory(cluster.data(2)).toString();
-    monitor.print(cluster.runCli("recover", "--lost", "n1,n2", "--with-databases", directory));
+    monitor.print(
+        BowlineCli.run("recover", "--lost", "n1,n2", "--with-databases", directory).output());
     cluster.expectNewReplicas(2);
     cluster.start(2);
 

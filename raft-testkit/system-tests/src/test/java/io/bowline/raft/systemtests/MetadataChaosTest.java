@@ -2,6 +2,7 @@ package io.bowline.raft.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.RaftException;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.systemtests.MetadataFaults.Kind;
 import java.io.IOException;
@@ -26,7 +27,9 @@ import org.junit.jupiter.api.parallel.Isolated;
  * {@link MetadataFaults.Kind fault} in shuffled rounds. A round consists of episodes of up to three
  * overlapping faults. The {@link MetadataWorkload}s check their calls throughout. After each
  * episode, every replica must heal without an operator, all groups must have equal states, and the
- * resources are sampled. Needs {@code openssl} and {@code kill}.
+ * resources are sampled. Meanwhile, {@link MetadataGroups} creates and destroys further groups, and
+ * {@link MetadataArchive} runs an archiver. Needs {@code openssl} and {@code kill}, and omits the
+ * read errors without {@code strace}.
  *
  * <p>The system properties are:
  *
@@ -61,6 +64,8 @@ class MetadataChaosTest {
           "listings equal to the watched changes",
           "calls that had to succeed",
           "state comparisons",
+          "writes read back from created groups",
+          "restores equal to a checkpoint",
           "leaderships held by a fault's host");
 
   private final Duration duration =
@@ -84,7 +89,9 @@ class MetadataChaosTest {
 
   private static List<Kind> parseKinds(String names) {
     return names.isEmpty()
-        ? List.of(Kind.values())
+        ? Stream.of(Kind.values())
+            .filter(kind -> !kind.failsReads() || Strace.isInstalled())
+            .toList()
         : Stream.of(names.split(",", -1)).map(Kind::valueOf).distinct().toList();
   }
 
@@ -97,8 +104,8 @@ class MetadataChaosTest {
         new MetadataCluster("metadata-" + seed, HOSTS, voters, DROP_AFTER, monitor)) {
       String where = "-Dbowline.chaos.seed=" + seed + ", logs and data in " + cluster.directory();
       monitor.print("running for " + duration.toSeconds() + " s with " + where);
-      try {
-        run(cluster, monitor);
+      try (MetadataArchive archive = new MetadataArchive(cluster, monitor)) {
+        run(cluster, archive, monitor);
       } catch (Exception | AssertionError e) {
         monitor.fail(e);
       } finally {
@@ -109,8 +116,8 @@ class MetadataChaosTest {
     }
   }
 
-  private void run(MetadataCluster cluster, ChaosMonitor monitor)
-      throws IOException, InterruptedException {
+  private void run(MetadataCluster cluster, MetadataArchive archive, ChaosMonitor monitor)
+      throws IOException, InterruptedException, RaftException {
     Random random = new Random(seed);
     cluster.bootstrap(IntStream.range(0, HOSTS).boxed().toList());
     for (String group : MetadataCluster.GROUPS) {
@@ -118,9 +125,14 @@ class MetadataChaosTest {
       workloads.get(group).start(random);
     }
     verifyService(cluster, monitor);
+    archive.startArchiver();
+    MetadataGroups groups = new MetadataGroups(cluster, monitor);
+    groups.createFirstGroups();
+    cluster.awaitHealthy();
+    archive.awaitCurrent();
     sampleResources(cluster);
 
-    MetadataFaults faults = new MetadataFaults(cluster, workloads, monitor);
+    MetadataFaults faults = new MetadataFaults(cluster, workloads, groups, archive, monitor);
     List<Kind> round = new ArrayList<>();
     boolean isFirstRoundOver = false;
     while (!isFirstRoundOver || monitor.elapsed().compareTo(duration) < 0) {
@@ -138,6 +150,11 @@ class MetadataChaosTest {
       isFirstRoundOver |= round.isEmpty();
       faults.runEpisode(episode, isLong ? LONG_OVERLAP : overlap, random.nextLong());
       verifyService(cluster, monitor);
+      groups.verify();
+      archive.awaitCurrent();
+      for (String group : MetadataArchive.GROUPS) {
+        archive.add(workloads.get(group).checkpoint());
+      }
       sampleResources(cluster);
       monitor.print(
           "  recovered; CPU time %d s, %d puts checked, %s"
@@ -148,12 +165,18 @@ class MetadataChaosTest {
     }
 
     workloads.values().forEach(MetadataWorkload::stopWriting);
+    Map<String, String> finalHashes = new TreeMap<>();
     for (String group : MetadataCluster.GROUPS) {
       workloads.get(group).finish();
-      cluster.requireEqualStates(group);
+      finalHashes.put(group, cluster.requireEqualStates(group));
     }
+    archive.verifyRestores(finalHashes);
     cluster.awaitHealthy();
+    groups.verify();
     REQUIRED_WORK.forEach(check -> assertThat(monitor.countOf(check)).as(check).isPositive());
+    if (kinds.size() > MAX_OVERLAPPING_FAULTS) { // An episode with a rebuild destroys no group.
+      assertThat(monitor.countOf("groups destroyed")).as("groups destroyed").isPositive();
+    }
     if (kinds.contains(Kind.KILL)) {
       assertThat(monitor.countOf("broken hosts that doctor named")).as("diagnoses").isPositive();
     }

@@ -2,7 +2,6 @@ package io.bowline.raft.systemtests;
 
 import static io.bowline.raft.systemtests.ChaosMonitor.unless;
 
-import io.bowline.raft.cli.OperatorCommands;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
@@ -18,11 +17,8 @@ import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.host.autopilot.HostList;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
-import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -43,7 +39,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import picocli.CommandLine;
 
 /**
  * A {@link ChaosCluster} of {@link MetadataHost}s, as its operator sees it. The operator bootstraps
@@ -75,11 +70,6 @@ final class MetadataCluster implements AutoCloseable {
   private static final String CLIENT_IDENTITY = "client/chaos";
   private static final String ADMIN_IDENTITY = "admin/operator";
 
-  @CommandLine.Command(name = "bowline")
-  static final class Cli {
-    @CommandLine.Mixin final OperatorCommands commands = new OperatorCommands();
-  }
-
   private record Replica(String group, int host) {}
 
   final ProxyNetwork network;
@@ -92,6 +82,9 @@ final class MetadataCluster implements AutoCloseable {
   private final Tls clientTls;
   private final GrpcClientTransport clientTransport;
   private List<Integer> listed = List.of();
+
+  /** The groups that must be healthy: {@link #GROUPS}, and those that were added. */
+  private final SortedSet<String> groups = new TreeSet<>(GROUPS);
 
   /** The voters that each group may have had since the cluster was last healthy. */
   private final Map<String, Set<List<Integer>>> possibleVoters = new HashMap<>();
@@ -178,11 +171,24 @@ final class MetadataCluster implements AutoCloseable {
     awaitHealthy();
   }
 
+  /** Announces that a group has been created. */
+  void addGroup(String group) {
+    groups.add(group);
+    possibleVoters.put(group, new HashSet<>(Set.of(votersOf(group))));
+  }
+
+  /** Announces that a group is going to be destroyed. */
+  void removeGroup(String group) {
+    groups.remove(group);
+    possibleVoters.remove(group);
+    incarnations.keySet().removeIf(replica -> replica.group().equals(group));
+  }
+
   /** Gives every host a new list of hosts. */
   void list(List<Integer> hosts) throws IOException {
     listed = hosts.stream().sorted().toList();
     monitor.print("  listing " + names(listed));
-    for (String group : GROUPS) {
+    for (String group : groups) {
       possibleVoters.computeIfAbsent(group, any -> new HashSet<>()).add(votersOf(group));
     }
     incarnations
@@ -239,6 +245,10 @@ final class MetadataCluster implements AutoCloseable {
 
   String name(int host) {
     return nodes.name(host);
+  }
+
+  long pid(int host) {
+    return nodes.process(host).pid();
   }
 
   String address(int host) {
@@ -414,7 +424,7 @@ final class MetadataCluster implements AutoCloseable {
 
   /** Announces that the host's replicas get new incarnations, and returns the old ones. */
   Set<String> expectNewReplicas(int host) {
-    return GROUPS.stream()
+    return groups.stream()
         .map(group -> incarnations.remove(new Replica(group, host)))
         .filter(Objects::nonNull)
         .collect(Collectors.toSet());
@@ -522,9 +532,7 @@ final class MetadataCluster implements AutoCloseable {
   }
 
   private void requireDiagnosis(List<Integer> broken) {
-    String addresses = deployed.stream().map(this::address).collect(Collectors.joining(","));
-    String tls = ca.directory().resolve(ADMIN_IDENTITY).toString();
-    String findings = runCli("doctor", "--tls", tls, "--nodes", addresses);
+    String findings = BowlineCli.run(connect("doctor")).output();
     monitor.print(
         "  doctor, because of " + names(broken) + ":\n" + findings.indent(20).stripTrailing());
     if (!findings.contains("nodes that answer: " + responsive.size())) {
@@ -546,20 +554,12 @@ final class MetadataCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * Runs the {@code bowline} command, and returns its output. It runs in this JVM, because a new
-   * one can use up the command's timeouts while it loads its classes on a busy machine.
-   */
-  String runCli(String... arguments) {
-    PrintStream console = System.out;
-    ByteArrayOutputStream output = new ByteArrayOutputStream();
-    System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
-    try {
-      OperatorCommands.commandLine(new Cli()).execute(arguments);
-    } finally {
-      System.setOut(console);
-    }
-    return output.toString(StandardCharsets.UTF_8);
+  /** Returns the given arguments of {@code bowline}, followed by those that reach this cluster. */
+  String[] connect(String... command) {
+    String addresses = deployed.stream().map(this::address).collect(Collectors.joining(","));
+    String tls = ca.directory().resolve(ADMIN_IDENTITY).toString();
+    return Stream.concat(Stream.of(command), Stream.of("--tls", tls, "--nodes", addresses))
+        .toArray(String[]::new);
   }
 
   /** Waits until the hosts have opened their directories and groups. */
@@ -586,7 +586,7 @@ final class MetadataCluster implements AutoCloseable {
   /** Waits until every group has exactly its expected members, and all of them are healthy. */
   void awaitHealthy() throws IOException, InterruptedException {
     monitor.await("all replicas to be healthy", this::findUnhealthyReplica);
-    for (String group : GROUPS) {
+    for (String group : groups) {
       possibleVoters.get(group).retainAll(Set.of(votersOf(group)));
       for (int host : hostsOf(group)) {
         String now = lastStatus.get(host).text(group + ".incarnation");
@@ -603,6 +603,7 @@ final class MetadataCluster implements AutoCloseable {
 
   private Optional<String> findUnhealthyReplica() {
     checkHosts();
+    responsive.forEach(this::repeatFailedBackups);
     for (int host : deployed) {
       Optional<String> problem = defect(host).or(() -> findMisplacedReplica(host));
       if (problem.isPresent()) {
@@ -612,9 +613,19 @@ final class MetadataCluster implements AutoCloseable {
     return Optional.empty();
   }
 
+  /** A node reports a failed backup until another one succeeds (health.md, "Failing work"). */
+  private void repeatFailedBackups(int host) {
+    for (String group : GROUPS) {
+      if (lastStatus.get(host).text(group + ".failures").matches("(.*;)?backup:.*")
+          && call(host, "backup " + group).isEmpty()) {
+        monitor.count("failed backups that were repeated");
+      }
+    }
+  }
+
   private Optional<String> findMisplacedReplica(int host) {
     Report status = lastStatus.get(host);
-    for (String group : GROUPS) {
+    for (String group : groups) {
       String members = names(hostsOf(group));
       String voting = names(votersOf(group));
       boolean isAsExpected =
@@ -633,13 +644,16 @@ final class MetadataCluster implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** Checks that all replicas of the group have the same state at a new log index. */
-  void requireEqualStates(String group) throws IOException, InterruptedException {
-    monitor.await("state hashes of group " + group + " at one index", () -> compareStates(group));
+  /** Checks that all replicas have the same state at a new log index, and returns its hash. */
+  String requireEqualStates(String group) throws IOException, InterruptedException {
+    Map<String, Report> hashes = new TreeMap<>();
+    monitor.await(
+        "state hashes of group " + group + " at one index", () -> compareStates(group, hashes));
     monitor.count("state comparisons");
+    return hashes.values().iterator().next().text("hash");
   }
 
-  private Optional<String> compareStates(String group) {
+  private Optional<String> compareStates(String group, Map<String, Report> hashes) {
     int leader = leader(group).orElse(-1);
     if (!hostsOf(group).contains(leader)) {
       return Optional.of("no leader");
@@ -649,7 +663,6 @@ final class MetadataCluster implements AutoCloseable {
         "start-hash " + group + " " + lastStatus.get(leader).number(group + ".lastIndex");
     hostsOf(group).stream().filter(host -> host != leader).forEach(host -> ask(host, request));
     ask(leader, request);
-    Map<String, Report> hashes = new TreeMap<>();
     hostsOf(group)
         .forEach(host -> hashes.put(name(host), Report.parse(ask(host, "await-hash " + group))));
     long index = hashes.get(name(leader)).number("index");

@@ -14,8 +14,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +43,13 @@ final class MetadataFaults {
     FLIP_BIT_WHILE_RUNNING,
     FLIP_BIT_WHILE_STOPPED,
     CORRUPT_DATABASE,
+    UNREADABLE_LOG,
+    UNREADABLE_DATABASE,
     FULL_DISK,
     FULL_DATABASE,
+    /** A volume has room for 0.5 to 2.5 times its databases, besides the fixed reserves. */
+    TIGHT_VOLUME,
+    KILL_ARCHIVER,
     WIPE_HOST,
     /** The list gains or loses hosts, and one host may get an invalid file at first. */
     EDIT_HOSTS,
@@ -50,8 +57,13 @@ final class MetadataFaults {
 
     /** An episode has at most one such fault, because two could destroy a majority. */
     boolean destroysData() {
-      return Set.of(FLIP_BIT_WHILE_RUNNING, FLIP_BIT_WHILE_STOPPED, CORRUPT_DATABASE, WIPE_HOST)
-          .contains(this);
+      return failsReads()
+          || Set.of(FLIP_BIT_WHILE_RUNNING, FLIP_BIT_WHILE_STOPPED, CORRUPT_DATABASE, WIPE_HOST)
+              .contains(this);
+    }
+
+    boolean failsReads() {
+      return this == UNREADABLE_LOG || this == UNREADABLE_DATABASE;
     }
 
     boolean restartsHost() {
@@ -61,6 +73,10 @@ final class MetadataFaults {
 
   private interface Step {
     void run() throws IOException, InterruptedException;
+  }
+
+  private interface FileLister {
+    List<Path> list() throws IOException, InterruptedException;
   }
 
   private static final String ROOT_GROUP = MetadataCluster.ROOT_GROUP;
@@ -74,8 +90,16 @@ final class MetadataFaults {
   /** Snapshots, tables and identity files start with at least this many checksummed bytes. */
   private static final int CHECKSUMMED_BYTES = 72;
 
+  /** The space that snapshots leave to a database and to the log (overload.md, "Full disk"). */
+  private static final long RESERVED_BYTES = (4 << 20) + 2 * MetadataHost.SEGMENT_BYTES;
+
+  /** A node halts at its next bad sector (damaged-database.md, "What the node does"). */
+  private static final int MAX_HEALED_SECTORS = 3;
+
   private final MetadataCluster cluster;
   private final Map<String, MetadataWorkload> workloads;
+  private final MetadataGroups groups;
+  private final MetadataArchive archive;
   private final ChaosMonitor monitor;
 
   /** Seeded again for each fault, so that retries do not change the choices of later faults. */
@@ -90,11 +114,20 @@ final class MetadataFaults {
   /** The checks that the current faults have healed. They run after all faults have ended. */
   private final List<Step> checks = new ArrayList<>();
 
+  /** The process ID of the host, once for each table file that was made unreadable. */
+  private final List<Long> badSectors = new ArrayList<>();
+
   private boolean isMovingReplicas;
   private int renewals;
 
   MetadataFaults(
-      MetadataCluster cluster, Map<String, MetadataWorkload> workloads, ChaosMonitor monitor) {
+      MetadataCluster cluster,
+      Map<String, MetadataWorkload> workloads,
+      MetadataGroups groups,
+      MetadataArchive archive,
+      ChaosMonitor monitor) {
+    this.groups = groups;
+    this.archive = archive;
     this.cluster = cluster;
     this.workloads = workloads;
     this.monitor = monitor;
@@ -108,10 +141,15 @@ final class MetadataFaults {
     IntStream.range(0, cluster.size()).forEach(spared::add);
     Collections.shuffle(spared, episode);
     isMovingReplicas = false;
+    // A host cannot rebuild a group that is half created or destroyed (damaged-log.md).
+    boolean changesGroups = !kinds.contains(Kind.FLIP_BIT_WHILE_STOPPED);
     for (Kind kind : kinds) {
       random.setSeed(episode.nextLong());
       begin(kind);
       monitor.count("fault " + kind);
+      if (changesGroups) {
+        groups.changeDuringFaults(spared.get(0));
+      }
       cluster.observe(Duration.ofMillis(episode.nextInt(6_000)));
     }
     monitor.count("episodes with " + kinds.size() + " faults");
@@ -130,6 +168,9 @@ final class MetadataFaults {
     while (!endings.isEmpty()) {
       endings.remove(0).run();
       cluster.observe(Duration.ofMillis(episode.nextInt(4_000)));
+    }
+    if (changesGroups) {
+      groups.finishChanges(spared.get(0));
     }
     while (!checks.isEmpty()) {
       checks.remove(0).run();
@@ -167,6 +208,13 @@ final class MetadataFaults {
       case FLIP_BIT_WHILE_RUNNING -> flipBitWhileRunning(host);
       case FLIP_BIT_WHILE_STOPPED -> flipBitWhileStopped(host);
       case CORRUPT_DATABASE -> corruptDatabase(host, group);
+      case UNREADABLE_LOG -> failReads(host, () -> awaitSealedSegments(host), "log");
+      case UNREADABLE_DATABASE -> failDatabaseReads(host, group);
+      case TIGHT_VOLUME -> limitVolume(host, group);
+      case KILL_ARCHIVER -> {
+        archive.killArchiver();
+        endings.add(archive::startArchiver);
+      }
       case FULL_DISK -> fillDisk(host);
       case FULL_DATABASE -> fillDatabaseDisk(host);
       case WIPE_HOST -> wipe(host);
@@ -363,11 +411,8 @@ final class MetadataFaults {
 
   /** The replica must get the leader's snapshot (damaged-database.md, "What the node does"). */
   private void corruptDatabase(int host, String group) throws IOException, InterruptedException {
-    Path database = MetadataHost.databaseDirectory(cluster.data(host), group);
-    growLogUntil(
-        group, "a table file", () -> unless(!files(database, ".sst").isEmpty(), "there is none"));
+    List<Path> tables = awaitTables(host, group);
     cluster.impair(host);
-    List<Path> tables = files(database, ".sst");
     for (Path table : tables) {
       flipBit(table);
     }
@@ -382,6 +427,58 @@ final class MetadataFaults {
                 return unless(tables.stream().noneMatch(Files::exists), tables);
               });
         });
+  }
+
+  private List<Path> awaitTables(int host, String group) throws IOException, InterruptedException {
+    Path database = MetadataHost.databaseDirectory(cluster.data(host), group);
+    growLogUntil(
+        group, "a table file", () -> unless(!files(database, ".sst").isEmpty(), "there is none"));
+    return files(database, ".sst");
+  }
+
+  private void failDatabaseReads(int host, String group) throws IOException, InterruptedException {
+    if (Collections.frequency(badSectors, cluster.pid(host)) == MAX_HEALED_SECTORS) {
+      failReads(host, () -> awaitSealedSegments(host), "log");
+    } else {
+      badSectors.add(cluster.pid(host));
+      // A later fault may move the group to other hosts before a retry.
+      failReads(
+          host,
+          () -> awaitTables(host, cluster.votersOf(group).contains(host) ? group : ROOT_GROUP),
+          "table");
+    }
+  }
+
+  /** The host must replace the file without a restart, as if it were corrupt. */
+  private void failReads(int host, FileLister candidates, String type)
+      throws IOException, InterruptedException {
+    Deque<UnreadableFile> injected = new ArrayDeque<>();
+    Step inject =
+        () -> {
+          List<Path> files = candidates.list();
+          cluster.impair(host);
+          if (!files.isEmpty()) {
+            Path file = pick(files);
+            monitor.print("  reads of " + cluster.directory().relativize(file) + " fail");
+            Path trace = cluster.directory().resolve(cluster.name(host) + ".strace");
+            injected.add(new UnreadableFile(cluster.pid(host), file, trace, monitor));
+          }
+        };
+    inject.run();
+    // The host may delete the file without reading it. Another file becomes unreadable then.
+    checks.add(
+        () ->
+            monitor.await(
+                "a failed read on " + cluster.name(host),
+                () -> {
+                  long failed = injected.isEmpty() ? 0 : injected.remove().awaitReplacement();
+                  monitor.count(type + " reads that failed with EIO", failed);
+                  monitor.count("unreadable " + type + " files " + (failed > 0 ? "hit" : "missed"));
+                  if (failed == 0) {
+                    inject.run();
+                  }
+                  return unless(failed > 0, "the host has not read the file");
+                }));
   }
 
   private List<Path> awaitSealedSegments(int host) throws IOException, InterruptedException {
@@ -457,6 +554,26 @@ final class MetadataFaults {
     impairUntil(host, () -> cluster.ask(host, "database-disk " + FillableDisk.Mode.FREE));
     cluster.ask(host, "database-disk " + FillableDisk.Mode.STAYS_FULL);
     awaitFullDiskReport(host);
+  }
+
+  /** A backup needs a copy of the state, which must either fit or be refused without harm. */
+  private void limitVolume(int host, String group) {
+    impairUntil(host, () -> cluster.ask(host, "enlarge-volume"));
+    long state =
+        cluster.status(host).values().entrySet().stream()
+            .filter(value -> value.getKey().endsWith(".stateBytes"))
+            .mapToLong(value -> Long.parseLong(value.getValue()))
+            .sum();
+    long free = RESERVED_BYTES + (long) (random.nextDouble(0.5, 2.5) * state);
+    cluster.ask(host, "limit-volume " + free);
+    long seen = Long.parseLong(cluster.ask(host, "usable-bytes " + ROOT_GROUP));
+    if (seen > free + cluster.diskBytes(host)) { // The host may have deleted files meanwhile.
+      throw new AssertionError(cluster.name(host) + " still has " + seen + " bytes free");
+    }
+    String backup = cluster.ask(host, "backup " + group);
+    monitor.print("  " + seen + " bytes are free for " + state + " of state; backup: " + backup);
+    monitor.count(
+        "backups on a tight volume " + (backup.equals(MetadataHost.OK) ? "written" : "refused"));
   }
 
   private void awaitFullDiskReport(int host) throws IOException, InterruptedException {

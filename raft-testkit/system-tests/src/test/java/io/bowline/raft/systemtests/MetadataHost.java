@@ -19,6 +19,7 @@ import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.recipes.MetadataApi;
@@ -30,7 +31,8 @@ import io.bowline.raft.examples.recipes.MetadataPublisher;
 import io.bowline.raft.examples.recipes.MetadataService;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.grpc.Tls;
-import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.BackupOutcome;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
@@ -45,7 +47,9 @@ import io.bowline.raft.rocksdb.RocksOnDisk;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.storage.StorageOptions;
+import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryType;
@@ -86,8 +90,8 @@ final class MetadataHost {
   static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(3);
 
   // Small limits make a modest load fill the caches, trim the history and compact the log.
-  private static final long HISTORY_SIZE = 1_000;
-  private static final long SEGMENT_BYTES = 512 << 10;
+  static final long HISTORY_SIZE = 1_000;
+  static final long SEGMENT_BYTES = 512 << 10;
   private static final long SNAPSHOT_INTERVAL_BYTES = 32 << 10;
   private static final long TAIL_CACHE_BYTES = 128 << 10;
   private static final long DATABASE_MEMORY_BYTES = 16 << 20;
@@ -95,32 +99,38 @@ final class MetadataHost {
   /** Limits each operator's call. The parent repeats a call that has timed out. */
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(20);
 
+  /** Limits the calls that are made during faults, and that may therefore wait in vain. */
+  static final Duration SHORT_TIMEOUT = Duration.ofSeconds(5);
+
   private final Path data;
   private final Tls tls;
-  private final FillableDisk disk = new FillableDisk(new FileDisk());
-  private final FillableDisk databaseDisk = new FillableDisk(new FileDisk());
+  private final FillableDisk disk = new FillableDisk(new FileDisk(), this::freeBytes);
+  private final FillableDisk databaseDisk = new FillableDisk(new FileDisk(), this::freeBytes);
   private final RaftHost host;
   private final Map<GroupId, RocksStateMachine<Command, Result>> databases =
       new ConcurrentHashMap<>();
   private final Map<String, CompletableFuture<Outcome<StateHash>>> hashes = new HashMap<>();
   private final AtomicLong snapshots = new AtomicLong();
   private final AtomicLong restores = new AtomicLong();
+  private volatile HostDirectory directory;
   private volatile boolean isOpen;
   private volatile String haltedBecause = "";
+
+  /** The size of the volume that the host directory and the databases share, or 0 for no limit. */
+  private volatile long volumeBytes;
 
   /** The group whose next put ends this process, or empty. */
   private volatile String crashGroup = "";
 
-  private MetadataHost(Report options) throws RaftException {
-    data = Path.of(options.text("data"));
+  private MetadataHost(NodeArguments arguments) throws RaftException {
+    Report options = arguments.options();
+    data = arguments.data();
     tls = OpenSslCa.tls(Path.of(options.text("tls")));
-    NodeId self = NodeId.of(options.text("node"));
-    String address = ChaosNode.addresses(options.text("nodes")).get(self);
+    String address = arguments.membership().address(NodeId.of(options.text("node")));
     GrpcTransport transport = GrpcTransport.builder().listen(address).tls(tls).build();
     host =
-        RaftHost.builder()
-            .cluster(ClusterId.of(CLUSTER))
-            .node(self)
+        arguments
+            .hostBuilder(CLUSTER)
             .transport(
                 new ProxyRoutingTransport(
                     transport, ChaosNode.addresses(options.text("routes")), null))
@@ -143,8 +153,7 @@ final class MetadataHost {
           failure.printStackTrace();
           Runtime.getRuntime().halt(1);
         });
-    Report options = Report.of(List.of(args));
-    MetadataHost self = new MetadataHost(options);
+    MetadataHost self = new MetadataHost(NodeArguments.parse(args));
     // A rebuild waits for the peers, and the parent must get its answers meanwhile.
     Thread opener = new Thread(self::openGroups, "opener");
     opener.setDaemon(true);
@@ -167,12 +176,22 @@ final class MetadataHost {
     return data.resolve("database-" + group);
   }
 
+  /** RocksDB's files count too, although only Bowline's own writes can be refused. */
+  private long freeBytes() {
+    long size = volumeBytes;
+    return size == 0 ? Long.MAX_VALUE : Math.max(0, size - usedBytes());
+  }
+
+  private long usedBytes() {
+    return MetadataCluster.filesUnder(data).mapToLong(File::length).sum();
+  }
+
   private void openGroups() {
     Factory factory = new Factory();
     GroupId root = GroupId.of(ROOT_GROUP);
     StorageOptions options = StorageOptions.defaults().withSegmentBytes(SEGMENT_BYTES);
     try {
-      HostDirectory directory = host.directory(hostDirectory(data), options, factory);
+      directory = host.directory(hostDirectory(data), options, factory);
       factory.describe(host, root).storage(directory.place(root)).open();
       GroupsOutcome<GroupId> opened = directory.resumeAll(count -> {}).join();
       if (!opened.isDone()) {
@@ -187,6 +206,8 @@ final class MetadataHost {
   private String handle(String[] words) {
     return switch (words[0]) {
       case "status" -> status();
+      case "stored-groups" ->
+          directory.groups().stream().map(GroupId::value).collect(Collectors.joining(" "));
       case "resources" -> resources();
       case "threads" -> logThreads();
       case "disk" -> {
@@ -201,11 +222,19 @@ final class MetadataHost {
         databaseDisk.setMode(FillableDisk.Mode.valueOf(words[1]));
         yield OK;
       }
-      case "create" -> {
-        GroupsOutcome<NodeId> outcome =
-            GroupAdmin.of(host, CALL_TIMEOUT).create(GroupId.of(words[1])).join();
-        yield reply(outcome.isDone(), outcome);
+      case "limit-volume" -> {
+        volumeBytes = usedBytes() + Long.parseLong(words[1]);
+        yield OK;
       }
+      case "enlarge-volume" -> {
+        volumeBytes = 0;
+        yield OK;
+      }
+      case "create" -> reply(GroupAdmin.of(host, SHORT_TIMEOUT).create(GroupId.of(words[1])));
+      case "destroy" ->
+          reply(
+              GroupAdmin.of(host, SHORT_TIMEOUT)
+                  .destroy(GroupId.of(words[1]), FoundingId.parse(words[2])));
       default -> administer(words[0], words[1], List.of(words).subList(2, words.length));
     };
   }
@@ -225,6 +254,11 @@ final class MetadataHost {
         MembershipOutcome outcome = admin.bootstrap().join();
         yield reply(outcome instanceof MembershipOutcome.Done, outcome);
       }
+      case "usable-bytes" -> Long.toString(admin.usableBytes());
+      case "backup" -> {
+        BackupOutcome outcome = admin.backup(OutputStream.nullOutputStream()).join();
+        yield reply(outcome instanceof BackupOutcome.Written, outcome);
+      }
       case "start-hash" -> {
         hashes.put(group, admin.hashState(Long.parseLong(arguments.get(0)), bytes -> {}));
         yield OK;
@@ -237,6 +271,10 @@ final class MetadataHost {
       }
       default -> throw new IllegalArgumentException("unknown request: " + action);
     };
+  }
+
+  private static String reply(CompletableFuture<GroupsOutcome<NodeId>> call) {
+    return reply(call.join().isDone(), call.join());
   }
 
   private static String reply(boolean isDone, Object outcome) {
@@ -271,6 +309,7 @@ final class MetadataHost {
     values.put("term", status.term());
     values.put("lastIndex", status.lastIndex());
     values.put("applied", status.lastApplied());
+    values.put("stateBytes", status.snapshots().databaseBytes().orElse(0));
     values.put("incarnation", status.incarnation());
     values.put("bootstrap", status.founding().state());
     values.put("isMember", membership.names(new Peer(status.self(), status.incarnation())));

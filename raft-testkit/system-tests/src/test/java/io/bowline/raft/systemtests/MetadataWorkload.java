@@ -51,6 +51,7 @@ import java.util.function.Consumer;
 final class MetadataWorkload implements AutoCloseable {
   private static final int WRITERS = 3;
   private static final int CALLS_PER_REGISTER = 60;
+  private static final int CHANGES_PER_CHECKPOINT = 50;
   private static final String ABSENT = "absent";
 
   /** Longer than {@link ChaosMonitor#TIMEOUT}, so that a watch that is not woken fails the run. */
@@ -394,6 +395,19 @@ final class MetadataWorkload implements AutoCloseable {
           Outcome<Long> published = probe.readAndWait(MetadataApi.PUBLISHED, "");
           return unless(published.orElse(-1L) >= revision.get(), published);
         });
+  }
+
+  /** Submits a tick, which reveals the revision at a known log index. */
+  MetadataArchive.Checkpoint checkpoint() throws InterruptedException {
+    Outcome<Result> tick = probe.submitAndWait(new MetadataApi.Tick());
+    long revision = tick.orElseThrow().revision();
+    Since recent = new Since("", Math.max(0, revision - CHANGES_PER_CHECKPOINT));
+    return new MetadataArchive.Checkpoint(
+        group,
+        ((Outcome.Committed<Result>) tick).index(),
+        probe.readAndWait(MetadataApi.CHANGES, recent).orElseThrow().events().stream()
+            .filter(change -> change.revision() <= revision)
+            .toList());
   }
 
   void stopWriting() {

@@ -1,11 +1,10 @@
 package io.bowline.raft.systemtests;
 
+import static io.bowline.raft.systemtests.BowlineCli.bowline;
 import static io.bowline.raft.systemtests.RowsHost.GROUP;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.cli.OperatorCommands;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
@@ -13,9 +12,7 @@ import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.storage.archive.Archive;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -163,28 +160,10 @@ class UndoCommandTest {
     return bowline(adminArguments(words).toArray(String[]::new));
   }
 
-  private static String bowline(String... arguments) {
-    ByteArrayOutputStream output = new ByteArrayOutputStream();
-    PrintStream console = System.out;
-    System.setOut(new PrintStream(output, true, UTF_8));
-    try {
-      int exit = OperatorCommands.commandLine(new MetadataCluster.Cli()).execute(arguments);
-      console.print(output.toString(UTF_8));
-      assertThat(exit).as("%s: %s", List.of(arguments), output).isZero();
-      return output.toString(UTF_8);
-    } finally {
-      System.setOut(console);
-    }
-  }
-
   private void startArchiver() throws IOException {
     archiver =
-        NodeProcess.start(
-            LocalCluster.java(
-                List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx64m"),
-                "io.bowline.raft.cli.BowlineMain",
-                adminArguments("archive", archive.toString())),
-            archive.resolveSibling("archiver.log"));
+        BowlineCli.start(
+            adminArguments("archive", archive.toString()), archive.resolveSibling("archiver.log"));
     open.add(archiver::kill);
   }
 

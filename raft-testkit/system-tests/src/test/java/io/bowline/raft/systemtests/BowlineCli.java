@@ -1,0 +1,55 @@
+package io.bowline.raft.systemtests;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.cli.OperatorCommands;
+import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.examples.lab.NodeProcess;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine;
+
+/** Runs the {@code bowline} command. */
+@CommandLine.Command(name = "bowline")
+final class BowlineCli {
+  record Result(int exitCode, String output) {}
+
+  @CommandLine.Mixin final OperatorCommands commands = new OperatorCommands();
+
+  private BowlineCli() {}
+
+  /**
+   * Runs a command in this JVM, because a new one can use up the command's timeouts while it loads
+   * its classes on a busy machine.
+   */
+  static Result run(String... arguments) {
+    PrintStream console = System.out;
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    System.setOut(new PrintStream(output, true, UTF_8));
+    try {
+      int exitCode = OperatorCommands.commandLine(new BowlineCli()).execute(arguments);
+      return new Result(exitCode, output.toString(UTF_8));
+    } finally {
+      System.setOut(console);
+    }
+  }
+
+  /** Runs a command that must succeed, and prints and returns its output. */
+  static String bowline(String... arguments) {
+    Result result = run(arguments);
+    System.out.print(result.output());
+    assertThat(result.exitCode()).as("%s: %s", List.of(arguments), result.output()).isZero();
+    return result.output();
+  }
+
+  /** Starts a command in a process of its own, which the caller must kill. */
+  static NodeProcess start(List<String> arguments, Path log) throws IOException {
+    List<String> flags = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx64m");
+    return NodeProcess.start(
+        LocalCluster.java(flags, "io.bowline.raft.cli.BowlineMain", arguments), log);
+  }
+}
