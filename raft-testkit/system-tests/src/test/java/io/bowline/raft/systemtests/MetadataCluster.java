@@ -107,6 +107,12 @@ final class MetadataCluster implements AutoCloseable {
   /** The impaired hosts whose fault has ended. They count again as soon as they serve. */
   private final Set<Integer> recovering = new HashSet<>();
 
+  /**
+   * The replicas that a fault has destroyed, and that are not replaced yet. Their host may seem
+   * healthy, because only a group's leader can tell it that a replica is missing.
+   */
+  private final Set<Replica> lost = new HashSet<>();
+
   /** Has an entry for each group that has a healthy majority now. */
   private final Map<String, Long> majoritySinceNanos = new ConcurrentHashMap<>();
 
@@ -393,7 +399,7 @@ final class MetadataCluster implements AutoCloseable {
   private void updateMajorities() {
     possibleVoters.forEach(
         (group, choices) -> {
-          if (choices.stream().allMatch(this::isMostlyHealthy)) {
+          if (choices.stream().allMatch(hosts -> isMostlyHealthy(group, hosts))) {
             majoritySinceNanos.putIfAbsent(group, System.nanoTime());
           } else {
             majoritySinceNanos.remove(group);
@@ -401,8 +407,12 @@ final class MetadataCluster implements AutoCloseable {
         });
   }
 
-  private boolean isMostlyHealthy(List<Integer> hosts) {
-    return 2 * hosts.stream().filter(impaired::contains).count() < hosts.size();
+  private boolean isMostlyHealthy(String group, List<Integer> hosts) {
+    long unhealthy =
+        hosts.stream()
+            .filter(host -> impaired.contains(host) || lost.contains(new Replica(group, host)))
+            .count();
+    return 2 * unhealthy < hosts.size();
   }
 
   boolean hasMajority(String group) {
@@ -424,6 +434,7 @@ final class MetadataCluster implements AutoCloseable {
 
   /** Announces that the host's replicas get new incarnations, and returns the old ones. */
   Set<String> expectNewReplicas(int host) {
+    groups.forEach(group -> lost.add(new Replica(group, host)));
     return groups.stream()
         .map(group -> incarnations.remove(new Replica(group, host)))
         .filter(Objects::nonNull)
@@ -501,10 +512,13 @@ final class MetadataCluster implements AutoCloseable {
         undiagnosedSinceNanos.putIfAbsent(host, System.nanoTime());
       } else {
         undiagnosedSinceNanos.remove(host);
+        Report status = lastStatus.get(host);
+        lost.removeIf(
+            one -> one.host() == host && status.text(one.group() + ".isMember").equals("true"));
         if (recovering.remove(host)) {
           impaired.remove(host);
-          updateMajorities();
         }
+        updateMajorities();
       }
     }
     List<Integer> overdue =
@@ -579,6 +593,7 @@ final class MetadataCluster implements AutoCloseable {
           Report status = status(host);
           return unless("".equals(status.values().get(ROOT_GROUP + ".trouble")), status);
         });
+    lost.removeIf(replica -> replica.host() == host); // Readiness must imply that it has them.
     impaired.remove(host);
     updateMajorities();
   }
@@ -598,6 +613,7 @@ final class MetadataCluster implements AutoCloseable {
       }
     }
     impaired.clear();
+    lost.clear();
     updateMajorities();
   }
 
