@@ -193,7 +193,8 @@ final class PlacementScenarios {
     cluster.hosts.forEach(SimulatedHost::start);
     var opens = Objects.requireNonNull(hung.running()).environment.stage(Stage.LIFECYCLE);
     opens.eachStands(3_600 * SECOND);
-    awaitReady(cluster.hosts.stream().filter(host -> !host.equals(hung)).toList(), 20 * SECOND);
+    // The start-up wait of 10 s begins again if the balancer moves the root group's leader.
+    awaitReady(cluster.hosts.stream().filter(host -> !host.equals(hung)).toList(), 30 * SECOND);
     opens.release();
   }
 
