@@ -95,6 +95,8 @@ class AdminTourTest {
     tour.assertSucceeds("status", "leader", "follower", "n3");
     tour.assertSucceeds("members --watch 2", "replicate", "n3");
     tour.run("doctor", 0, "findings");
+    tour.assertSucceeds("can-stop n2 --wait", "n2");
+    tour.run("admin can-stop n2 --retire", 1, "still has n2 as a voter");
     tour.run("admin bootstrap", 1, "does not run under autopilot");
     tour.run("admin pause", 1, "no node that answers runs autopilot");
     tour.run("admin resume", 1, "no node that answers runs autopilot");
@@ -124,6 +126,8 @@ class AdminTourTest {
   }
 
   private long backup() {
+    // A working archiver never ends, so ArchiveCommandTest covers that case.
+    tour.run("admin archive " + directory + "/archive --group other --within 1", 1, "NOT_ARCHIVED");
     Matcher index =
         Pattern.compile("up to index (\\d+)")
             .matcher(tour.assertSucceeds("backup " + directory + "/orders.backup"));
