@@ -23,10 +23,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests that random upgrades find the usual mistakes in a release, and pass a correct one. */
 @Tag("slow")
@@ -217,6 +219,7 @@ class ServiceUpgradeSimTest {
 
   @Test
   @Tag("long")
+  @Timeout(value = 30, unit = TimeUnit.MINUTES) // It needs about seven minutes of one core.
   void correctReleasePasses200Seeds() {
     assertCorrectReleasePasses(200);
   }
