@@ -2,6 +2,7 @@ package io.bowline.raft.testkit;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.bowline.raft.testkit.campaign.PlanFile;
 import io.bowline.raft.testkit.checks.coverage.LivenessCoverage;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RunCatalogTest {
   static LongStream seedsOf(String name) {
@@ -64,6 +66,26 @@ class RunCatalogTest {
 
     assertThat(seen)
         .containsAll(Stream.of(LivenessCoverage.values()).map(LivenessCoverage::text).toList());
+  }
+
+  /** A large entry gets no extra time after a lost batch, so the case must wait for the resend. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void slowLinksCaseAllowsForABatchThatWasLostJustBefore(long seed) {
+    RunPlan plan =
+        PlanFile.parse(
+            """
+            # seed=0 nodes=3 clients=2 length=14s
+            2.99s for 0.009s LargeMessageLoss node=n1 maxBytes=500
+            2.99s for 0.009s LargeMessageLoss node=n2 maxBytes=500
+            2.99s for 0.009s LargeMessageLoss node=n3 maxBytes=500
+            2.99s for 0.009s LeaderWrites count=1 paddingBytes=1000 gapNanos=5000000
+            3s for 10s EquallySlowLinks order=1
+            """);
+
+    RunReport report = new SimulatedRun(plan.withSeed(seed), RunObserver.NONE).run();
+
+    assertThatNoException().isThrownBy(report::requirePassed);
   }
 
   @ParameterizedTest

@@ -228,7 +228,9 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
     }
     leaderCheck = "LARGE_COMMAND_COMMITS";
     requireClientsSucceed("LARGE_COMMAND_COMMITS");
-    cluster.node(leader).write(1, 8 * bytesPerSecond);
+    // A limited link loses and reorders nothing, but earlier batches may need a resend. The leader
+    // rightly does not wait for an entry that follows a lost one, so let the resend happen first.
+    steps.schedule(SECOND, () -> cluster.node(leader).write(1, 8 * bytesPerSecond));
   }
 
   void shrinkVolumes(int freePercent, int recoverySeconds) {
