@@ -3,6 +3,7 @@ package io.bowline.raft.grpc.internal.admin;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.CatchUpView;
 import io.bowline.raft.grpc.proto.SettingsView;
+import io.bowline.raft.grpc.proto.Wish;
 import io.bowline.raft.grpc.proto.WishStep;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.CatchUp;
@@ -60,6 +61,24 @@ final class AdminCodec {
         view.getLeaseBoundNanos(),
         view.getFeatureLevel(),
         view.getApplicationLevel());
+  }
+
+  /** Adds the new level to the outcome of a raise, whose list of members shows no change. */
+  static AdminOutcome.Builder toProto(MembershipOutcome outcome, Wish change) {
+    AdminOutcome.Builder proto = toProto(outcome);
+    if (outcome instanceof MembershipOutcome.Done done) {
+      GroupSettings settings = done.membership().settings();
+      for (WishStep step : change.getStepsList()) {
+        String level =
+            switch (step.getKind()) {
+              case RAISE_FEATURE_LEVEL -> "; feature level " + settings.featureLevel();
+              case RAISE_APPLICATION_LEVEL -> "; application level " + settings.applicationLevel();
+              default -> "";
+            };
+        proto.setMessage(proto.getMessage() + level);
+      }
+    }
+    return proto;
   }
 
   static AdminOutcome.Builder toProto(MembershipOutcome outcome) {

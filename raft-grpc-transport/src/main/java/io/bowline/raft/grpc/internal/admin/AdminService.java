@@ -245,7 +245,9 @@ public final class AdminService {
               : plain.within(Duration.ofMillis(request.getWithinMillis()));
       CompletableFuture<AdminOutcome.Builder> outcome =
           switch (request.getBodyCase()) {
-            case CHANGE -> change(admin, request.getChange()).thenApply(AdminCodec::toProto);
+            case CHANGE ->
+                change(admin, request.getChange())
+                    .thenApply(result -> AdminCodec.toProto(result, request.getChange()));
             case TRANSFER ->
                 (request.getTransfer().isEmpty()
                         ? admin.transfer()
