@@ -11,6 +11,7 @@ import io.bowline.raft.grpc.proto.ReplicationView;
 import io.bowline.raft.grpc.proto.ScrubView;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -314,6 +315,7 @@ final class ClusterDiagnosis {
     checkAvailability(id, group);
     Divergence.reportedIn(group).finding().ifPresent(finding -> report(Rank.CAUSE, finding));
     checkVersionDifferences(id, all);
+    checkApplicationLevel(group);
     all.forEach(seen -> checkReplica(group, seen));
     // A halt already explains why a node has no leader.
     if (group.haltedNodes().isEmpty()) {
@@ -343,6 +345,26 @@ final class ClusterDiagnosis {
           seen -> seen.group().getConfigOrDefault(setting, "none"),
           "use one value on all nodes unless the difference is intended");
     }
+  }
+
+  /** Reports a release that has reached every member, but whose level was not raised. */
+  private void checkApplicationLevel(GroupCondition group) {
+    GroupView best = group.best();
+    IntSummaryStatistics supported =
+        group.reports().stream()
+            .filter(group::isMember)
+            .mapToInt(seen -> seen.group().getApplicationLevel())
+            .summaryStatistics();
+    reportIf(
+        Rank.NOTE,
+        group.hasLeader()
+            && supported.getCount() == best.getMembersCount()
+            && supported.getMin() > best.getSettings().getApplicationLevel(),
+        "group %s is at application level %d: once you need no rollback, run"
+            + " admin raise-application-level %d (see docs/guide/releases.md)",
+        group.id(),
+        best.getSettings().getApplicationLevel(),
+        supported.getMin());
   }
 
   /** Reports one pair of members, because all pairs of the two versions have the same cause. */
@@ -429,14 +451,7 @@ final class ClusterDiagnosis {
         "%s forms an empty group if all hosts lose their data: unset bowline.autopilot.bootstrap",
         seen.host().getNode());
     if (isRunning && !isMember) {
-      String remedy =
-          own.hasAutopilot() && group.best().hasAutopilot()
-              ? "the leader's autopilot adds or retires it"
-              : "add it with bowline admin add, or stop it";
-      if (GroupCondition.isRemoved(own)) {
-        remedy =
-            "it was removed, and cannot rejoin. See docs/operations/members.md#destroy-a-replica";
-      }
+      String remedy = remedyForNonMember(group, own);
       Optional<String> lostData = group.describeLostData(seen);
       report(
           lostData.isPresent() ? Rank.CAUSE : Rank.ADVICE,
@@ -466,6 +481,17 @@ final class ClusterDiagnosis {
         Table.formatBytes(own.getUsableBytes()),
         Table.formatBytes(needed),
         Table.formatBytes(needed - own.getUsableBytes()));
+  }
+
+  private static String remedyForNonMember(GroupCondition group, GroupView own) {
+    if (GroupCondition.isRemoved(own)) {
+      return "it was removed, and cannot rejoin. See docs/operations/members.md#destroy-a-replica";
+    } else if (own.hasAutopilot() && group.best().hasAutopilot()) {
+      return "the leader's autopilot adds or retires it";
+    } else if (own.hasAutopilot() && group.hasLeader()) {
+      return "the leader runs without autopilot, so restart the leader with autopilot, or use bowline admin add";
+    }
+    return "add it with bowline admin add, or stop it";
   }
 
   /** Automatic renewal usually happens with a third or half of the lifetime left. */

@@ -85,6 +85,9 @@ final class PlacementDiagnosis {
     Map<String, List<String>> groupsByZone = new TreeMap<>();
     for (GroupCondition group : groups) {
       List<MemberView> voters = group.voters();
+      if (voters.size() == 1) {
+        continue; // More zones would not help, and the sole voter is a finding of its own.
+      }
       voters.stream()
           .map(voter -> zones.getOrDefault(voter.getId(), ""))
           .filter(zone -> !zone.isEmpty())

@@ -50,8 +50,8 @@ final class RestoreCommand implements Callable<Integer> {
 
   private static final String AFTER_UNDO =
       "for a copy, start only this node, with resume(), and leave the live group unchanged. For a"
-          + " rewind, start this node and then the others, all without their old data (see"
-          + " docs/operations/undo.md)";
+          + " rewind, move this group's old databases aside, start this node, and then start the"
+          + " others without their old replicas of this group (see docs/operations/undo.md)";
 
   private final FileDisk disk = new FileDisk();
 
