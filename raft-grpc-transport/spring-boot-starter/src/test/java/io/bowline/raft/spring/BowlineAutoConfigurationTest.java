@@ -108,12 +108,15 @@ class BowlineAutoConfigurationTest {
     }
   }
 
-  /** The build may pass its own properties, such as bowline.testdata, which the starter reports. */
-  static StandardEnvironment withoutSystemProperties() {
+  /**
+   * Returns an environment without the build's own settings, such as bowline.testdata and
+   * BOWLINE_TESTDATA, which the starter would report as unknown.
+   */
+  static StandardEnvironment isolatedEnvironment() {
     StandardEnvironment environment = new StandardEnvironment();
-    environment
-        .getPropertySources()
-        .remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
+    var sources = environment.getPropertySources();
+    sources.remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
+    sources.remove(StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME);
     return environment;
   }
 
@@ -327,7 +330,7 @@ class BowlineAutoConfigurationTest {
 
   @Test
   void bindsRelaxedNamesAndWarnsOnlyOfUnknownKeys() throws IOException {
-    StandardEnvironment environment = withoutSystemProperties();
+    StandardEnvironment environment = isolatedEnvironment();
     environment
         .getPropertySources()
         .addFirst(

@@ -89,7 +89,7 @@ class StarterTlsTest {
       port = free.getLocalPort();
     }
     return new SpringApplicationBuilder(BowlineAutoConfigurationTest.Service.class)
-        .environment(BowlineAutoConfigurationTest.withoutSystemProperties())
+        .environment(BowlineAutoConfigurationTest.isolatedEnvironment())
         .properties(
             "spring.main.banner-mode=off",
             "spring.main.web-application-type=none",
