@@ -85,9 +85,6 @@ final class PlacementDiagnosis {
     Map<String, List<String>> groupsByZone = new TreeMap<>();
     for (GroupCondition group : groups) {
       List<MemberView> voters = group.voters();
-      if (voters.size() == 1) {
-        continue; // More zones would not help, and the sole voter is a finding of its own.
-      }
       voters.stream()
           .map(voter -> zones.getOrDefault(voter.getId(), ""))
           .filter(zone -> !zone.isEmpty())
@@ -102,7 +99,7 @@ final class PlacementDiagnosis {
     groupsByZone.forEach(
         (zone, ids) ->
             notes.add(
-                "the loss of zone %s would stop %s: list hosts in at least three zones"
+                "the loss of zone %s would stop %s: spread the voters evenly over at least three zones"
                     .formatted(zone, name(ids))));
   }
 

@@ -82,6 +82,36 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void levelThatEveryMemberSupportsIsANoteUntilItIsRaised() {
+    SurveyFixture cluster = SurveyFixture.threeVoters();
+    cluster.replica("n1").getSettingsBuilder().setApplicationLevel(1);
+    List.of("n1", "n2", "n3").forEach(node -> cluster.replica(node).setApplicationLevel(2));
+    assertThat(ClusterDiagnosis.of(cluster.survey()).notes())
+        .singleElement()
+        .asString()
+        .contains("raise-application-level 2");
+    assertThat(ClusterDiagnosis.of(cluster.survey()).findings()).isEmpty();
+
+    cluster.silent.add("n3");
+    assertThat(ClusterDiagnosis.of(cluster.survey()).notes()).isEmpty();
+    cluster.silent.clear();
+    cluster.replica("n1").getSettingsBuilder().setApplicationLevel(2);
+    assertThat(ClusterDiagnosis.of(cluster.survey()).notes()).isEmpty();
+  }
+
+  @Test
+  void hostThatWaitsForAutopilotIsToldThatTheLeaderRunsNone() {
+    SurveyFixture cluster = SurveyFixture.threeVoters();
+    cluster.replica("n1").clearAutopilot();
+    cluster.replica("n3").setIncarnation("new").getAutopilotBuilder();
+    cluster.replica("n1").removeMembers(2);
+
+    assertThat(ClusterDiagnosis.of(cluster.survey()).findings())
+        .anyMatch(
+            finding -> finding.contains("is not a member: the leader runs without autopilot"));
+  }
+
+  @Test
   void differentRepliesOfTwoVersionsAreOneFindingButNoDivergence() {
     assertGroupFinding(
         "n1 and n2 of group g run different versions of the service and differ in the replies",

@@ -95,35 +95,12 @@ class PlacementDiagnosisTest {
   }
 
   @Test
-  void levelThatEveryMemberSupportsIsANoteUntilItIsRaised() {
-    cluster.replica("n1").getSettingsBuilder().setApplicationLevel(1);
-    List.of("n1", "n2", "n3").forEach(node -> cluster.replica(node).setApplicationLevel(2));
-    assertThat(notes()).singleElement().asString().contains("raise-application-level 2");
-    assertThat(findings()).isEmpty();
-
-    cluster.silent.add("n3");
-    assertThat(notes()).isEmpty();
-    cluster.silent.clear();
-    cluster.replica("n1").getSettingsBuilder().setApplicationLevel(2);
-    assertThat(notes()).isEmpty();
-  }
-
-  @Test
-  void hostThatWaitsForAutopilotIsToldThatTheLeaderRunsNone() {
-    cluster.replica("n1").clearAutopilot();
-    cluster.replica("n3").setIncarnation("new").getAutopilotBuilder();
-    cluster.replica("n1").removeMembers(2);
-
-    assertThat(findings()).contains("is not a member: the leader runs without autopilot");
-  }
-
-  @Test
-  void soleVoterIsNotBlamedOnTheZones() {
+  void zoneNoteAsksForVotersWhenThreeZonesAreListed() {
     cluster.host("n1").getInventoryBuilder().putAllZones(Map.of("n1", "a", "n2", "b", "n3", "c"));
     cluster.replica("n1").removeMembers(2).removeMembers(1);
 
     assertThat(findings()).contains("has only one voter");
-    assertThat(notes()).isEmpty();
+    assertThat(notes()).singleElement().asString().contains("zone a", "spread the voters");
   }
 
   @Test
