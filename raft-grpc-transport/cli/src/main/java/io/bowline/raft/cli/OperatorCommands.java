@@ -1,5 +1,21 @@
 package io.bowline.raft.cli;
 
+import io.bowline.raft.cli.offline.ArchiveCommand;
+import io.bowline.raft.cli.offline.BootstrapStateCommand;
+import io.bowline.raft.cli.offline.ConfirmCommand;
+import io.bowline.raft.cli.offline.LogCommand;
+import io.bowline.raft.cli.offline.MigrateCommand;
+import io.bowline.raft.cli.offline.RecoverCommand;
+import io.bowline.raft.cli.offline.RenewIncarnationCommand;
+import io.bowline.raft.cli.offline.RestoreCommand;
+import io.bowline.raft.cli.offline.SalvageCommand;
+import io.bowline.raft.cli.offline.SnapshotCommand;
+import io.bowline.raft.cli.output.CommandHelp;
+import io.bowline.raft.cli.remote.AdminCommand;
+import io.bowline.raft.cli.remote.DoctorCommand;
+import io.bowline.raft.cli.remote.GroupsCommand;
+import io.bowline.raft.cli.remote.MembersCommand;
+import io.bowline.raft.cli.remote.StatusCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 

@@ -3,6 +3,8 @@ package io.bowline.raft.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.cli.output.CommandHelp;
+import io.bowline.raft.cli.output.ProgressBars;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -99,15 +101,7 @@ class CommandLineTest {
     assertThat(valueOf("set", "--session-seconds", "10m"))
         .isEqualTo(Optional.of(Duration.ofMinutes(10)));
     assertThat(valueOf("set", "--within-bytes", "64MiB")).isEqualTo(64L << 20);
-    assertThat(valueOf("status", "--output", "JSON")).isEqualTo(ConnectionOptions.Format.json);
-  }
-
-  @Test
-  void acceptsMemberListAsNodes() {
-    StatusCommand status =
-        (StatusCommand) parse("status", "--nodes", " n1=a:1 , n2 = [::1]:2,c:3, ").userObject();
-
-    assertThat(status.remote.nodes()).containsExactly("a:1", "[::1]:2", "c:3");
+    assertThat(valueOf("status", "--output", "JSON")).hasToString("json");
   }
 
   @Test

@@ -1,0 +1,78 @@
+package io.bowline.raft.cli.diagnosis;
+
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.MemberView;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Collects the pairs of a group's replicas that differ, and works out which replicas are odd. */
+public final class Divergence {
+  private final String group;
+
+  /** Symmetric. A replica is absent unless it is known to differ from another. */
+  private final Map<String, Set<String>> differsFrom = new TreeMap<>();
+
+  private String evidence = "";
+
+  public Divergence(String group) {
+    this.group = group;
+  }
+
+  /** Collects the differences that the members have found by themselves. */
+  static Divergence reportedIn(GroupCondition group) {
+    Divergence divergence = new Divergence(group.best().getGroup());
+    List<String> members = group.best().getMembersList().stream().map(MemberView::getId).toList();
+    for (Survey.Seen seen : group.reports()) {
+      if (group.isMember(seen) && !GroupCondition.isHalted(seen.group())) {
+        Map<String, String> peers = new TreeMap<>(seen.group().getDivergedFromMap());
+        peers.keySet().retainAll(members);
+        peers.forEach((peer, what) -> divergence.add(seen.host().getNode(), peer, what));
+      }
+    }
+    return divergence;
+  }
+
+  public void add(String one, String other, String what) {
+    evidence = evidence.isEmpty() ? what : evidence;
+    differsFrom.computeIfAbsent(one, any -> new TreeSet<>()).add(other);
+    differsFrom.computeIfAbsent(other, any -> new TreeSet<>()).add(one);
+  }
+
+  /** Returns the finding for {@code doctor}, unless no replicas differ. */
+  public Optional<String> finding() {
+    if (differsFrom.isEmpty()) {
+      return Optional.empty();
+    }
+    Set<String> odd = new TreeSet<>();
+    Set<String> rest = new TreeSet<>();
+    differsFrom.forEach(
+        (node, others) -> (others.size() > differsFrom.size() / 2 ? odd : rest).add(node));
+    boolean restAgrees =
+        rest.size() > odd.size()
+            && differsFrom.entrySet().stream()
+                .filter(entry -> rest.contains(entry.getKey()))
+                .allMatch(entry -> Collections.disjoint(entry.getValue(), rest));
+    String who =
+        restAgrees
+            ? String.join(" and ", odd)
+                + (odd.size() == 1 ? " differs from " : " differ from ")
+                + String.join(" and ", rest)
+                + " in "
+                + evidence
+            : String.join(", ", differsFrom.keySet())
+                + " differ in "
+                + evidence
+                + ", and no majority is known to agree";
+    return Optional.of(
+        "group "
+            + group
+            + " has diverged: "
+            + who
+            + ". Before you restart or replace a node, read docs/operations/diverged.md");
+  }
+}

@@ -1,0 +1,373 @@
+package io.bowline.raft.cli.diagnosis;
+
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.ClosedReplicaView;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.HostView;
+import io.bowline.raft.grpc.proto.MemberView;
+import io.bowline.raft.model.Member;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Derives facts about one group that no single node knows, by comparing the nodes' reports.
+ *
+ * @param reports one value of {@link Survey#groups}, with the most authoritative report first
+ */
+public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
+  /** The start of a halted replica's problem text, in the wording of any release. */
+  private static final Pattern HALTED = Pattern.compile("(the node|it) has halted: ");
+
+  private static final Pattern CERTIFICATE_REJECTED =
+      Pattern.compile("the certificate of .* is refused|rejected this side's certificate");
+
+  static List<GroupCondition> all(Survey survey) {
+    return survey.groups().values().stream()
+        .map(reports -> new GroupCondition(survey, reports))
+        .toList();
+  }
+
+  /** Returns the groups that autopilot keeps on every host. Older releases name none. */
+  static Set<String> rootGroups(Survey survey) {
+    return survey.hosts().stream()
+        .flatMap(host -> host.getInventory().getRootGroupsList().stream())
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns the host's replica of the group if it is stored but not open. */
+  public static Optional<ClosedReplicaView> closedReplica(
+      Survey survey, String node, String group) {
+    return survey.hosts().stream()
+        .filter(host -> host.getNode().equals(node))
+        .flatMap(host -> host.getInventory().getClosedList().stream())
+        .filter(replica -> replica.getGroup().equals(group))
+        .findFirst();
+  }
+
+  static boolean isRemoved(GroupView view) {
+    return view.getTrouble().endsWith(" was removed from its group");
+  }
+
+  public static boolean isHalted(GroupView view) {
+    return HALTED.matcher(view.getTrouble()).lookingAt();
+  }
+
+  /** A root replica also reports its host's placed groups, but serves and votes regardless. */
+  private static boolean onlyHostIsUnready(GroupView view) {
+    return view.getTrouble().endsWith("a placed group misses its replica on this host");
+  }
+
+  /** Excludes a halted leader of an older release, which keeps reporting its last role. */
+  public static boolean isLeading(GroupView view) {
+    return view.hasMayFail() && !isHalted(view);
+  }
+
+  /** Returns whether the node is running, but one side rejected the other's certificate. */
+  static boolean isUntrusted(Survey.Answer answer) {
+    return CERTIFICATE_REJECTED.matcher(answer.failure()).find();
+  }
+
+  public GroupView best() {
+    return reports.get(0).group();
+  }
+
+  String id() {
+    return best().getGroup();
+  }
+
+  public boolean hasLeader() {
+    return isLeading(best());
+  }
+
+  public Optional<Survey.Seen> reportOf(String node) {
+    return reports.stream().filter(seen -> seen.host().getNode().equals(node)).findFirst();
+  }
+
+  /** Returns the report of exactly this member, and not of another incarnation on its host. */
+  Optional<Survey.Seen> reportOf(MemberView member) {
+    return reports.stream().filter(seen -> matches(member, seen)).findFirst();
+  }
+
+  /** Returns the members that vote in either half of a joint membership. */
+  List<MemberView> voters() {
+    return voters(Member.Role::votes);
+  }
+
+  List<MemberView> voters(Predicate<Member.Role> votes) {
+    List<String> roles = Stream.of(Member.Role.values()).filter(votes).map(Enum::name).toList();
+    return best().getMembersList().stream()
+        .filter(member -> roles.contains(member.getRole()))
+        .toList();
+  }
+
+  /**
+   * Returns why the group cannot rely on a member. Both the member and its leader must report no
+   * trouble, because only the member notices a stuck state machine or a corrupt database, and only
+   * the leader notices a broken link or a lagging log.
+   */
+  Optional<String> problemOf(MemberView member) {
+    Survey.Seen own = reportOf(member).orElse(null);
+    if (own == null) {
+      return Optional.of(
+          hostAnswers(member) ? "its replica is lost or not open" : "it does not answer");
+    } else if (!own.group().getTrouble().isEmpty() && !onlyHostIsUnready(own.group())) {
+      return Optional.of(own.group().getTrouble());
+    } else if (isDamaged(own.group())) {
+      return Optional.of("its database is corrupt");
+    } else if (hasLeader() && !member.getReplication().getAlive()) {
+      return Optional.of("it is not responding to its leader");
+    }
+    String trouble = member.getReplication().getTrouble();
+    boolean isOnlyDrained = own.host().getDrained() && trouble.contains("declines leadership");
+    return trouble.isEmpty() || isOnlyDrained ? Optional.empty() : Optional.of(trouble);
+  }
+
+  /** Returns whether the voters are changing, or differ from those that autopilot has chosen. */
+  boolean isMoving() {
+    Set<String> voters = voters().stream().map(MemberView::getId).collect(Collectors.toSet());
+    return voters().stream().anyMatch(voter -> !voter.getRole().equals("VOTER"))
+        || (best().hasAutopilot()
+            && !voters.equals(Set.copyOf(best().getAutopilot().getVotersList())));
+  }
+
+  /**
+   * Returns whether most voters' hosts answer and store no replica of the group. It was either
+   * destroyed on those hosts or lost with their disks. A host of an older release does not count,
+   * because it would not report a closed replica.
+   */
+  boolean isOrphaned() {
+    Set<String> withInventory =
+        survey.hosts().stream()
+            .filter(HostView::hasInventory)
+            .map(HostView::getNode)
+            .collect(Collectors.toSet());
+    long absent =
+        voters().stream()
+            .filter(voter -> withInventory.contains(voter.getId()))
+            .filter(voter -> reportOf(voter.getId()).isEmpty() && !isClosed(voter))
+            .count();
+    return hasLostMajority() && absent > voters().size() / 2;
+  }
+
+  boolean isClosed(MemberView member) {
+    return closedReplica(survey, member.getId(), id()).isPresent();
+  }
+
+  /** Chooses a remedy. The leader decides, because only it changes the membership. */
+  String remedy(String byHand, String underAutopilot) {
+    return best().hasAutopilot() ? underAutopilot : byHand;
+  }
+
+  /** Returns the IDs of the halted nodes by the reason for the halt. */
+  Map<String, Set<String>> haltedNodes() {
+    Map<String, Set<String>> nodes = new TreeMap<>();
+    for (Survey.Seen seen : reports) {
+      if (isHalted(seen.group())) {
+        String reason = HALTED.matcher(seen.group().getTrouble()).replaceFirst("");
+        nodes.computeIfAbsent(reason, any -> new TreeSet<>()).add(seen.host().getNode());
+      }
+    }
+    return nodes;
+  }
+
+  public boolean isMember(Survey.Seen seen) {
+    return best().getMembersList().stream().anyMatch(member -> matches(member, seen));
+  }
+
+  private static boolean matches(MemberView member, Survey.Seen seen) {
+    return member.getId().equals(seen.host().getNode())
+        && (member.getIncarnation().isEmpty()
+            || member.getIncarnation().equals(seen.group().getIncarnation()));
+  }
+
+  /**
+   * Returns the cause and remedy if the node holds another group of this name, or has a member's ID
+   * but not that member's data.
+   */
+  public Optional<String> describeLostData(Survey.Seen seen) {
+    String bootstrapId = seen.group().getFounding();
+    if (!bootstrapId.isEmpty()
+        && !best().getFounding().isEmpty()
+        && !bootstrapId.equals(best().getFounding())) {
+      return Optional.of(
+          "it belongs to another group of this name, with bootstrap ID "
+              + bootstrapId
+              + ": see docs/operations/founding.md");
+    }
+    if (isRemoved(seen.group())) {
+      return Optional.empty(); // The host has returned with data that was replaced meanwhile.
+    }
+    String id = seen.host().getNode();
+    return best().getMembersList().stream()
+        .filter(member -> member.getId().equals(id) && !isMember(seen))
+        .findFirst()
+        .map(
+            member ->
+                "its data directory is new or was renewed. "
+                    + (seen.group().hasAutopilot() && best().hasAutopilot()
+                        ? "Autopilot replaces the lost replica while the group has a leader"
+                        : describeReplace(member)));
+  }
+
+  private String describeReplace(MemberView lost) {
+    return (hasLeader() ? "Run" : "Once the group has a leader, run")
+        + " bowline admin replace %1$s %1$s %2$s --group %3$s"
+            .formatted(lost.getId(), lost.getAddress(), best().getGroup());
+  }
+
+  /** Returns whether another node leads, and a majority of the voters serves without this node. */
+  public boolean servesWithout(String node) {
+    List<MemberView> voters = voters();
+    List<Survey.Seen> healthy =
+        reports.stream()
+            .filter(seen -> !seen.host().getNode().equals(node))
+            .filter(seen -> seen.group().getTrouble().isEmpty() && !isDamaged(seen.group()))
+            .toList();
+    long serving =
+        voters.stream()
+            .filter(voter -> healthy.stream().anyMatch(seen -> matches(voter, seen)))
+            .count();
+    return hasLeader()
+        && !reports.get(0).host().getNode().equals(node)
+        && voters.stream().allMatch(voter -> voter.getRole().equals("VOTER")) // not joint
+        && serving > voters.size() / 2;
+  }
+
+  /** A replica with a corrupt database keeps serving, but it lacks some of the state. */
+  private static boolean isDamaged(GroupView view) {
+    return view.getFailuresList().stream().anyMatch(one -> one.getWork().equals("database_read"));
+  }
+
+  /** Returns whether too few voters remain to elect a leader or to change the membership. */
+  public boolean hasLostMajority() {
+    return !hasLeader()
+        && followerOfUnreachedLeader().isEmpty()
+        && !best().getFounding().isEmpty()
+        && (lacksMajority(Member.Role::votesIncoming) || lacksMajority(Member.Role::votesOutgoing));
+  }
+
+  /**
+   * Returns a running member that follows a leader from which this command has no answer. The group
+   * may then be healthy, however few of its members this machine can reach.
+   */
+  public Optional<Survey.Seen> followerOfUnreachedLeader() {
+    Set<String> reached =
+        reports.stream().map(seen -> seen.host().getNode()).collect(Collectors.toSet());
+    return reports.stream()
+        .filter(seen -> !hasLeader() && isMember(seen) && !isHalted(seen.group()))
+        .filter(seen -> !seen.group().getLeader().isEmpty())
+        .filter(seen -> !reached.contains(seen.group().getLeader()))
+        .findFirst();
+  }
+
+  /** Returns whether another member is in contact with the member that is stored at the address. */
+  boolean isInContactWith(String address) {
+    String leader = followerOfUnreachedLeader().map(seen -> seen.group().getLeader()).orElse("");
+    return best().getMembersList().stream()
+        .filter(member -> member.getAddress().equals(address))
+        .anyMatch(
+            member ->
+                member.getId().equals(leader)
+                    || (hasLeader() && member.getReplication().getAlive()));
+  }
+
+  private boolean lacksMajority(Predicate<Member.Role> votes) {
+    List<MemberView> voters = voters(votes);
+    long missing = voters.stream().filter(this::isMissing).count();
+    return missing > 0 && voters.size() - missing <= voters.size() / 2;
+  }
+
+  /** A member that was not queried, as with {@code --only}, does not count as missing. */
+  private boolean isMissing(MemberView member) {
+    if (reportOf(member).isPresent()) {
+      return false;
+    }
+    return hostAnswers(member)
+        || survey.answers().stream()
+            .anyMatch(
+                answer -> answer.address().equals(member.getAddress()) && !isUntrusted(answer));
+  }
+
+  private boolean hostAnswers(MemberView member) {
+    return survey.hosts().stream().anyMatch(host -> host.getNode().equals(member.getId()));
+  }
+
+  /** A database is synced before each snapshot, so an intact one is never older than that. */
+  private static boolean lacksItsDatabase(GroupView view) {
+    return view.hasDatabaseBytes()
+        && view.getApplied() < view.getSnapshotIndex()
+        && view.getSnapshotWorkCount() == 0;
+  }
+
+  /** Explains why no leader of the group has answered, and gives the next step. */
+  public String describeNoLeader() {
+    Survey.Seen follower = followerOfUnreachedLeader().orElse(null);
+    if (follower != null) {
+      return follower.host().getNode()
+          + " reports that "
+          + follower.group().getLeader()
+          + " leads group "
+          + best().getGroup()
+          + ", but this command did not reach that node: add an address for it to --nodes, or run"
+          + " the command on a member's machine. If that node is down, see"
+          + " docs/operations/no-leader.md";
+    }
+    String missing =
+        voters().stream()
+            .filter(this::isMissing)
+            .map(
+                member ->
+                    member.getId()
+                        + " at "
+                        + member.getAddress()
+                        + (hostAnswers(member) ? ", which runs without this replica" : ""))
+            .collect(Collectors.joining(", "));
+    String problem = "group " + best().getGroup() + " has no leader";
+    List<String> closed = voters().stream().filter(this::isClosed).map(MemberView::getId).toList();
+    if (!closed.isEmpty()) {
+      return problem
+          + ", and its replica is stored but not open on "
+          + String.join(", ", closed)
+          + ": open it there before you consider a recovery";
+    } else if (isOrphaned()) {
+      return ("group %1$s is orphaned, because the hosts of most of its voters run without it"
+              + " (missing: %2$s). If you deleted the group, destroy each leftover, as in bowline"
+              + " admin destroy %3$s --group %1$s --confirm %4$s. If those hosts lost their data"
+              + " for good, use bowline recover instead: see docs/operations/recover.md")
+          .formatted(id(), missing, reports.get(0).host().getNode(), best().getFounding());
+    } else if (hasLostMajority()) {
+      return problem
+          + ", because no majority of its voters responds (missing: "
+          + missing
+          + "). Check from a member's machine whether they are reachable, and start them with their data. If their data is lost for good, use bowline recover: "
+          + "see docs/operations/recover.md";
+    }
+    List<String> withoutState =
+        reports.stream()
+            .filter(
+                seen -> isMember(seen) && !isHalted(seen.group()) && lacksItsDatabase(seen.group()))
+            .map(seen -> seen.host().getNode())
+            .sorted()
+            .toList();
+    if (!withoutState.isEmpty()) {
+      return problem
+          + ", and the databases of "
+          + String.join(", ", withoutState)
+          + " are lost or older than their logs, so those nodes cannot lead. Start any stopped"
+          + " voters. If that does not help, copy an intact member's database to one of them: see"
+          + " docs/operations/no-leader.md#copy-a-database";
+    }
+    return problem
+        + " among the reachable nodes"
+        + (missing.isEmpty() ? "" : " (missing: " + missing + ")")
+        + ": see docs/operations/no-leader.md";
+  }
+}

@@ -1,0 +1,46 @@
+package io.bowline.raft.cli.diagnosis;
+
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.FailureView;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.HostView;
+import java.util.Optional;
+
+/** Words the remarks that both {@code status} and {@code doctor} print. */
+public final class StatusNotes {
+  private StatusNotes() {}
+
+  public static boolean isPaused(Survey survey) {
+    return survey.hosts().stream()
+        .flatMap(host -> host.getGroupsList().stream())
+        .anyMatch(view -> view.getAutopilot().getPaused());
+  }
+
+  /** Returns nothing if autopilot is idle, or if the replica's health already says as much. */
+  public static Optional<String> formatNextStep(GroupView view) {
+    String step = view.getAutopilot().getNextStep();
+    String blocker = view.getAutopilot().getBlockedBy();
+    if (step.isEmpty() || (!blocker.isEmpty() && blocker.equals(view.getTrouble()))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "autopilot will " + step + (blocker.isEmpty() ? "" : ", but waits because " + blocker));
+  }
+
+  public static String formatDrain(HostView host) {
+    long led = host.getGroupsList().stream().filter(GroupView::hasMayFail).count();
+    return host.getNode()
+        + " is drained"
+        + (led == 0 ? "" : " but still leads " + led + " of its groups");
+  }
+
+  public static String formatFailure(FailureView failure) {
+    return failure.getWork()
+        + " has been failing for "
+        + failure.getDurationMillis() / 1_000
+        + " s (attempts: "
+        + failure.getAttempts()
+        + "), last error: "
+        + failure.getLastError();
+  }
+}

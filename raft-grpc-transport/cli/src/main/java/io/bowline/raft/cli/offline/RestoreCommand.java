@@ -1,0 +1,244 @@
+package io.bowline.raft.cli.offline;
+
+import io.bowline.raft.cli.output.EscapingPrinter;
+import io.bowline.raft.cli.output.ProgressBars;
+import io.bowline.raft.cli.output.ResultFields;
+import io.bowline.raft.cli.remote.AdminRequestRunner;
+import io.bowline.raft.cli.remote.ConnectionOptions;
+import io.bowline.raft.cli.remote.RestoreOptions;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.examples.view.LiveView;
+import io.bowline.raft.logging.ProgressLines;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.directory.DirectoryRefusedException;
+import io.bowline.raft.storage.directory.HostLogInspector;
+import io.bowline.raft.storage.directory.Restoration;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.function.ObjDoubleConsumer;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The {@code restore} command, which creates a new group's first data directory from a backup. */
+@Command(
+    name = "restore",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    description = {
+      "Restores a backup or an archive as a new single-member group that other nodes can join.",
+      "To undo a wrong command, see docs/operations/undo.md.",
+      "Exit code: 0 restored, 1 refused (no data is left behind), 2 wrong usage or "
+          + "unreadable file."
+    })
+public final class RestoreCommand implements Callable<Integer> {
+  private static final int RESTORED = 0;
+  private static final int REFUSED = 1;
+  private static final int FAILED = 2;
+
+  private static final String AFTER_BACKUP =
+      "move this group's old databases aside; start this node, and the others without their old"
+          + " replicas of this group (see docs/operations/recover.md). Without autopilot, use"
+          + " resume here and join on the others, and add them to the group";
+
+  private static final String AFTER_UNDO =
+      "for a copy, start only this node, with resume(), and leave the live group unchanged. For a"
+          + " rewind, move this group's old databases aside, start this node, and then start the"
+          + " others without their old replicas of this group (see docs/operations/undo.md)";
+
+  private final FileDisk disk = new FileDisk();
+
+  @Parameters(
+      index = "0",
+      paramLabel = "BACKUP",
+      description =
+          "A file written by bowline admin backup or RaftAdmin.backup, or the directory of"
+              + " bowline admin archive.")
+  Path backup = Path.of("");
+
+  @Parameters(
+      index = "1",
+      paramLabel = "DIR",
+      description = "An empty or missing directory, or the directory of a stopped host.")
+  Path directory = Path.of("");
+
+  @CommandLine.Mixin RestoreOptions newGroup = new RestoreOptions();
+
+  @CommandLine.Mixin RestoreTarget target = new RestoreTarget();
+
+  @Option(names = "--group", required = true, description = "ID of the new group.")
+  String group = "";
+
+  @Option(names = "--node", required = true, description = "ID of this node.")
+  String node = "";
+
+  @Option(
+      names = "--address",
+      required = true,
+      paramLabel = "HOST:PORT",
+      description = "Address of this node.")
+  String address = "";
+
+  @Option(names = "--json", description = "Print the result as JSON.")
+  boolean json;
+
+  @Option(names = "--output", description = "Output format: table, or json (implies --json).")
+  ConnectionOptions.Format output = ConnectionOptions.Format.table;
+
+  @Option(
+      names = "--host-directory",
+      description = "Create DIR as a host directory, which can store many groups.")
+  boolean createsHostDirectory;
+
+  @Option(
+      names = "--min-term",
+      paramLabel = "TERM",
+      description =
+          "Lead only in higher terms than this, so that fencing tokens do not repeat. Give at least"
+              + " the highest term of the old group. With an archive or --log, 0 means a million"
+              + " above the highest term in it.")
+  long minTerm;
+
+  @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
+
+  @Override
+  public Integer call() {
+    if (Files.notExists(backup)) {
+      EscapingPrinter.printError(spec, backup + " cannot be read: it does not exist");
+      return FAILED;
+    }
+    Restoration.Wish options = options();
+    try {
+      boolean isArchive = Files.isDirectory(backup);
+      List<Archive> folders = isArchive ? RestoreTarget.folders(backup, group) : List.of();
+      // All backups and folders of an archived group share one receipt.
+      Path source =
+          isArchive
+              ? folders.get(0).folder().resolveSibling(folders.get(0).group().value())
+              : backup;
+      String duplicateError = newGroup.duplicateRestoreError(source, group);
+      if (duplicateError != null) {
+        return refuse(duplicateError);
+      }
+      ResultFields result = isArchive ? restoreArchive(folders, options) : restoreBackup(options);
+      newGroup.writeReceipt(
+          source, group, node + " at " + address, line -> EscapingPrinter.printError(spec, line));
+      result
+          .add("next", isArchive || target.log != null ? AFTER_UNDO : AFTER_BACKUP)
+          .print(isJson());
+      return RESTORED;
+    } catch (DirectoryRefusedException | StorageException e) {
+      return refuse(String.valueOf(e.getMessage()));
+    } catch (IOException e) {
+      EscapingPrinter.printError(spec, backup + " cannot be read: " + e);
+      return FAILED;
+    }
+  }
+
+  private ResultFields restoreArchive(List<Archive> folders, Restoration.Wish options)
+      throws IOException {
+    spec.commandLine().getErr().println("verifying the backup");
+    Archive.Target chosen = target.locate(folders);
+    GroupId archived = chosen.archive().group();
+    if (!archived.equals(options.group())) {
+      EscapingPrinter.printError(
+          spec, "restoring group " + archived + " under the new ID " + options.group());
+    }
+    Path file = chosen.backup().file();
+    return write(
+            Restoration.fromArchive(FileDisk.forReading(), backup, file, chosen.last().index()),
+            options)
+        .add("backup", file)
+        .add("date", chosen.date())
+        .add("estimated", chosen.estimated());
+  }
+
+  private ResultFields restoreBackup(Restoration.Wish options) throws IOException {
+    if (target.log != null) {
+      spec.commandLine().getErr().println("verifying the backup and the log");
+      return write(
+          Restoration.fromLog(disk, backup, target.log, target.before(), target.applied), options);
+    }
+    try (InputStream in = ProgressBars.read("restore", backup)) {
+      Restoration.Result done =
+          isHostDirectory()
+              ? Restoration.restoreIntoHost(in, disk, directory, options, new SecureRandom())
+              : Restoration.restore(in, disk, directory, options, new SecureRandom());
+      String warning =
+          minTerm > 0
+              ? ""
+              : ". If the old group did too, its fencing tokens repeat; --min-term prevents that";
+      return describe(done, Math.max(done.last().term(), minTerm), warning);
+    }
+  }
+
+  private ResultFields write(Restoration plan, Restoration.Wish options) throws IOException {
+    Map<String, ProgressLines> steps = new HashMap<>();
+    ObjDoubleConsumer<String> progress =
+        (step, fraction) ->
+            steps
+                .computeIfAbsent(
+                    step, any -> new ProgressLines(spec.commandLine().getErr()::println))
+                .update(step, fraction, "");
+    try (plan) {
+      Restoration.Result done =
+          isHostDirectory()
+              ? plan.writeToHost(disk, directory, options, new SecureRandom(), progress)
+              : plan.writeTo(disk, directory, options, new SecureRandom(), progress);
+      return describe(done, plan.term(options), "");
+    }
+  }
+
+  private boolean isHostDirectory() {
+    return createsHostDirectory || HostLogInspector.isHostDirectory(directory);
+  }
+
+  private static ResultFields describe(Restoration.Result done, long term, String warning) {
+    return ResultFields.of(done.identity())
+        .add("founding", String.valueOf(done.identity().founding().id()))
+        .add("from", done.from())
+        .add("index", done.last().index())
+        .add("tokens", "the group leads in terms above " + term + warning);
+  }
+
+  private boolean isJson() {
+    return json || output == ConnectionOptions.Format.json;
+  }
+
+  private int refuse(String why) {
+    if (isJson()) {
+      EscapingPrinter.println(LiveView.json(AdminRequestRunner.refused("NOT_RESTORED", why)));
+    } else {
+      EscapingPrinter.printError(spec, why);
+    }
+    return REFUSED;
+  }
+
+  private Restoration.Wish options() {
+    try {
+      target.validate(Files.isDirectory(backup));
+      return new Restoration.Wish(
+          ClusterId.of(newGroup.cluster),
+          GroupId.of(group),
+          NodeId.of(node),
+          address,
+          newGroup.settings(),
+          minTerm);
+    } catch (IllegalArgumentException e) {
+      throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,24 @@
+package io.bowline.raft.cli.output;
+
+import io.bowline.raft.logging.ControlCharacters;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+
+/**
+ * Prints text that comes from nodes or data files, with control characters escaped so that a client
+ * who influenced the text cannot control the operator's terminal. Escaping does not change the
+ * value of a line of compact JSON.
+ */
+public final class EscapingPrinter {
+  private EscapingPrinter() {}
+
+  /** Prints one line to standard output. */
+  public static void println(Object line) {
+    System.out.println(ControlCharacters.escape(line.toString()));
+  }
+
+  /** Prints one line to the command's error stream. */
+  public static void printError(CommandSpec command, @Nullable String line) {
+    command.commandLine().getErr().println(ControlCharacters.escape(String.valueOf(line)));
+  }
+}

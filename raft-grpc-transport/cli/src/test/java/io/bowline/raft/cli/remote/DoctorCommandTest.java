@@ -1,0 +1,42 @@
+package io.bowline.raft.cli.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.cli.diagnosis.SurveyFixture;
+import io.bowline.raft.grpc.Survey;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests that {@code doctor} reports the checks that it could not make. */
+class DoctorCommandTest {
+  private final SurveyFixture cluster = SurveyFixture.threeVoters();
+
+  @Test
+  void namesOnlyTheMemberThatWasNeverQueried() {
+    cluster.silent.add("n2");
+    Survey survey = new Survey(cluster.survey().answers().subList(0, 2));
+
+    assertThat(new DoctorCommand().missedChecks(survey))
+        .singleElement()
+        .asString()
+        .startsWith("n3 was not checked");
+  }
+
+  @Test
+  void groupThatTheComparisonMissedIsAFinding() {
+    DoctorCommand doctor = new DoctorCommand();
+    Survey survey = cluster.survey();
+    assertThat(doctor.missedChecks(survey)).isEmpty();
+
+    doctor.comparesState = true;
+
+    assertThat(doctor.missedChecks(survey))
+        .singleElement()
+        .asString()
+        .startsWith("the state of group g was not compared: n1, n2, n3");
+    assertThat(doctor.missedChecks(new Survey(List.of())))
+        .singleElement()
+        .asString()
+        .startsWith("no group was checked");
+  }
+}
