@@ -2,6 +2,9 @@ package io.bowline.raft.model;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -34,11 +37,30 @@ public interface Codec<T> {
   }
 
   /**
-   * Returns the codec as tables and replies use it: if it throws for some bytes, its {@link
-   * #forStorage} variant decodes them. If that fails too, the first exception is thrown.
+   * Returns the codec as tables use it: if it throws for some bytes, its {@link #forStorage}
+   * variant decodes them. If that fails too, the first exception is thrown.
    */
   static <T> Codec<T> withStorageFallback(Codec<T> codec) {
-    return new StorageCodec<>(codec);
+    return new StorageCodec<>(codec, List.of(Codec::forStorage));
+  }
+
+  /**
+   * Returns the codec for a reply that both this codec and its {@link #forStorage} variant have
+   * refused. Bowline never uses it for a command or a table, so it may skip the fields that a newer
+   * version of the service has added.
+   *
+   * @return this codec, by default
+   */
+  default Codec<T> forReplies() {
+    return this;
+  }
+
+  /**
+   * Returns the codec as callers use it for replies: like {@link #withStorageFallback}, but the
+   * {@link #forReplies} variant is tried last.
+   */
+  static <T> Codec<T> withReplyFallback(Codec<T> codec) {
+    return new StorageCodec<>(codec, List.of(Codec::forStorage, Codec::forReplies));
   }
 
   /** Creates a codec from two deterministic, thread-safe functions. */
@@ -102,5 +124,45 @@ public interface Codec<T> {
         return value;
       }
     };
+  }
+
+  /** Returns a codec that encodes a boolean as one byte, 0 or 1. */
+  static Codec<Boolean> bool() {
+    return of(
+        value -> new byte[] {(byte) (value ? 1 : 0)},
+        bytes -> {
+          int value = bytes.remaining() == 1 ? bytes.get() : -1;
+          if (value != 0 && value != 1) {
+            throw new IllegalArgumentException(
+                "a boolean must be one byte, 0 or 1: encode it with Codec.bool()");
+          }
+          return value == 1;
+        });
+  }
+
+  /**
+   * Returns a codec for a reply or request without content. Neither may be null, so the only value
+   * is {@code Optional.empty()}, which takes no bytes.
+   */
+  static Codec<Optional<Void>> none() {
+    return of(
+        value -> new byte[0],
+        bytes -> {
+          if (bytes.hasRemaining()) {
+            throw new IllegalArgumentException(
+                "expected no content, but got "
+                    + bytes.remaining()
+                    + " bytes: encode it with Codec.none()");
+          }
+          return Optional.empty();
+        });
+  }
+
+  /**
+   * Returns a codec for a value that may be absent, such as the reply to a lookup. It writes no
+   * bytes for an empty optional, and otherwise the byte 1 followed by the value.
+   */
+  static <T> Codec<Optional<T>> optional(Codec<T> values) {
+    return new OptionalCodec<>(Objects.requireNonNull(values, "values"));
   }
 }

@@ -65,7 +65,7 @@ public final class CommandType<Q, A> {
     return new CommandType<>(
         name,
         NameHeader.COMMAND.prefix(name, requests, problem),
-        NameHeader.COMMAND_REPLY.prefix(name, Codec.withStorageFallback(replies), problem),
+        NameHeader.COMMAND_REPLY.prefix(name, Codec.withReplyFallback(replies), problem),
         1);
   }
 

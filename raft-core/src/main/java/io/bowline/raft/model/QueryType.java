@@ -147,7 +147,7 @@ public final class QueryType<Q, A> {
         name,
         NameHeader.QUERY.prefix(name, requireNonNull(requests, "requests"), problem),
         NameHeader.QUERY_REPLY.prefix(
-            name, Codec.withStorageFallback(requireNonNull(replies, "replies")), problem),
+            name, Codec.withReplyFallback(requireNonNull(replies, "replies")), problem),
         null);
   }
 

@@ -2,17 +2,19 @@ package io.bowline.raft.model;
 
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link Codec#withStorageFallback}.
+ * Implements {@link Codec#withStorageFallback} and {@link Codec#withReplyFallback}.
  *
  * <p>A mock or a generated wrapper may answer {@link Codec#forStorage} with null, an exception or
  * the codec that it wraps. The variant therefore never encodes, and is requested only after the
  * codec itself has refused the bytes. Replicas of earlier releases, which use only the codec, then
  * also agree on every value that they can read.
  */
-record StorageCodec<T>(Codec<T> codec) implements Codec<T> {
+record StorageCodec<T>(Codec<T> codec, List<UnaryOperator<Codec<T>>> variants) implements Codec<T> {
   @Override
   public byte[] encode(T value) {
     return codec.encode(value);
@@ -24,20 +26,28 @@ record StorageCodec<T>(Codec<T> codec) implements Codec<T> {
     try {
       return codec.decode(bytes);
     } catch (RuntimeException refused) {
-      T value = decodeWithVariant(unread);
-      if (value == null) {
-        throw refused;
+      for (UnaryOperator<Codec<T>> variant : variants) {
+        T value = decodeWith(variant, unread.duplicate().order(unread.order()));
+        if (value != null) {
+          return value;
+        }
       }
-      return value;
+      throw refused;
     }
   }
 
-  private @Nullable T decodeWithVariant(ByteBuffer bytes) {
+  /** A node wraps its reply codec, and then passes it to its client. */
+  @Override
+  public Codec<T> forReplies() {
+    return Codec.withReplyFallback(codec);
+  }
+
+  private @Nullable T decodeWith(UnaryOperator<Codec<T>> variantOf, ByteBuffer bytes) {
     if (Proxy.isProxyClass(codec.getClass())) {
       return null; // Its target's variant would bypass whatever the proxy does to the bytes.
     }
     try {
-      Codec<T> variant = codec.forStorage();
+      Codec<T> variant = variantOf.apply(codec);
       return variant == null || variant == codec ? null : variant.decode(bytes);
     } catch (RuntimeException alsoRefused) {
       return null;

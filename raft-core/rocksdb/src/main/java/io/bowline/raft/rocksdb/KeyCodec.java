@@ -5,7 +5,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Codec;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.Arrays;
+import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -60,6 +62,43 @@ public final class KeyCodec<K> {
         key -> ByteBuffer.allocate(Long.BYTES).putLong(key ^ Long.MIN_VALUE).array(),
         in -> in.getLong() ^ Long.MIN_VALUE,
         Long.BYTES);
+  }
+
+  /** Returns a codec for ints, in numeric order. */
+  public static KeyCodec<Integer> int32() {
+    return new KeyCodec<>(
+        key -> ByteBuffer.allocate(Integer.BYTES).putInt(key ^ Integer.MIN_VALUE).array(),
+        in -> in.getInt() ^ Integer.MIN_VALUE,
+        Integer.BYTES);
+  }
+
+  /**
+   * Returns a codec for UUIDs, in the order of their text, so that version 7 sorts by time. {@link
+   * UUID#compareTo} differs, because it compares signed numbers.
+   */
+  public static KeyCodec<UUID> uuid() {
+    int length = 2 * Long.BYTES;
+    return new KeyCodec<>(
+        key ->
+            ByteBuffer.allocate(length)
+                .putLong(key.getMostSignificantBits())
+                .putLong(key.getLeastSignificantBits())
+                .array(),
+        in -> new UUID(in.getLong(), in.getLong()),
+        length);
+  }
+
+  /** Returns a codec for instants, in chronological order and with nanosecond precision. */
+  public static KeyCodec<Instant> instant() {
+    int length = Long.BYTES + Integer.BYTES;
+    return new KeyCodec<>(
+        key ->
+            ByteBuffer.allocate(length)
+                .putLong(key.getEpochSecond() ^ Long.MIN_VALUE)
+                .putInt(key.getNano())
+                .array(),
+        in -> Instant.ofEpochSecond(in.getLong() ^ Long.MIN_VALUE, in.getInt()),
+        length);
   }
 
   /** Returns a codec for byte arrays, in unsigned lexicographic order. */

@@ -3,8 +3,12 @@ package io.bowline.raft.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class KeyCodecTest {
@@ -48,5 +52,47 @@ class KeyCodecTest {
             Event::time,
             KeyCodec.int64()),
         names.stream().flatMap(name -> times.stream().map(time -> new Event(time, name))).toList());
+  }
+
+  @Test
+  void intsSortNumerically() {
+    assertAscending(KeyCodec.int32(), List.of(Integer.MIN_VALUE, -1, 0, 256, Integer.MAX_VALUE));
+  }
+
+  @Test
+  void uuidsSortLikeTheirText() {
+    assertAscending(
+        KeyCodec.uuid(), List.of(new UUID(0, 1), new UUID(0, -1), new UUID(1, 0), new UUID(-1, 0)));
+  }
+
+  @Test
+  void instantsSortChronologically() {
+    Instant zero = Instant.EPOCH;
+    assertAscending(
+        KeyCodec.instant(),
+        List.of(
+            Instant.MIN,
+            zero.minusNanos(1),
+            zero,
+            zero.plusNanos(1),
+            zero.plusSeconds(1),
+            Instant.MAX));
+  }
+
+  @Test
+  void fixedLengthKeysKeepTheirStoredFormInAPair() {
+    assertStoredTwiceAs(KeyCodec.int32(), 5, "80000005");
+    assertStoredTwiceAs(KeyCodec.uuid(), new UUID(1, -2), "0000000000000001fffffffffffffffe");
+    assertStoredTwiceAs(
+        KeyCodec.instant(), Instant.ofEpochSecond(3, 4), "800000000000000300000004");
+  }
+
+  private static <K> void assertStoredTwiceAs(KeyCodec<K> codec, K key, String hex) {
+    KeyCodec<Map.Entry<K, K>> pairs =
+        KeyCodec.pair(Map::entry, Map.Entry::getKey, codec, Map.Entry::getValue, codec);
+    byte[] stored = HexFormat.of().parseHex(hex + hex);
+
+    assertThat(pairs.encode(Map.entry(key, key))).isEqualTo(stored);
+    assertThat(pairs.decode(ByteBuffer.wrap(stored))).isEqualTo(Map.entry(key, key));
   }
 }
