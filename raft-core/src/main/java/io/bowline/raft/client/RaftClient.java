@@ -1,6 +1,7 @@
 package io.bowline.raft.client;
 
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Outcome;
@@ -14,6 +15,7 @@ import io.bowline.raft.model.Tracer;
 import io.bowline.raft.watch.WatchProtocol;
 import io.bowline.raft.watch.WatchPublisher;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -78,7 +80,10 @@ public final class RaftClient<C, R> implements AutoCloseable {
       @Nullable String leader) {}
 
   private final Codec<C> commands;
-  private final Codec<R> replies;
+
+  /** Null if the client has no codecs, and so takes only typed commands. */
+  private final @Nullable Codec<R> replies;
+
   private final ClientLimits limits;
   private final ClientEnvironment environment;
   private final InFlightLimiter budget;
@@ -88,7 +93,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
 
   RaftClient(
       Codec<C> commands,
-      Codec<R> replies,
+      @Nullable Codec<R> replies,
       ClientLimits limits,
       ClientTransport transport,
       ClientEnvironment environment,
@@ -488,7 +493,16 @@ public final class RaftClient<C, R> implements AutoCloseable {
 
   private CompletableFuture<Outcome<R>> startCall(
       PendingCall.Kind kind, ReadMode mode, C value, boolean waitedFor) {
-    return startCall(kind, mode, value, commands, replies, waitedFor);
+    return startCall(kind, mode, value, commands, replyCodecFor(value), waitedFor);
+  }
+
+  @SuppressWarnings("unchecked") // Without codecs, only a Command is sent, and R is Reply.
+  private Codec<R> replyCodecFor(C request) {
+    if (replies != null) {
+      return replies;
+    }
+    return (Codec<R>)
+        Reply.codec(request instanceof Command typed ? List.of(typed.type()) : List.of());
   }
 
   private <Q, A> CompletableFuture<Outcome<A>> startCall(

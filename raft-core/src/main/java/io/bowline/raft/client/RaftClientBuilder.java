@@ -146,8 +146,21 @@ public final class RaftClientBuilder<C, R> {
   // The cast is safe, because only the codec being replaced depends on the reply type.
   @SuppressWarnings("unchecked")
   public <S> RaftClientBuilder<C, S> replies(Codec<S> codec) {
-    replies = codec == null ? null : Codec.withStorageFallback(codec);
+    replies = codec == null ? null : Codec.withReplyFallback(codec);
     return (RaftClientBuilder<C, S>) this;
+  }
+
+  /**
+   * Removes any codecs, and gives the client the type of a service with typed commands. Only {@code
+   * submit(TYPE.command(request))} needs that type; see {@link Reply#rejection}.
+   *
+   * @return this builder
+   */
+  @SuppressWarnings("unchecked") // Only the codecs depend on the types.
+  public RaftClientBuilder<Command, Reply> typed() {
+    commands = null;
+    replies = null;
+    return (RaftClientBuilder<Command, Reply>) this;
   }
 
   /**
@@ -366,7 +379,7 @@ public final class RaftClientBuilder<C, R> {
     ClientEnvironment effective = given == null ? SharedClientThreads.acquire() : given;
     return new RaftClient<>(
         (Codec<C>) (commands == null ? Command.codec(List.of()) : commands),
-        (Codec<R>) (replies == null ? Reply.codec(List.of()) : replies),
+        (Codec<R>) replies,
         limits(),
         requireNonNull(transport),
         effective,

@@ -15,7 +15,8 @@ import java.util.Objects;
  * existing command therefore needs a guard such as {@code tx.applicationLevel() >= 2}.
  *
  * <p>If a timer's handler throws this exception, it is rolled back, and the timer fires again after
- * one minute of replicated time. In any other state machine, this exception halts the node.
+ * one minute of replicated time. In the commands of any other state machine, this exception halts
+ * the node. A query that throws it is refused with the reason.
  */
 public final class Rejection extends RuntimeException {
   private static final long serialVersionUID = 1;

@@ -7,6 +7,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.calls.RecordedCall;
@@ -90,6 +91,19 @@ public final class SimulatedService<C, R> {
   /** Submits a command, advances time until it completes, and returns the outcome. */
   public Outcome<R> tryToWrite(C command) {
     return outcomeOf(submit(command));
+  }
+
+  /**
+   * Like {@link #tryToWrite(Object)}, for a typed command. As with {@code RaftClient}, a rejected
+   * command ends as {@code NotCommitted}, with the reason in {@link Refusal.Invalid}.
+   */
+  @SuppressWarnings("unchecked") // A service with plain commands refuses it.
+  public <Q, A> Outcome<A> tryToWrite(CommandType<Q, A> type, Q request) {
+    Outcome<Reply> outcome = (Outcome<Reply>) tryToWrite((C) type.command(request));
+    String reason = outcome.hasReply() ? outcome.orElseThrow().rejection().orElse(null) : null;
+    return reason == null
+        ? outcome.map(reply -> reply.value(type))
+        : new Outcome.NotCommitted<>(new Refusal.Invalid(reason), null);
   }
 
   /** Starts a linearizable read, advances time until it completes, and returns the outcome. */

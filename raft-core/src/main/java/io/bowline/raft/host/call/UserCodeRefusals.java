@@ -1,6 +1,7 @@
 package io.bowline.raft.host.call;
 
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.Rejection;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 
@@ -23,8 +24,11 @@ public final class UserCodeRefusals {
    * is this replica's fault, so the caller should ask another member.
    */
   static Refusal queryFailure(NodeRuntime runtime, Throwable thrown) {
-    return runtime.damage().onReadFailed(thrown)
-        ? new Refusal.Unconfirmed("this replica cannot read its database: " + thrown)
+    if (runtime.damage().onReadFailed(thrown)) {
+      return new Refusal.Unconfirmed("this replica cannot read its database: " + thrown);
+    }
+    return thrown instanceof Rejection
+        ? new Refusal.Invalid(String.valueOf(thrown.getMessage()))
         : failure("the query threw ", thrown);
   }
 

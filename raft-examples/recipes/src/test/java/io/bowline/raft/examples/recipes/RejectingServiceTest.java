@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.LocalCluster;
 import io.bowline.raft.model.ClientReply;
@@ -19,10 +20,13 @@ import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.rocksdb.KeyCodec;
+import io.bowline.raft.rocksdb.RocksQuery;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.rocksdb.TimerTable;
+import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.SimulatedCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -133,6 +137,56 @@ class RejectingServiceTest {
       node.propose(UNLOCK, 0L).get().orElseThrow();
       assertRejected(session.propose(sequence, TAKE, 7L).get(), reason);
     }
+  }
+
+  @Test
+  void clientWithoutCodecsTellsARejectionFromAnUnknownCommand() throws Exception {
+    try (var cluster = LocalCluster.start(1, node -> node.group(SERVICE));
+        var transport = GrpcClientTransport.plaintext()) {
+      RaftNode<Command, Reply> node = cluster.node(cluster.leader());
+      String address = node.status().get().membership().members().get(0).address();
+      try (var client =
+          RaftClient.builder()
+              .typed()
+              .group(node.group())
+              .addresses(List.of(address))
+              .transport(transport)
+              .timeout(MINUTE)
+              .open()) {
+        var unknown = CommandType.of("unknown", Codec.int64(), Codec.int64());
+
+        assertThat(client.submitAndWait(TAKE.command(1L)).orElseThrow().value(TAKE)).isEqualTo(1);
+        assertThat(client.submitAndWait(TAKE.command(7L)).orElseThrow().rejection())
+            .hasValue("seat 7 is locked");
+        assertThat(client.submitAndWait(unknown.command(7L)))
+            .isInstanceOf(Outcome.NotCommitted.class);
+      }
+    }
+  }
+
+  @Test
+  void rejectionInAQueryArrivesAsItsReason() throws Exception {
+    RocksQuery.Answerer<Long, Long> rejecting =
+        (view, seat) -> {
+          throw new Rejection("no seat " + seat);
+        };
+    var lookup = QueryType.of("lookup", Codec.int64(), Codec.int64());
+    var scan = QueryType.of("scan", Codec.int64(), Codec.int64());
+    RocksService service = SERVICE.lookup(lookup, rejecting).scan(scan, rejecting);
+    try (var cluster = LocalCluster.start(1, node -> node.group(service))) {
+      for (var query : List.of(lookup, scan)) {
+        assertRejected(cluster.client().readAndWait(query, 4L), "no seat 4");
+        assertRejected(cluster.node(cluster.leader()).read(query, 4L).get(), "no seat 4");
+      }
+    }
+  }
+
+  @Test
+  void simulatedTypedWriteEndsLikeARealOne() {
+    var seats = SimulatedCluster.of(1).serve(ServiceUnderTest.of(SERVICE::inMemory));
+
+    assertThat(seats.tryToWrite(TAKE, 1L).orElseThrow()).isEqualTo(1);
+    assertRejected(seats.tryToWrite(TAKE, 7L), "seat 7 is locked");
   }
 
   @Test
