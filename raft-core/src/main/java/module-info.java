@@ -25,6 +25,8 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   exports io.bowline.raft.storage.shared to
       io.bowline.raft.testkit;
+  exports io.bowline.raft.storage.shared.offline to
+      io.bowline.raft.testkit;
   exports io.bowline.raft.logging to
       io.bowline.raft.grpc,
       io.bowline.raft.rocksdb,
@@ -51,6 +53,8 @@ module io.bowline.raft {
   opens io.bowline.raft.disk to
       io.bowline.raft.testkit;
   opens io.bowline.raft.bootstrap to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.storage.shared.format to
       io.bowline.raft.testkit;
   opens io.bowline.raft.storage.shared to
       io.bowline.raft.testkit;

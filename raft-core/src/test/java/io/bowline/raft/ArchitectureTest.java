@@ -92,13 +92,13 @@ class ArchitectureTest {
           RAFT + ".storage.archive",
           RAFT + ".storage.common",
           RAFT + ".storage.log",
-          RAFT + ".storage.shared",
+          RAFT + ".storage.shared..",
           RAFT + ".storage.snapshot");
 
   @ArchTest
   static final ArchRule theSharedLogUsesSnapshots =
       mayUse(
-          RAFT + ".storage.shared",
+          RAFT + ".storage.shared..",
           RAFT + ".disk",
           RAFT + ".logging",
           RAFT + ".model",
@@ -119,7 +119,7 @@ class ArchitectureTest {
           RAFT + ".storage",
           RAFT + ".storage.common",
           RAFT + ".storage.directory",
-          RAFT + ".storage.shared",
+          RAFT + ".storage.shared..",
           RAFT + ".storage.snapshot",
           RAFT + ".transport",
           RAFT + ".watch");
@@ -213,6 +213,11 @@ class ArchitectureTest {
         ".rebuild",
         ".autopilot",
         "");
+  }
+
+  @ArchTest
+  static void sharedLogPackagesDependInOneDirection(JavaClasses classes) {
+    requireOrder(classes, RAFT + ".storage.shared", ".format", "", ".offline");
   }
 
   private static void requireOrder(JavaClasses classes, String parent, String... order) {

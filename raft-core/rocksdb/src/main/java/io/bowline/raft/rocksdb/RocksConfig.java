@@ -2,6 +2,12 @@ package io.bowline.raft.rocksdb;
 
 import static java.util.Objects.requireNonNull;
 
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.rocksdb.engine.EngineOptions;
+import io.bowline.raft.rocksdb.engine.MemoryBudget;
+import io.bowline.raft.rocksdb.engine.RocksEngine;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -80,12 +86,9 @@ public final class RocksConfig {
     return new RocksConfig(memoryBytes, shared, next);
   }
 
-  /** Returns the budget for a database that is about to open. */
-  MemoryBudget budget() {
-    return shared == null ? new MemoryBudget(memoryBytes, 1) : shared;
-  }
-
-  Map<String, String> options() {
-    return options;
+  /** Opens a database with this configuration. */
+  RocksEngine openEngine(Path directory, Disk disk) throws IOException {
+    MemoryBudget budget = shared == null ? new MemoryBudget(memoryBytes, 1) : shared;
+    return new RocksEngine(directory, budget, options, disk);
   }
 }

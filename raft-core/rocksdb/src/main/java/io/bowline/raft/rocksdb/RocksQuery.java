@@ -3,6 +3,7 @@ package io.bowline.raft.rocksdb;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.rocksdb.engine.Engine;
 import java.util.function.LongSupplier;
 
 /**

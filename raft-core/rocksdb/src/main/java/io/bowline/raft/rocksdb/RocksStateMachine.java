@@ -13,6 +13,10 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.KeySpan;
+import io.bowline.raft.rocksdb.engine.MemoryEngine;
+import io.bowline.raft.rocksdb.engine.RocksErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -111,7 +115,7 @@ public sealed class RocksStateMachine<C, R>
       Path directory, RocksApplication<C, R> application, RocksConfig config) throws IOException {
     requireNonNull(application, "application");
     requireNonNull(config, "config");
-    return create(new RocksEngine(directory, config, new FileDisk()), application);
+    return create(config.openEngine(directory, new FileDisk()), application);
   }
 
   /**

@@ -1,6 +1,8 @@
 package io.bowline.raft.rocksdb;
 
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.KeySpan;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

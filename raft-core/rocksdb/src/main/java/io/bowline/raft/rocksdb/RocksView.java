@@ -1,5 +1,7 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.KeySpan;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -43,11 +45,11 @@ public sealed class RocksView permits RocksTransaction {
 
   private boolean finished;
 
-  RocksView(Engine.Reader reader, BooleanSupplier cancelled) {
+  public RocksView(Engine.Reader reader, BooleanSupplier cancelled) {
     this(reader, cancelled, NO_CLOCK);
   }
 
-  RocksView(Engine.Reader reader, BooleanSupplier cancelled, LongSupplier clock) {
+  public RocksView(Engine.Reader reader, BooleanSupplier cancelled, LongSupplier clock) {
     this.clock = clock;
     this.reader = reader;
     this.cancelled = cancelled;
@@ -118,7 +120,7 @@ public sealed class RocksView permits RocksTransaction {
     }
   }
 
-  final Stream<Map.Entry<byte[], byte[]>> entries(KeySpan span) {
+  public final Stream<Map.Entry<byte[], byte[]>> entries(KeySpan span) {
     requireUsable();
     return StreamSupport.stream(new Scan(span), false);
   }

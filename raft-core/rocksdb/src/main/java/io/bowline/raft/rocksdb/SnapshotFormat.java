@@ -1,5 +1,7 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.KeySpan;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;

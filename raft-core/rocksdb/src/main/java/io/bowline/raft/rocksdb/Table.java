@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.rocksdb.engine.KeySpan;
 import java.nio.ByteBuffer;
 import java.util.Map;
 
@@ -59,7 +60,7 @@ public final class Table<K, V> {
     return new Range<>(this, KeySpan.startingWith(keyPrefix));
   }
 
-  byte[] encodeKey(K key) {
+  public byte[] encodeKey(K key) {
     return KeyCodec.concat(keyPrefix, keys.encode(key));
   }
 
@@ -98,7 +99,7 @@ public final class Table<K, V> {
    */
   public static final class Range<K, V> {
     final Table<K, V> table;
-    final KeySpan span;
+    public final KeySpan span;
 
     private Range(Table<K, V> table, KeySpan span) {
       this.table = table;

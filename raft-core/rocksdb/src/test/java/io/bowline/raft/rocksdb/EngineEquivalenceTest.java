@@ -7,6 +7,10 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.KeySpan;
+import io.bowline.raft.rocksdb.engine.MemoryEngine;
+import io.bowline.raft.rocksdb.engine.RocksEngine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -49,7 +53,7 @@ class EngineEquivalenceTest {
             return isFull ? 0 : Long.MAX_VALUE;
           }
         };
-    engine = new RocksEngine(directory, RocksConfig.defaults().withMemoryBytes(4 << 20), disk);
+    engine = RocksConfig.defaults().withMemoryBytes(4 << 20).openEngine(directory, disk);
     try {
       for (int step = 0; step < 1_500; step++) {
         change();

@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -68,7 +69,7 @@ class FullDiskTest {
           }
         };
     return RocksStateMachine.create(
-        new RocksEngine(directory, RocksConfig.defaults(), disk), application);
+        RocksConfig.defaults().openEngine(directory, disk), application);
   }
 
   private static List<Long> keys(RocksStateMachine<?, ?> state) {

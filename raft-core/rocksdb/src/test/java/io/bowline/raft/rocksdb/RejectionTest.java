@@ -10,6 +10,8 @@ import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.KeySpan;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import io.bowline.raft.testkit.junit.SimCluster;

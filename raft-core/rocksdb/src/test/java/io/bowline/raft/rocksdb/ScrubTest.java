@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -61,7 +62,7 @@ class ScrubTest {
   private File table;
 
   private void open(Disk disk) throws IOException {
-    state = RocksStateMachine.create(new RocksEngine(directory, CONFIG, disk), Scripts.APPLICATION);
+    state = RocksStateMachine.create(CONFIG.openEngine(directory, disk), Scripts.APPLICATION);
   }
 
   /** A restore leaves one table file, which no merge rewrites until keys are overwritten. */

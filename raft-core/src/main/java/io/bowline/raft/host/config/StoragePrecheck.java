@@ -11,7 +11,7 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.shared.SharedLog;
-import io.bowline.raft.storage.shared.SharedLogInspection;
+import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

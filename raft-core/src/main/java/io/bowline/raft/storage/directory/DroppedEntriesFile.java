@@ -9,7 +9,7 @@ import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.storage.shared.SharedLogEditor.EntrySource;
+import io.bowline.raft.storage.shared.offline.SharedLogEditor.EntrySource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

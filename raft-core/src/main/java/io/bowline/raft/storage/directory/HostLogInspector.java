@@ -5,7 +5,7 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.StoredGroup;
-import io.bowline.raft.storage.shared.SharedLogInspection;
+import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

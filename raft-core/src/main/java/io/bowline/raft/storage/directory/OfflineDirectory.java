@@ -12,7 +12,7 @@ import io.bowline.raft.storage.common.DirectoryLock;
 import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.log.LogDirectory;
-import io.bowline.raft.storage.shared.SharedLogInspection;
+import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;

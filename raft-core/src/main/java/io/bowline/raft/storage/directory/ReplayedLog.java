@@ -10,7 +10,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.storage.shared.SharedLogEditor.EntrySource;
+import io.bowline.raft.storage.shared.offline.SharedLogEditor.EntrySource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.DoubleConsumer;

@@ -5,7 +5,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.shared.DestroyJournal;
-import io.bowline.raft.storage.shared.SharedLogInspection;
+import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,6 +2,10 @@ package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.DiskReserve;
+import io.bowline.raft.storage.shared.format.BlockBuilder;
+import io.bowline.raft.storage.shared.format.BlockHeader;
+import io.bowline.raft.storage.shared.format.SegmentFiles;
+import io.bowline.raft.storage.shared.format.SegmentHeader;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.function.LongSupplier;

@@ -6,6 +6,8 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.CorruptFrameException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Frame;
+import io.bowline.raft.storage.shared.format.EntryExtent;
+import io.bowline.raft.storage.shared.format.SegmentFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,19 +18,19 @@ import org.jspecify.annotations.Nullable;
  * Reads a group's entries from their locations (extents) in the shared log, keeping the most
  * recently used segment open. Not thread-safe.
  */
-final class ExtentReader implements Closeable {
+public final class ExtentReader implements Closeable {
   private final SegmentFiles segments;
   private @Nullable DiskFile file;
   private long segment;
 
-  ExtentReader(SegmentFiles segments) {
+  public ExtentReader(SegmentFiles segments) {
     this.segments = segments;
   }
 
   /**
    * Reads entries of {@code log}. If two reads find them corrupt, records that in the log's index.
    */
-  EntryBatch read(GroupLogIndex log, EntryExtent extent) throws IOException {
+  public EntryBatch read(GroupLogIndex log, EntryExtent extent) throws IOException {
     try {
       return read(extent);
     } catch (IOException first) {

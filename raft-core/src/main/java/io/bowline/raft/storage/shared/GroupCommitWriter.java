@@ -3,6 +3,8 @@ package io.bowline.raft.storage.shared;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.storage.shared.format.BlockBuilder;
+import io.bowline.raft.storage.shared.format.BlockHeader;
 import io.bowline.raft.threads.DeferredWakeups;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Callers' threads never touch the segment file, because interrupting one of them
  * would close the file for all groups.
  */
-final class GroupCommitWriter {
+public final class GroupCommitWriter {
   /**
    * The size up to which queued writes are combined into one block. It limits how long one group
    * waits for the data of others. A single write may be larger.
@@ -248,7 +250,7 @@ final class GroupCommitWriter {
    * Performs this write and earlier queued ones, and waits for the result. Concurrent calls share
    * their fsyncs. Fails if the disk is full. An interrupt does not end the wait, and stays set.
    */
-  void writeBlocking(PendingWrite write) throws StorageException {
+  public void writeBlocking(PendingWrite write) throws StorageException {
     CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     write.waiter = ended;
     waiting.add(write.failingWhenFull());

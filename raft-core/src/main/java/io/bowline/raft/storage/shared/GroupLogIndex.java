@@ -6,6 +6,12 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.TermRuns;
+import io.bowline.raft.storage.shared.format.BlockBuilder;
+import io.bowline.raft.storage.shared.format.EntryExtent;
+import io.bowline.raft.storage.shared.format.EntryExtentList;
+import io.bowline.raft.storage.shared.format.MetadataCodec;
+import io.bowline.raft.storage.shared.format.RecordKind;
+import io.bowline.raft.storage.shared.format.SegmentFiles;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * Indexes one group's entries in the shared log: their locations, terms and memberships.
  * Thread-safe.
  */
-final class GroupLogIndex {
-  final Incarnation owner;
+public final class GroupLogIndex {
+  public final Incarnation owner;
 
   /**
    * The total size of the entries that are not yet compacted or overwritten. All groups in the
@@ -36,7 +42,8 @@ final class GroupLogIndex {
    */
   private @Nullable EntryExtent corrupt;
 
-  GroupLogIndex(Incarnation owner, LogShape shape, EntryExtentList extents, AtomicLong liveBytes) {
+  public GroupLogIndex(
+      Incarnation owner, LogShape shape, EntryExtentList extents, AtomicLong liveBytes) {
     this.owner = owner;
     this.liveBytes = liveBytes;
     this.extents = extents;
@@ -52,11 +59,11 @@ final class GroupLogIndex {
     accountedBytes = extents.bytes();
   }
 
-  synchronized LogShape shape() {
+  public synchronized LogShape shape() {
     return new LogShape(terms.before(), terms.all(), List.copyOf(memberships), lastTime);
   }
 
-  synchronized long bytes() {
+  public synchronized long bytes() {
     return accountedBytes;
   }
 
@@ -75,7 +82,7 @@ final class GroupLogIndex {
   }
 
   /** Rejects an index gap or a decreasing term, which recovery could not read back. */
-  synchronized void validate(List<EntryBatch> batches) {
+  public synchronized void validate(List<EntryBatch> batches) {
     EntryId last = terms.last();
     for (EntryBatch batch : batches) {
       long first = batch.firstIndex();
@@ -107,7 +114,7 @@ final class GroupLogIndex {
    * Returns the file locations of about {@code maxBytes} of entries from {@code index} on. The
    * result is empty only if the log lacks that entry.
    */
-  synchronized List<EntryExtent> extentsFrom(long index, long maxBytes) {
+  public synchronized List<EntryExtent> extentsFrom(long index, long maxBytes) {
     List<EntryExtent> found = new ArrayList<>();
     long bytes = 0;
     int i = index <= terms.before().index() ? -1 : extents.find(index);
@@ -151,7 +158,7 @@ final class GroupLogIndex {
 
   // ---- Called while a block is being built
 
-  synchronized void append(BlockBuilder block, EntryBatch batch) {
+  public synchronized void append(BlockBuilder block, EntryBatch batch) {
     long first = batch.firstIndex();
     if (first <= terms.lastIndex()) {
       extents.truncate(first);

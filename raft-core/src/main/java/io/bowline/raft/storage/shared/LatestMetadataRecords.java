@@ -1,6 +1,9 @@
 package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.storage.shared.format.BlockBuilder;
+import io.bowline.raft.storage.shared.format.RecordKind;
+import io.bowline.raft.storage.shared.format.SegmentFiles;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Caches the latest metadata record of each replica and kind, and the segment that holds it.
  * Thread-safe.
  */
-final class LatestMetadataRecords {
+public final class LatestMetadataRecords {
   private record Key(Incarnation owner, RecordKind kind) {}
 
   @SuppressWarnings("ArrayRecordComponent") // the array is never modified or compared
@@ -24,7 +27,7 @@ final class LatestMetadataRecords {
     this.liveBytes = liveBytes;
   }
 
-  synchronized byte @Nullable [] get(Incarnation owner, RecordKind kind) {
+  public synchronized byte @Nullable [] get(Incarnation owner, RecordKind kind) {
     Value value = all.get(new Key(owner, kind));
     return value == null ? null : value.content();
   }
@@ -39,7 +42,7 @@ final class LatestMetadataRecords {
     liveBytes.addAndGet(RecordKind.HEADER_BYTES + content.length - bytes(before));
   }
 
-  void put(BlockBuilder block, Incarnation owner, RecordKind kind, byte[] content) {
+  public void put(BlockBuilder block, Incarnation owner, RecordKind kind, byte[] content) {
     register(owner, kind, content, block.add(kind, owner, content));
   }
 

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Indexes the records of a shared log that are still needed: each group's entries and metadata, and
  * the latest known start of each peer. Thread-safe.
  */
-final class LiveRecordIndex {
-  final AtomicLong liveBytes = new AtomicLong();
-  final LatestMetadataRecords metadata = new LatestMetadataRecords(liveBytes);
+public final class LiveRecordIndex {
+  public final AtomicLong liveBytes = new AtomicLong();
+  public final LatestMetadataRecords metadata = new LatestMetadataRecords(liveBytes);
 
   private final TreeMap<GroupId, GroupLogIndex> groups = new TreeMap<>();
 
@@ -37,21 +37,21 @@ final class LiveRecordIndex {
     return new Incarnation(group.high(), 0);
   }
 
-  synchronized @Nullable GroupLogIndex group(GroupId id) {
+  public synchronized @Nullable GroupLogIndex group(GroupId id) {
     return groups.get(id);
   }
 
-  synchronized SortedMap<GroupId, GroupLogIndex> groups() {
+  public synchronized SortedMap<GroupId, GroupLogIndex> groups() {
     return new TreeMap<>(groups);
   }
 
-  synchronized void add(GroupId id, GroupLogIndex log) {
+  public synchronized void add(GroupId id, GroupLogIndex log) {
     if (groups.putIfAbsent(id, log) != null) {
       throw new IllegalArgumentException("group '" + id + "' appears twice in the shared log");
     }
   }
 
-  synchronized void remove(GroupId id, GroupLogIndex log) {
+  public synchronized void remove(GroupId id, GroupLogIndex log) {
     groups.remove(id);
     metadata.remove(log.owner);
     log.reset(EntryId.ZERO, 0);

@@ -2,13 +2,14 @@ package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.storage.shared.format.BlockBuilder;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Records that are waiting for a group commit. They are written atomically, in one block. */
-final class PendingWrite {
+public final class PendingWrite {
   /** The writing replica, or null for a write on behalf of the entire host directory. */
   final @Nullable Incarnation owner;
 
@@ -43,7 +44,7 @@ final class PendingWrite {
   boolean isDone;
   @Nullable IOException failure;
 
-  PendingWrite(
+  public PendingWrite(
       @Nullable Incarnation owner,
       int maxBytes,
       Consumer<BlockBuilder> records,

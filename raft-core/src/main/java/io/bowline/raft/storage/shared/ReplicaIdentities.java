@@ -3,6 +3,10 @@ package io.bowline.raft.storage.shared;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.shared.format.BlockBuilder;
+import io.bowline.raft.storage.shared.format.MetadataCodec;
+import io.bowline.raft.storage.shared.format.RecordKind;
+import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -28,7 +32,7 @@ import java.util.random.RandomGenerator;
  *
  * <p>Guarded by {@link SharedLog#fenceLock}.
  */
-final class ReplicaIdentities {
+public final class ReplicaIdentities {
   private final SharedLogManifest manifest;
   private final LatestMetadataRecords metadata;
   private final RandomGenerator random;
@@ -56,7 +60,7 @@ final class ReplicaIdentities {
   }
 
   /** Gives all further replicas a new prefix. */
-  void switchPrefix() {
+  public void switchPrefix() {
     prefix = drawPrefix();
   }
 
@@ -79,7 +83,7 @@ final class ReplicaIdentities {
    * Returns the incarnation (128-bit ID) for a new replica. Its low 64 bits are never 0, because
    * that value denotes the directory itself.
    */
-  Incarnation newIncarnation() {
+  public Incarnation newIncarnation() {
     return new Incarnation(prefix, random.nextLong() | 1);
   }
 

@@ -6,6 +6,7 @@ import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -29,7 +30,7 @@ import java.util.regex.Pattern;
  *
  * <p>Thread-safe for different replicas. Calls that throw {@link IOException} block on the disk.
  */
-final class ReplicaList {
+public final class ReplicaList {
   static final String DIRECTORY = "replicas";
   private static final Pattern MARKER = Pattern.compile("([0-9a-f]{32})-(.+)\\.replica");
   private static final Pattern STAMP = Pattern.compile("([0-9]{1,18})-([0-9a-f]{16})\\.complete");
@@ -44,7 +45,7 @@ final class ReplicaList {
   private final CopyOnWriteArrayList<StartPair> stamps = new CopyOnWriteArrayList<>();
 
   /** Reads the list without changing it. */
-  ReplicaList(Disk disk, Path hostDirectory) throws IOException {
+  public ReplicaList(Disk disk, Path hostDirectory) throws IOException {
     this.disk = disk;
     this.directory = hostDirectory.resolve(DIRECTORY);
     for (String name : disk.list(directory)) {
@@ -66,17 +67,17 @@ final class ReplicaList {
   }
 
   /** Returns a copy. Must not overlap a change. */
-  Map<Incarnation, GroupId> replicas() {
+  public Map<Incarnation, GroupId> replicas() {
     return new LinkedHashMap<>(replicas);
   }
 
   /** Returns whether the start that wrote this manifest kept the list up to date. */
-  boolean isCompleteFor(SharedLogManifest manifest) {
+  public boolean isCompleteFor(SharedLogManifest manifest) {
     return stamps.contains(bootId(manifest));
   }
 
   /** Like {@link #isCompleteFor}, for the nonce in a manifest that fails its checksum. */
-  boolean isCompleteForDamaged(long nonce) {
+  public boolean isCompleteForDamaged(long nonce) {
     return stamps.stream()
         .anyMatch(stamp -> Long.bitCount(stamp.nonce() ^ nonce) <= MAX_FLIPPED_BITS);
   }
@@ -85,7 +86,7 @@ final class ReplicaList {
    * Throws if the log lacks a listed replica. Recovery alone cannot notice that if the end of the
    * newest segment is lost, and the start would then delete the replica's snapshots.
    */
-  void requireAllIn(LiveRecordIndex contents) throws StorageException {
+  public void requireAllIn(LiveRecordIndex contents) throws StorageException {
     for (Map.Entry<Incarnation, GroupId> replica : replicas.entrySet()) {
       if (!holds(contents, replica.getKey(), replica.getValue())) {
         throw SharedLogRecovery.checksumFailure(
@@ -170,7 +171,7 @@ final class ReplicaList {
   }
 
   /** Durably makes the list count for nothing until the next start. Needs no free space. */
-  synchronized void invalidate() throws IOException {
+  public synchronized void invalidate() throws IOException {
     for (StartPair boot : stamps) {
       WholeFile.deleteIfThere(disk, stampFile(boot));
       disk.syncDirectory(directory);

@@ -20,6 +20,10 @@ import io.bowline.raft.storage.common.BootRecords;
 import io.bowline.raft.storage.common.DirectoryLock;
 import io.bowline.raft.storage.common.EmptyDirectoryCheck;
 import io.bowline.raft.storage.common.MetadataFileCheck;
+import io.bowline.raft.storage.shared.format.BlockBuilder;
+import io.bowline.raft.storage.shared.format.RecordKind;
+import io.bowline.raft.storage.shared.format.SegmentFiles;
+import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -72,13 +76,13 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  final SegmentFiles segments;
-  final LiveRecordIndex contents;
-  final GroupCommitWriter commitWriter;
-  final SharedLogRecovery recovery;
+  public final SegmentFiles segments;
+  public final LiveRecordIndex contents;
+  public final GroupCommitWriter commitWriter;
+  public final SharedLogRecovery recovery;
 
-  final ReplicaIdentities identities;
-  final ReplicaList replicaList;
+  public final ReplicaIdentities identities;
+  public final ReplicaList replicaList;
   final BootFile boots;
 
   /**
@@ -439,7 +443,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  void removeSnapshots(String owner) {
+  public void removeSnapshots(String owner) {
     Path place = segments.directory.resolve(SNAPSHOTS).resolve(owner);
     try {
       for (String name : segments.disk.list(place)) {
@@ -455,7 +459,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  SnapshotFiles snapshots(Incarnation owner) throws IOException {
+  public SnapshotFiles snapshots(Incarnation owner) throws IOException {
     Path directory = segments.directory.resolve(SNAPSHOTS).resolve(owner.toString());
     SnapshotFiles files = new SnapshotFiles(segments.disk, directory, 2 * segmentBytes);
     files.useReserve(segments.reserve);

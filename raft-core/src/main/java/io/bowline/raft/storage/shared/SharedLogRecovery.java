@@ -6,6 +6,10 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.CorruptFrameException;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.shared.format.BlockHeader;
+import io.bowline.raft.storage.shared.format.SegmentFiles;
+import io.bowline.raft.storage.shared.format.SegmentHeader;
+import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -20,7 +24,7 @@ import java.util.random.RandomGenerator;
  * host-directory rules D1 to D3). A crash before the manifest is written leaves the log unchanged.
  * Not thread-safe.
  */
-final class SharedLogRecovery {
+public final class SharedLogRecovery {
   private final SegmentFiles segments;
   private final SharedLogManifest manifest;
   private final SharedLogReplayer replay = new SharedLogReplayer();
@@ -40,13 +44,13 @@ final class SharedLogRecovery {
    * Prepares to recover the given segment files. Their manifest must already include the current
    * start of the host. In a new directory, the manifest's newest segment number is 0.
    */
-  SharedLogRecovery(SegmentFiles segments) {
+  public SharedLogRecovery(SegmentFiles segments) {
     this.segments = segments;
     this.manifest = segments.manifest();
   }
 
   /** Like {@link #read}, for a reader that will not call {@link #reopen}, so no block moves. */
-  LiveRecordIndex readInPlace() throws IOException {
+  public LiveRecordIndex readInPlace() throws IOException {
     inPlace = true;
     return read();
   }
@@ -203,7 +207,7 @@ final class SharedLogRecovery {
         manifest.newestSegment() + 1, BlockHeader.PAGE + block.offset() - unproven.get(0).offset());
   }
 
-  RecoveryReport report(long entries, long bytes) {
+  public RecoveryReport report(long entries, long bytes) {
     return new RecoveryReport(
         (int) (manifest.newestSegment() - manifest.firstSegment() + 1),
         blocks,

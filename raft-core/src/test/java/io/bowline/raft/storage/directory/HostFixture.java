@@ -20,7 +20,7 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.directory.HostRecovery.GroupResult;
 import io.bowline.raft.storage.shared.SharedLog;
-import io.bowline.raft.storage.shared.SharedLogInspection;
+import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
 import io.bowline.raft.storage.snapshot.SnapshotWriter;
 import java.io.IOException;

@@ -20,7 +20,7 @@ import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.shared.DestroyJournal;
 import io.bowline.raft.storage.shared.SharedLog;
-import io.bowline.raft.storage.shared.SharedLogInspection;
+import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;

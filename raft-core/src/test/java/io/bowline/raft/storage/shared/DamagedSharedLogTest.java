@@ -7,6 +7,8 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
+import io.bowline.raft.storage.shared.format.BlockHeader;
+import io.bowline.raft.storage.shared.format.RecordKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.storage.Identity.Starts;
+import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.UnaryOperator;

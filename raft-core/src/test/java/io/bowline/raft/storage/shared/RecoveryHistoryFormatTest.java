@@ -11,6 +11,8 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.shared.format.MetadataCodec;
+import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 

@@ -19,6 +19,8 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.StorageFixture;
+import io.bowline.raft.storage.shared.format.SegmentFiles;
+import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

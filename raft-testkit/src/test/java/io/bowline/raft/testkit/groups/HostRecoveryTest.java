@@ -16,7 +16,7 @@ import io.bowline.raft.storage.directory.HostRecovery.GroupResult;
 import io.bowline.raft.storage.directory.HostSalvage;
 import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.storage.directory.Restoration;
-import io.bowline.raft.storage.shared.SharedLogInspection;
+import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.testkit.disk.ProcessDisk;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;

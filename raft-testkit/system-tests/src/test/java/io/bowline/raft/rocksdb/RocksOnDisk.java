@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+
 import io.bowline.raft.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,6 +14,6 @@ public final class RocksOnDisk {
       Path directory, RocksApplication<C, R> application, long memoryBytes, Disk disk)
       throws IOException {
     RocksConfig config = RocksConfig.defaults().withMemoryBytes(memoryBytes);
-    return RocksStateMachine.create(new RocksEngine(directory, config, disk), application);
+    return RocksStateMachine.create(config.openEngine(directory, disk), application);
   }
 }

@@ -1,0 +1,123 @@
+package io.bowline.raft.rocksdb.engine;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Keeps the engine out of another program's RocksDB database, which opening it would change.
+ *
+ * <p>Bowline recognises its database by the names of the column families. RocksDB creates a
+ * database first and its column families afterwards, so a crash can leave one without them. A
+ * marker file therefore claims the directory until the first open has finished.
+ */
+public final class DatabaseOwnership {
+  /** Starts the name of each of Bowline's column families, in every format version. */
+  private static final String FAMILY_PREFIX = "bowline.";
+
+  private static final String MARKER = "bowline.creating";
+
+  private DatabaseOwnership() {}
+
+  /**
+   * Prepares the directory for opening, and creates it if necessary.
+   *
+   * @throws IOException if it holds a database that is not Bowline's, or whose manifest is corrupt;
+   *     nothing was changed
+   */
+  public static void claim(Path directory) throws IOException {
+    FileDisk disk = new FileDisk();
+    disk.createDirectories(directory);
+    // Without CURRENT, RocksDB would create a new database and delete the table files.
+    if (disk.list(directory).stream()
+        .noneMatch(name -> name.equals("CURRENT") || name.endsWith(".sst"))) {
+      Files.write(directory.resolve(MARKER), new byte[0]);
+      disk.syncDirectory(directory);
+    } else if (!disk.exists(directory.resolve(MARKER)) && !hasBowlineFamily(directory)) {
+      if (disk.exists(directory.resolve("CURRENT")) && optionsNameBowlineFamily(disk, directory)) {
+        throw manifestError(directory);
+      }
+      throw new StorageException(
+          "cannot open the database in "
+              + directory
+              + ": it has none of Bowline's column families, so it belongs to another program, or"
+              + " its CURRENT file is missing. Nothing was changed. Check the path,"
+              + " and see docs/guide/database.md");
+    }
+  }
+
+  /** Removes the marker. Call it after RocksDB has created the column families, which it syncs. */
+  static void onOpened(Path directory) throws IOException {
+    Files.deleteIfExists(directory.resolve(MARKER));
+  }
+
+  /**
+   * Deletes the data of a closed database, and claims the directory for a new one. After a crash,
+   * the directory opens either as the old database or as an empty one. RocksDB's own log stays.
+   */
+  static void discard(Path directory) throws IOException {
+    FileDisk disk = new FileDisk();
+    Files.write(directory.resolve(MARKER), new byte[0]);
+    // The write-ahead logs are empty, but RocksDB creates no database next to one.
+    for (String pattern : List.of(".*\\.log", "CURRENT", "MANIFEST-.*|.*\\.sst")) {
+      for (String name : disk.list(directory)) {
+        if (name.matches(pattern)) {
+          Files.delete(directory.resolve(name));
+        }
+      }
+      disk.syncDirectory(directory);
+    }
+  }
+
+  /** RocksDB lists the column families again in its newest OPTIONS file. */
+  private static boolean optionsNameBowlineFamily(FileDisk disk, Path directory)
+      throws IOException {
+    Optional<String> newest =
+        disk.list(directory).stream()
+            .filter(name -> name.matches("OPTIONS-[0-9]+"))
+            .max(Comparator.comparing(String::length).thenComparing(Comparator.naturalOrder()));
+    return newest.isPresent()
+        && Files.readString(directory.resolve(newest.get()), ISO_8859_1)
+            .contains("[CFOptions \"" + FAMILY_PREFIX);
+  }
+
+  /**
+   * Finds out why the manifest lists no column family, because {@code listColumnFamilies} hides its
+   * errors. An ordinary open could take a corrupt manifest for a short one, and delete the tables.
+   */
+  private static StorageException manifestError(Path directory) {
+    String what = "cannot open the database in " + directory + ": ";
+    String advice = ". Nothing was changed; see docs/operations/damaged-database.md";
+    try (Options options = new Options()) {
+      RocksDB.openReadOnly(options, directory.toString()).close();
+    } catch (RocksDBException e) {
+      StorageException error = RocksErrors.translate(what + e.getMessage() + advice, e);
+      // CURRENT has no checksum, so after a flipped bit it names a file that does not exist.
+      if (!error.isCorrupt() && !String.valueOf(e.getMessage()).contains("No such file")) {
+        return error;
+      }
+    }
+    return StorageException.corrupt(what + "its CURRENT or MANIFEST file is corrupt" + advice);
+  }
+
+  private static boolean hasBowlineFamily(Path directory) throws IOException {
+    try (Options options = new Options()) {
+      return RocksDB.listColumnFamilies(options, directory.toString()).stream()
+          .anyMatch(name -> new String(name, US_ASCII).startsWith(FAMILY_PREFIX));
+    } catch (RocksDBException e) {
+      throw RocksErrors.translate(
+          "cannot read the database in " + directory + ": " + e.getMessage(), e);
+    }
+  }
+}
