@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Every replica must encode a reply to the same bytes. In commands and replies, the default
- * mapper therefore sorts properties and map keys; use sorted sets yourself. It rejects unknown
- * properties, because a replica that ignored part of a command would diverge from the others.
+ * mapper therefore sorts properties and map keys, but not sets. It rejects unknown properties,
+ * because a replica that ignored part of a command would diverge from the others.
  *
  * <p>Validate a command in its constructor. The leader decodes each command before proposing it, so
  * an invalid one is then refused and never reaches the state machine.
@@ -112,17 +112,30 @@ public final class JacksonCodec<T> implements Codec<T> {
    * {@code isEmpty()}. A later version can therefore add a field of a boxed or other reference
    * type, and earlier versions can read the value until that field is set.
    *
+   * <p>It writes {@code java.time} values as ISO 8601 text. It sorts the sets of {@code Set.of} and
+   * {@code Set.copyOf}, and a {@code HashSet} of enums. Any other set is written in its iteration
+   * order, which must be the same on every replica.
+   *
+   * <p>This method logs a warning for each field that it cannot encode, such as an {@code
+   * Optional}, and for each field whose omitted null would not read back as null. To find initial
+   * values, it creates instances of the classes that are not records.
+   *
    * <p>An existing table or reply must keep its codec, because this one may write other bytes, and
    * the replicas would differ during the upgrade. Annotate its new fields with
    * {@code @JsonInclude(NON_NULL)} instead.
    */
   public static <T> JacksonCodec<T> stable(Class<T> type) {
-    return of(type, Stable.MAPPER);
+    return stable(Stable.MAPPER.constructType(type));
   }
 
   /** Like {@link #stable(Class)}, for a generic type. */
   public static <T> JacksonCodec<T> stable(TypeReference<T> type) {
-    return of(type, Stable.MAPPER);
+    return stable(Stable.MAPPER.constructType(type));
+  }
+
+  private static <T> JacksonCodec<T> stable(JavaType type) {
+    StableTypeChecker.warnOnce(Stable.MAPPER, type);
+    return new JacksonCodec<>(Stable.MAPPER, type);
   }
 
   /** Returns a codec for a class or record. For a new type, prefer {@link #stable(Class)}. */

@@ -102,6 +102,8 @@ final class JsonMappers {
     copy.setConfig(
         copy.getSerializationConfig().without(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST));
     return copy.registerModule(computedPropertyOmitter())
+        .registerModule(JavaTimeJson.module())
+        .registerModule(SetSortingSerializer.module(copy))
         .registerModule(
             new SimpleModule("bowline-floating-point-keys")
                 .addKeySerializer(Double.class, new FloatingPointKeyWriter())

@@ -19,7 +19,7 @@ public final class CapturedWarnings extends AppenderBase<ILoggingEvent> implemen
     this(GrpcTransport.class);
   }
 
-  CapturedWarnings(Class<?> loggerClass) {
+  public CapturedWarnings(Class<?> loggerClass) {
     this(loggerClass.getName());
   }
 

@@ -1,0 +1,189 @@
+package io.bowline.raft.codec;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.jsontype.NamedType;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.impl.UnsupportedTypeSerializer;
+import io.bowline.raft.logging.GuardedLogger;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the fields of a type that {@link JacksonCodec#stable} cannot store faithfully. It follows
+ * the declared types of properties, their elements and their registered subtypes.
+ *
+ * <p>A problem is only a warning, because a program that never writes such a value is correct.
+ */
+final class StableTypeChecker {
+  private static final GuardedLogger LOG = GuardedLogger.of(JacksonCodec.class);
+
+  /** Bounds the search, because a generic type can refer to ever larger forms of itself. */
+  private static final int MAX_TYPES = 200;
+
+  /** Older versions of Jackson write these without an error, but also without their value. */
+  private static final Set<Class<?>> OPTIONALS =
+      Set.of(Optional.class, OptionalInt.class, OptionalLong.class, OptionalDouble.class);
+
+  /** Has one entry for each type that the program's source passes to {@code stable}. */
+  private static final Set<JavaType> CHECKED = ConcurrentHashMap.newKeySet();
+
+  private final ObjectMapper mapper;
+  private final Set<JavaType> visited = new HashSet<>();
+  private final Set<String> problems = new LinkedHashSet<>();
+
+  private StableTypeChecker(ObjectMapper mapper) {
+    this.mapper = mapper;
+  }
+
+  /** Logs the type's problems, unless an earlier call did. Thread-safe. */
+  static void warnOnce(ObjectMapper mapper, JavaType type) {
+    if (CHECKED.add(type)) {
+      StableTypeChecker checker = new StableTypeChecker(mapper);
+      checker.check(type, null);
+      for (String problem : checker.problems) {
+        LOG.warn(null, "JacksonCodec.stable " + problem, "type", type.toCanonical());
+      }
+    }
+  }
+
+  /** Checks a type that occurs in a field, or at the top level if {@code field} is null. */
+  private void check(JavaType type, @Nullable BeanPropertyWriter field) {
+    try {
+      JsonSerializer<?> writer = mapper.getSerializerProviderInstance().findValueSerializer(type);
+      if (writer instanceof UnsupportedTypeSerializer || OPTIONALS.contains(type.getRawClass())) {
+        problems.add(
+            "cannot encode the %s in %s, so a handler that sets it will fail. Use another type, such as a nullable field"
+                .formatted(type.getRawClass().getName(), nameOf(field)));
+      } else if (type.isContainerType() || type.isReferenceType()) {
+        checkKeys(type, field);
+        // Unlike the JDK's, a collection such as "Tree extends ArrayList<Tree>" can contain itself.
+        if (type.getRawClass().getClassLoader() == null || markVisited(type)) {
+          check(type.getContentType(), field);
+        }
+      } else if (markVisited(type)) {
+        writer
+            .properties()
+            .forEachRemaining(
+                property -> checkProperty(type, (BeanPropertyWriter) property, field));
+        AnnotatedMember member = field == null ? null : field.getMember();
+        for (NamedType subtype :
+            mapper
+                .getSubtypeResolver()
+                .collectAndResolveSubtypesByClass(mapper.getSerializationConfig(), member, type)) {
+          check(mapper.constructType(subtype.getType()), field);
+        }
+      }
+    } catch (JsonMappingException | RuntimeException | LinkageError e) {
+      problems.add("may be unable to encode " + nameOf(field) + ": " + e.getMessage());
+    }
+  }
+
+  private boolean markVisited(JavaType type) {
+    return visited.size() < MAX_TYPES && visited.add(type);
+  }
+
+  private void checkKeys(JavaType container, @Nullable BeanPropertyWriter field) {
+    JavaType key = container.getKeyType();
+    if (key != null
+        && !key.isJavaLangObject()
+        && !key.isTypeOrSubTypeOf(Comparable.class)
+        && !container.isTypeOrSubTypeOf(SortedMap.class)) {
+      problems.add(
+          "cannot sort the keys of %s, because %s is not Comparable. Replicas may differ unless the map is a LinkedHashMap"
+              .formatted(nameOf(field), key.getRawClass().getName()));
+    }
+  }
+
+  private void checkProperty(
+      JavaType owner, BeanPropertyWriter property, @Nullable BeanPropertyWriter enclosing) {
+    if (property.willSuppressNulls()
+        && !property.getType().isPrimitive()
+        && property.getAnnotation(JsonInclude.class) == null) {
+      String effect = effectOfOmitting(owner, property, enclosing);
+      if (effect != null) {
+        problems.add(
+            "omits a null in "
+                + nameOf(property)
+                + ", and "
+                + effect
+                + ". Annotate the field with @JsonInclude(ALWAYS). An existing table or reply"
+                + " cannot adopt that in a rolling release; see docs/guide/state-machine.md#codecs");
+      }
+    }
+    if (property.getAnnotation(JsonSerialize.class) == null) {
+      check(property.getType(), property);
+    }
+  }
+
+  /** Returns null if the omitted property reads back as null. */
+  private @Nullable String effectOfOmitting(
+      JavaType owner, BeanPropertyWriter property, @Nullable BeanPropertyWriter enclosing) {
+    BeanDescription bean = mapper.getDeserializationConfig().introspect(owner);
+    if (isDeduced(bean.getClassAnnotations().get(JsonTypeInfo.class))
+        || (enclosing != null && isDeduced(enclosing.getAnnotation(JsonTypeInfo.class)))) {
+      return "Jackson may then be unable to deduce the value's type";
+    }
+    // Jackson enforces "required" only for the parameters of a constructor or factory method.
+    if (property.isRequired()
+        && bean.findProperties().stream()
+            .anyMatch(it -> it.hasName(property.getFullName()) && it.hasConstructorParameter())) {
+      return "the value then does not decode, because the field is required";
+    }
+    return !owner.isRecordType() && hasInitialValue(owner, property)
+        ? "the field then reads back as its initial value"
+        : null;
+  }
+
+  private static boolean isDeduced(@Nullable JsonTypeInfo typeInfo) {
+    return typeInfo != null && typeInfo.use() == JsonTypeInfo.Id.DEDUCTION;
+  }
+
+  /** Decodes a value with and without the null, because reflection does not show initializers. */
+  private boolean hasInitialValue(JavaType owner, BeanPropertyWriter property) {
+    JsonNode withNull = mapper.createObjectNode().putNull(property.getName());
+    try {
+      return decodeProperty(owner, property, mapper.createObjectNode()) != null
+          && decodeProperty(owner, property, withNull) == null;
+    } catch (Exception classRefusesNulls) {
+      return false;
+    }
+  }
+
+  private @Nullable Object decodeProperty(
+      JavaType owner, BeanPropertyWriter property, JsonNode json) throws Exception {
+    try (JsonParser in = mapper.treeAsTokens(json)) {
+      in.nextToken();
+      // Unlike readValue, the class's own deserializer needs no type ID.
+      DefaultDeserializationContext context =
+          ((DefaultDeserializationContext) mapper.getDeserializationContext())
+              .createInstance(mapper.getDeserializationConfig(), in, null);
+      return property.get(
+          context.findContextualValueDeserializer(owner, null).deserialize(in, context));
+    }
+  }
+
+  private static String nameOf(@Nullable BeanPropertyWriter field) {
+    return field == null
+        ? "the value"
+        : field.getMember().getDeclaringClass().getSimpleName() + "." + field.getName();
+  }
+}

@@ -1,0 +1,136 @@
+package io.bowline.raft.codec;
+
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.ALWAYS;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import io.bowline.raft.grpc.CapturedWarnings;
+import java.nio.ByteBuffer;
+import java.time.Clock;
+import java.time.DayOfWeek;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+class StableTypeCheckerTest {
+  @AutoClose private final CapturedWarnings warnings = new CapturedWarnings(JacksonCodec.class);
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  @JsonSubTypes(@JsonSubTypes.Type(Quota.class))
+  interface Setting {}
+
+  static final class Quota implements Setting {
+    public String owner;
+    public long used = 1;
+    public Long limit = 10L;
+
+    @JsonInclude(ALWAYS)
+    public Long burst = 20L;
+
+    @JsonInclude(NON_NULL)
+    public List<String> neverNull = List.of();
+  }
+
+  record Ticket(
+      @JsonProperty(required = true) String seat,
+      @JsonProperty(required = true) @JsonInclude(ALWAYS) String row) {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.DEDUCTION)
+  @JsonSubTypes({@JsonSubTypes.Type(Card.class), @JsonSubTypes.Type(Cash.class)})
+  interface Payment {}
+
+  record Card(String number) implements Payment {}
+
+  record Cash(long cents) implements Payment {}
+
+  record Unsupported(Optional<String> a, Optional<String> b, List<OptionalLong> c, Clock d) {}
+
+  record Till(Map<Cash, Long> coins) {}
+
+  static final class Tree extends ArrayList<Tree> {
+    private static final long serialVersionUID = 1;
+  }
+
+  record Sound(
+      Instant at,
+      Set<DayOfWeek> days,
+      Map<String, Sound> children,
+      Object any,
+      JsonNode json,
+      Tree tree,
+      @JsonIgnore Optional<String> ignored,
+      @JsonSerialize(using = ToStringSerializer.class) Optional<String> custom) {}
+
+  @Test
+  void nestedFieldWithAnInitialValueIsNamedOnce() {
+    JacksonCodec.stable(new TypeReference<Map<String, List<Setting>>>() {});
+    JacksonCodec.stable(new TypeReference<Map<String, List<Setting>>>() {});
+
+    assertOnlyWarning("Quota.limit", "initial value", "@JsonInclude(ALWAYS)", "rolling release");
+  }
+
+  @Test
+  void advisedAnnotationKeepsTheNull() {
+    JacksonCodec<Quota> codec = JacksonCodec.stable(Quota.class);
+    Quota quota = new Quota();
+    quota.burst = null;
+
+    assertThat(codec.decode(ByteBuffer.wrap(codec.encode(quota))).burst).isNull();
+  }
+
+  @Test
+  void requiredComponentIsNamed() {
+    JacksonCodec.stable(Ticket.class);
+
+    assertOnlyWarning("Ticket.seat", "required");
+  }
+
+  @Test
+  void fieldOfADeducedTypeIsNamed() {
+    JacksonCodec.stable(Payment.class);
+
+    assertOnlyWarning("Card.number", "deduce");
+  }
+
+  @Test
+  void everyFieldOfAnUnsupportedTypeIsNamed() {
+    JacksonCodec.stable(Unsupported.class);
+
+    for (String field : List.of("a", "b", "c", "d")) {
+      assertThat(warnings.containing("cannot encode", "Unsupported." + field)).hasSize(1);
+    }
+  }
+
+  @Test
+  void mapWhoseKeysCannotBeSortedIsNamed() {
+    JacksonCodec.stable(Till.class);
+
+    assertOnlyWarning("Till.coins", "not Comparable");
+  }
+
+  @Test
+  void soundAndRecursiveTypesCauseNoWarning() {
+    JacksonCodec.stable(Sound.class);
+
+    assertThat(warnings.containing()).isEmpty();
+  }
+
+  private void assertOnlyWarning(String... fragments) {
+    assertThat(warnings.containing()).singleElement().asString().contains(fragments);
+  }
+}
