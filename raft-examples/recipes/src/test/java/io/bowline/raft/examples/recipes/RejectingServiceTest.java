@@ -176,7 +176,9 @@ class RejectingServiceTest {
     try (var cluster = LocalCluster.start(1, node -> node.group(service))) {
       for (var query : List.of(lookup, scan)) {
         assertRejected(cluster.client().readAndWait(query, 4L), "no seat 4");
-        assertRejected(cluster.node(cluster.leader()).read(query, 4L).get(), "no seat 4");
+        assertThat(cluster.node(cluster.leader()).read(query, 4L).get())
+            .isEqualTo(
+                new Outcome.NotCommitted<>(new Refusal.Invalid("no seat 4"), cluster.leader()));
       }
     }
   }
