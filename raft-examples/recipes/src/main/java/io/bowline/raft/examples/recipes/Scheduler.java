@@ -8,6 +8,7 @@ import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.rocksdb.TimerTable;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 
 /** A job scheduler that assigns each attempt at a job to one worker (docs/cookbook/README.md). */
@@ -57,6 +58,9 @@ class Scheduler {
   private static final Table<Long, Job> FREE =
       Table.of("free", KeyCodec.int64(), Recipes.json(Job.class));
 
+  /** No free job has a lower ID than this table's only row, so a scan can skip the deleted keys. */
+  private static final Table<String, Long> HEAD = Recipes.table("free-head", Long.class);
+
   /** Frees a job after its delay, or after its worker's lease. */
   private static final TimerTable<Long> RELEASES = TimerTable.of("releases", KeyCodec.int64());
 
@@ -86,7 +90,9 @@ class Scheduler {
     if (tx.get(ASSIGNMENTS, in.worker()).isEmpty()) {
       var waiter = new WaitingList.Waiter(in.worker(), in.leaseMillis());
       WaitingList.join(tx, WORKERS, waiter, in.waitMillis());
-      tx.scan(FREE).findFirst().ifPresent(oldest -> offer(oldest.getValue(), tx));
+      var oldest = tx.scan(FREE.range().from(tx.get(HEAD, "").orElse(0L))).findFirst();
+      tx.put(HEAD, "", oldest.map(Map.Entry::getKey).orElse(Long.MAX_VALUE));
+      oldest.ifPresent(free -> offer(free.getValue(), tx));
     }
     return tx.get(ASSIGNMENTS, in.worker()).orElse(NONE);
   }
@@ -102,6 +108,7 @@ class Scheduler {
     WaitingList.Waiter worker = WaitingList.poll(tx, WORKERS).orElse(null);
     if (worker == null) {
       tx.put(FREE, job.id(), job);
+      tx.merge(HEAD, "", job.id(), Math::min); // A delayed or expired job can be below the head.
       return;
     }
     Job assigned = new Job(job.id(), job.task(), nextAttempt(job), worker.name());

@@ -6,7 +6,6 @@ import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.rocksdb.TimerTable;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -26,6 +25,12 @@ final class WaitingList {
   /** The key in {@link #ORDER} of each waiter, by {@link #id}. */
   private static final Table<String, String> PLACES = Recipes.table("places", String.class);
 
+  /**
+   * The first key in {@link #ORDER} of each queue that has waiters. A scan from the start of the
+   * queue would step over the deleted keys of all earlier waiters.
+   */
+  private static final Table<String, String> HEADS = Recipes.table("heads", String.class);
+
   /** Removes a waiter that has not joined again in time, because it may have died. */
   static final TimerTable<String> TIMEOUTS = TimerTable.of("waits", KeyCodec.utf8());
 
@@ -43,12 +48,13 @@ final class WaitingList {
         tx.get(PLACES, id).orElse(String.format(Locale.ROOT, "%s %019d", queue, tx.index()));
     tx.put(PLACES, id, place);
     tx.put(ORDER, place, waiter);
+    tx.merge(HEADS, queue, place, (head, later) -> head);
     TIMEOUTS.schedule(tx, id, Duration.ofMillis(waitMillis));
   }
 
   /** Removes and signals the first waiter, to which the caller must give the resource. */
   static Optional<Waiter> poll(RocksTransaction tx, String queue) {
-    Optional<Waiter> first = tx.scan(ORDER, queue + " ").findFirst().map(Map.Entry::getValue);
+    Optional<Waiter> first = tx.get(HEADS, queue).flatMap(head -> tx.get(ORDER, head));
     first.ifPresent(
         waiter -> {
           leave(id(queue, waiter.name()), tx);
@@ -58,7 +64,17 @@ final class WaitingList {
   }
 
   static void leave(String id, RocksTransaction tx) {
-    tx.remove(PLACES, id).ifPresent(place -> tx.delete(ORDER, place));
+    tx.remove(PLACES, id).ifPresent(place -> vacate(place, tx));
     TIMEOUTS.remove(tx, id);
+  }
+
+  private static void vacate(String place, RocksTransaction tx) {
+    String queue = place.substring(0, place.indexOf(' '));
+    tx.delete(ORDER, place);
+    if (tx.get(HEADS, queue).equals(Optional.of(place))) {
+      tx.keys(ORDER.range().withPrefix(queue + " ").after(place))
+          .findFirst()
+          .ifPresentOrElse(next -> tx.put(HEADS, queue, next), () -> tx.delete(HEADS, queue));
+    }
   }
 }
