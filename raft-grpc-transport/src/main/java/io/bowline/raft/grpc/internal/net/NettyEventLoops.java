@@ -51,11 +51,7 @@ public final class NettyEventLoops {
     ThreadFactory daemons = new DefaultThreadFactory(name, true);
     DaemonThreadFactory context = new DaemonThreadFactory(name);
     return task -> {
-      Runnable body =
-          () -> {
-            GrpcLogBridge.redirectCurrentThread(warnings);
-            task.run();
-          };
+      Runnable body = () -> GrpcLogBridge.runRedirected(warnings, task);
       // Netty's threads always inherit the thread-local values of the thread that creates them, so
       // a thread without any creates them.
       return CompletableFuture.supplyAsync(
