@@ -16,7 +16,6 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.function.DoubleConsumer;
 import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -33,10 +32,6 @@ public final class Archive {
   private static final Pattern FOLDER_NAME =
       Pattern.compile("(?!\\.{2,3}[0-9a-f]{32}$)([\\w.-]{1,63})\\.([0-9a-f]{32})");
 
-  /** A backup that ends with the entry {@code last}, and that was complete at {@code date}. */
-  public record Backup(
-      Path file, EntryId last, Instant date, int featureLevel, int applicationLevel) {}
-
   /** Entries and times that can all be restored. Both ends are included. */
   public record Range(long firstIndex, Instant from, long lastIndex, Instant until) {
     boolean contains(long index) {
@@ -52,19 +47,16 @@ public final class Archive {
    * @param estimated whether that date, or the choice of the entry, relies on an estimate
    */
   public record Target(
-      Archive archive, Backup backup, EntryId last, Instant date, boolean estimated) {
+      Archive archive, ArchivedBackup backup, EntryId last, Instant date, boolean estimated) {
     /** Returns the consecutive entries after the backup, up to {@link #last}. */
     public Cursor entries() {
       return archive.read(backup.last().index() + 1, last.index());
     }
   }
 
-  /** The last entry that an archive dates at or before some time. */
-  private record Match(Archive archive, long index, boolean estimated) {}
-
   private final ArchiveFolder folder;
   private final GroupId group;
-  private final List<Backup> backups;
+  private final List<ArchivedBackup> backups;
   private final List<Long> openNumbers;
   private final List<ArchiveSegment> segments;
   private final List<Range> ranges = new ArrayList<>();
@@ -91,14 +83,14 @@ public final class Archive {
       }
     }
     segments = List.copyOf(byNumber.values());
-    for (Backup backup : backups) {
+    for (ArchivedBackup backup : backups) {
       if (rangeOf(backup.last().index()) == null) {
         ranges.add(rangeFrom(backup));
       }
     }
   }
 
-  private Range rangeFrom(Backup backup) {
+  private Range rangeFrom(ArchivedBackup backup) {
     long last = backup.last().index();
     Instant until = backup.date();
     for (ArchiveSegment segment : segments) {
@@ -111,7 +103,7 @@ public final class Archive {
     return new Range(backup.last().index(), from, last, until.isAfter(from) ? until : from);
   }
 
-  private @Nullable Range rangeOf(long index) {
+  @Nullable Range rangeOf(long index) {
     return ranges.stream().filter(range -> range.contains(index)).findFirst().orElse(null);
   }
 
@@ -172,8 +164,24 @@ public final class Archive {
     return folder.bootstrapId();
   }
 
+  ArchiveFolder files() {
+    return folder;
+  }
+
+  List<ArchiveSegment> segments() {
+    return segments;
+  }
+
+  boolean isOpen(ArchiveSegment segment) {
+    return openNumbers.contains(segment.number());
+  }
+
+  @Nullable Path corruptOpenFile() {
+    return corruptOpenFile;
+  }
+
   /** Returns the backups, oldest first. */
-  public List<Backup> backups() {
+  public List<ArchivedBackup> backups() {
     return backups;
   }
 
@@ -194,107 +202,6 @@ public final class Archive {
       }
     }
     return backups.stream().mapToLong(backup -> backup.last().term()).reduce(term, Math::max);
-  }
-
-  /** Chooses the last entry that was applied by the given time, in the archives of one group. */
-  public static Target locate(List<Archive> archives, Instant time) throws IOException {
-    long millis = millis(time);
-    List<Match> matches = new ArrayList<>();
-    for (Archive archive : archives) {
-      matches.addAll(archive.matches(millis));
-    }
-    if (matches.isEmpty()) {
-      throw new StorageException(
-          "cannot restore to "
-              + time
-              + ", which is outside the archive or in a gap"
-              + nearest(archives, millis, r -> millis(r.from()), r -> millis(r.until())));
-    }
-    Match match = onlyMatch(matches, time);
-    Target target = match.archive().locate(match.index());
-    boolean estimated = target.estimated() || match.estimated();
-    return new Target(target.archive(), target.backup(), target.last(), target.date(), estimated);
-  }
-
-  private static long millis(Instant time) {
-    return Math.abs(time.getEpochSecond()) < Long.MAX_VALUE / 2_000
-        ? time.toEpochMilli()
-        : Long.signum(time.getEpochSecond()) * Long.MAX_VALUE;
-  }
-
-  private List<Match> matches(long time) throws IOException {
-    List<Match> found = new ArrayList<>();
-    for (int i = 0; i < segments.size(); i++) {
-      ArchiveSegment segment = segments.get(i);
-      ArchiveSegment next = i + 1 < segments.size() ? segments.get(i + 1) : null;
-      boolean continued = next != null && next.after() == segment.last() && next.from() == time;
-      if (segment.from() <= time && time <= segment.until() && !continued) {
-        found.add(matchIn(segment, time));
-      }
-    }
-    found.removeIf(match -> rangeOf(match.index()) == null);
-    for (Range range : ranges) {
-      // The marks can lag behind a backup, and a file that had only marks can be missing.
-      if (found.isEmpty() && millis(range.from()) <= time && time <= millis(range.until())) {
-        long index =
-            segments.stream()
-                .filter(segment -> segment.until() <= time && range.contains(segment.last()))
-                .mapToLong(ArchiveSegment::last)
-                .reduce(range.firstIndex(), Math::max);
-        found.add(new Match(this, index, false));
-      }
-    }
-    return found;
-  }
-
-  private Match matchIn(ArchiveSegment segment, long time) throws IOException {
-    Content content = content(segment);
-    for (ArchiveRecord record : content.records()) {
-      long index = record.after();
-      while (index < record.last() && record.dated().millisOf(index + 1) <= time) {
-        index++;
-      }
-      if (record.until() > time || (record.until() == segment.until() && index == segment.last())) {
-        return new Match(this, index, record.dated().estimated());
-      }
-    }
-    throw corrupt(segment, content);
-  }
-
-  /** Chooses the entry that precedes the given one, in the archives of one group. */
-  public static Target locateBefore(List<Archive> archives, EntryId entry) throws IOException {
-    long index = entry.index();
-    List<Match> matches = new ArrayList<>();
-    String problem = ", which is outside the archive or in a gap";
-    for (Archive archive : archives) {
-      DatedEntries found = archive.rangeOf(index - 1) == null ? null : archive.entry(index);
-      if (found != null && found.entries().last().equals(entry)) {
-        matches.add(new Match(archive, index - 1, false));
-      } else if (found != null) {
-        problem = ", because the archived entry at that index is " + found.entries().last();
-      }
-    }
-    if (matches.isEmpty()) {
-      throw new StorageException(
-          "cannot restore to before entry "
-              + entry
-              + problem
-              + nearest(archives, index - 1, Range::firstIndex, Range::lastIndex));
-    }
-    return onlyMatch(matches, "entry " + entry).archive().locate(index - 1);
-  }
-
-  private static Match onlyMatch(List<Match> matches, Object target) throws StorageException {
-    if (matches.size() > 1) {
-      throw new StorageException(
-          target
-              + " is ambiguous. It matches "
-              + matches.stream()
-                  .map(match -> "the state after entry " + match.index() + " in " + match.archive())
-                  .toList()
-              + ": give one folder, or an entry instead of a time");
-    }
-    return matches.get(0);
   }
 
   /** Chooses the last archived entry. Refuses if the result would lack later entries. */
@@ -325,7 +232,7 @@ public final class Archive {
     }
     String problem = "";
     for (int i = backups.size() - 1; i >= 0; i--) {
-      Backup backup = backups.get(i);
+      ArchivedBackup backup = backups.get(i);
       if (backup.last().index() <= index && range.contains(backup.last().index())) {
         try {
           folder.verify(backup);
@@ -339,7 +246,7 @@ public final class Archive {
     throw new StorageException(problem + nextBackup(index));
   }
 
-  private Target target(Backup backup, long index) throws IOException {
+  private Target target(ArchivedBackup backup, long index) throws IOException {
     EntryId base = backup.last();
     DatedEntries last = index == base.index() ? null : entry(index);
     if (last == null) {
@@ -356,12 +263,12 @@ public final class Archive {
     return new Target(this, backup, last.entries().last(), last.dateOf(index), last.estimated());
   }
 
-  private @Nullable DatedEntries entry(long index) throws IOException {
+  @Nullable DatedEntries entry(long index) throws IOException {
     return read(index, index).next();
   }
 
   /** Describes the closest ends of ranges on both sides of a time or an index. */
-  private static String nearest(
+  static String nearest(
       List<Archive> archives, long target, ToLongFunction<Range> start, ToLongFunction<Range> end) {
     List<Range> all = archives.stream().flatMap(archive -> archive.ranges.stream()).toList();
     List<String> found = new ArrayList<>();
@@ -383,7 +290,7 @@ public final class Archive {
     return date + " (up to entry " + index + ")";
   }
 
-  private String nextBackup(long index) {
+  String nextBackup(long index) {
     return backups.stream()
         .filter(backup -> backup.last().index() > index)
         .map(
@@ -393,89 +300,22 @@ public final class Archive {
         .orElse(". There is no later backup");
   }
 
-  private Content content(ArchiveSegment segment) throws IOException {
-    return openNumbers.contains(segment.number())
-        ? folder.readOpen(segment.number())
-        : folder.readSealed(segment);
+  Content content(ArchiveSegment segment) throws IOException {
+    return isOpen(segment) ? folder.readOpen(segment.number()) : folder.readSealed(segment);
   }
 
-  private StorageException corrupt(ArchiveSegment segment, Content content) {
+  StorageException corrupt(ArchiveSegment segment, Content content) {
     ArchiveSegment intact = content.extent();
     long index = intact == null ? segment.after() : intact.last();
-    // Entries of the corrupt record can have the same date as the last intact mark.
+    // Entries of the corrupt record can have the same date as the last intact record.
     Instant date = Instant.ofEpochMilli((intact == null ? segment.from() : intact.until()) - 1);
-    boolean open = openNumbers.contains(segment.number());
+    boolean open = isOpen(segment);
     return StorageException.corrupt(
         (open ? folder.openFile(segment.number()) : folder.sealedFile(segment))
             + " is corrupt after entry "
             + index
             + (rangeOf(index) == null ? "" : ". Nearest possible: " + describe(date, index))
             + nextBackup(Math.max(index, segment.last() - 1)));
-  }
-
-  /**
-   * Reads every file, and returns a description of each one that is corrupt, foreign or missing.
-   *
-   * @param progress receives the fraction of the files that have been read
-   */
-  public List<String> verify(DoubleConsumer progress) throws IOException {
-    double files = backups.size() + segments.size();
-    int done = 0;
-    List<String> problems = new ArrayList<>();
-    for (Backup backup : backups) {
-      check(backup.file(), () -> folder.verify(backup), problems);
-      progress.accept(++done / files);
-    }
-    ArchiveSegment previous = null;
-    for (ArchiveSegment segment : segments) {
-      if (!openNumbers.contains(segment.number())) {
-        check(folder.sealedFile(segment), () -> requireIntact(segment), problems);
-      }
-      if (previous != null && isFileMissingBetween(previous, segment)) {
-        problems.add(
-            "%s lacks a segment's file, and so the entries %d..%d%s"
-                .formatted(
-                    this, previous.last() + 1, segment.after(), nextBackup(segment.after() - 1)));
-      }
-      previous = segment;
-      progress.accept(++done / files);
-    }
-    if (corruptOpenFile != null) {
-      problems.add(corruptOpenFile + " is corrupt: restart the archiver to repair it");
-    }
-    return problems;
-  }
-
-  /**
-   * The archiver numbers its segments consecutively, even across a gap. Pruning deletes only those
-   * that precede every remaining backup.
-   */
-  private boolean isFileMissingBetween(ArchiveSegment previous, ArchiveSegment next)
-      throws IOException {
-    return next.number() > previous.number() + 1
-        && next.after() > previous.last()
-        && folder.backups().stream().anyMatch(backup -> backup.last().index() < next.after());
-  }
-
-  private void requireIntact(ArchiveSegment segment) throws IOException {
-    Content content = content(segment);
-    if (content.corrupt()) {
-      throw corrupt(segment, content);
-    }
-  }
-
-  private interface FileCheck {
-    void run() throws IOException;
-  }
-
-  private void check(Path file, FileCheck check, List<String> problems) throws IOException {
-    try {
-      check.run();
-    } catch (IOException e) {
-      if (folder.disk().exists(file)) { // otherwise the archiver has just pruned it
-        problems.add(e instanceof StorageException ? e.getMessage() : file + ": " + e);
-      }
-    }
   }
 
   /** Returns the archived entries from {@code first} to {@code last}, inclusive. Skips gaps. */

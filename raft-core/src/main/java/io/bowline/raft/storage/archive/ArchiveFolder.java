@@ -10,7 +10,6 @@ import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.storage.archive.Archive.Backup;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,19 +40,21 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
   record Content(List<ArchiveRecord> records, @Nullable ArchiveSegment extent, boolean corrupt) {}
 
   /** Returns the backups, oldest first. */
-  List<Backup> backups() throws IOException {
+  List<ArchivedBackup> backups() throws IOException {
     return parseNames(".backup", 5).stream()
         .map(n -> backup(new EntryId(n[0], n[1]), n[2], (int) n[3], (int) n[4]))
-        .sorted(Comparator.comparing((Backup b) -> b.last().index()).thenComparing(Backup::date))
+        .sorted(
+            Comparator.comparing((ArchivedBackup b) -> b.last().index())
+                .thenComparing(ArchivedBackup::date))
         .toList();
   }
 
-  Backup backup(SnapshotMeta meta, long date) {
+  ArchivedBackup backup(SnapshotMeta meta, long date) {
     GroupSettings levels = meta.membership().membership().settings();
     return backup(meta.last(), date, levels.featureLevel(), levels.applicationLevel());
   }
 
-  private Backup backup(EntryId last, long date, int feature, int application) {
+  private ArchivedBackup backup(EntryId last, long date, int feature, int application) {
     String name =
         String.format(
             Locale.ROOT,
@@ -63,7 +64,8 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
             date,
             feature,
             application);
-    return new Backup(path.resolve(name), last, Instant.ofEpochMilli(date), feature, application);
+    return new ArchivedBackup(
+        path.resolve(name), last, Instant.ofEpochMilli(date), feature, application);
   }
 
   /** Returns the sealed segments, oldest first. */
@@ -158,7 +160,7 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
   }
 
   /** Verifies a published backup, and that it is the one that its name describes. */
-  void verify(Backup backup) throws IOException {
+  void verify(ArchivedBackup backup) throws IOException {
     EntryId last = verifyBackup(backup.file()).last();
     if (!last.equals(backup.last())) {
       throw new StorageException(backup.file() + " is misnamed: it ends at entry " + last);

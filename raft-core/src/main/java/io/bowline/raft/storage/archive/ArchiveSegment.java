@@ -7,7 +7,7 @@ import java.util.Locale;
  * that an archive can be listed without reading it.
  *
  * @param after the index that precedes the first entry
- * @param last the index of the last entry; equal to {@code after} if there are only marks
+ * @param last the index of the last entry; equal to {@code after} if there are only empty records
  * @param from the date at which the segment begins, in milliseconds since 1970
  * @param until the date up to which it is complete
  * @param bytes the length of its records. Any further bytes in the file are a torn write

@@ -13,7 +13,6 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome.Committed;
 import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.storage.archive.Archive.Backup;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -43,8 +42,8 @@ public final class Archiver implements Closeable {
   private static final GuardedLogger LOG = GuardedLogger.of(Archiver.class);
   private static final String TEMP = "backup.tmp";
 
-  /** After a longer interval between two marks, the entries' dates are estimated. */
-  private static final long MAX_MARK_INTERVAL_MILLIS = 1_000;
+  /** After a longer interval between two records, the entries' dates are estimated. */
+  private static final long MAX_RECORD_INTERVAL_MILLIS = 1_000;
 
   private static final long MAX_DATING_SKEW_MILLIS = 2_000;
   private static final long MAX_PRUNING_SKEW_MILLIS = 60_000;
@@ -55,7 +54,7 @@ public final class Archiver implements Closeable {
     final ArchiveFolder files;
     final Closeable lock;
     final SegmentWriter segments;
-    @Nullable Backup newestBackup;
+    @Nullable ArchivedBackup newestBackup;
     int featureLevel;
     int applicationLevel;
     boolean skipsGap;
@@ -98,7 +97,7 @@ public final class Archiver implements Closeable {
   /** Whether the driver's clock dates the entries, because the node's clock has jumped. */
   private boolean distrustsNodeClock;
 
-  /** The amount to add to the driver's clock to get a date that is comparable with the marks. */
+  /** The amount to add to the driver's clock to get a date that is comparable with the records. */
   private long clockOffset;
 
   private boolean backupRunning;
@@ -184,7 +183,7 @@ public final class Archiver implements Closeable {
     long from = tail != null && continues ? tail.until() : clock;
     clock = Math.max(from, clock);
     boolean behind = last < reply.index();
-    boolean late = !entries.isEmpty() && clock - from > MAX_MARK_INTERVAL_MILLIS;
+    boolean late = !entries.isEmpty() && clock - from > MAX_RECORD_INTERVAL_MILLIS;
     DatedEntries dated =
         new DatedEntries(
             entries, from, clock, reply.reply().replicatedTime(), behind || late || !clocksAgree);
@@ -244,7 +243,7 @@ public final class Archiver implements Closeable {
     if (open == null || !open.caughtUp || backupRunning) {
       return false;
     }
-    Backup newest = open.newestBackup;
+    ArchivedBackup newest = open.newestBackup;
     if (newest != null
         && newest.last().index() >= open.segments.continuousAfter()
         // After a raise, a restore must not need the handlers of the old level.
@@ -257,7 +256,7 @@ public final class Archiver implements Closeable {
     return Math.abs(now - lastAttempt) >= backoffMillis;
   }
 
-  private Duration age(Backup backup, long now) {
+  private Duration age(ArchivedBackup backup, long now) {
     return Duration.ofMillis(now + clockOffset - backup.date().toEpochMilli());
   }
 
@@ -300,7 +299,7 @@ public final class Archiver implements Closeable {
     }
 
     /** Fsyncs and verifies the backup, and then adds it to the archive. */
-    public Backup publish(long now) throws IOException {
+    public ArchivedBackup publish(long now) throws IOException {
       file.force();
       SnapshotMeta meta = folder.files.verifyBackup(temp);
       synchronized (Archiver.this) {
@@ -308,7 +307,7 @@ public final class Archiver implements Closeable {
         // A date that is too early would let pruning delete the backups before this one.
         ArchiveSegment tail = folder.segments.tail();
         long date = Math.max(tail == null ? 0 : tail.until(), now + clockOffset);
-        Backup backup = folder.files.backup(meta, date);
+        ArchivedBackup backup = folder.files.backup(meta, date);
         WholeFile.publish(disk, temp, backup.file());
         folder.newestBackup = backup;
         LOG.info("archived a backup", "group", group, "entry", meta.last(), "bytes", position);
@@ -348,7 +347,7 @@ public final class Archiver implements Closeable {
         return 0;
       }
     }
-    List<Backup> backups = folder.files.backups();
+    List<ArchivedBackup> backups = folder.files.backups();
     int kept = backups.size() - 1;
     while (kept >= 0 && now - backups.get(kept).date().toEpochMilli() < keep.toMillis()) {
       kept--;
@@ -356,7 +355,7 @@ public final class Archiver implements Closeable {
     if (kept < 0) {
       return 0;
     }
-    Backup oldest = backups.get(kept);
+    ArchivedBackup oldest = backups.get(kept);
     List<ArchiveSegment> sealed = folder.files.sealedSegments();
     List<Path> segments =
         sealed.stream()
@@ -368,7 +367,7 @@ public final class Archiver implements Closeable {
     if (kept + segments.size() > 0) {
       // The backup was verified when it was written, but that may have been days ago.
       folder.files.verify(oldest);
-      delete(folder, backups.subList(0, kept).stream().map(Backup::file).toList());
+      delete(folder, backups.subList(0, kept).stream().map(ArchivedBackup::file).toList());
       delete(folder, segments);
       LOG.info("pruned the archive", "group", group, "oldestBackup", oldest.date());
     }

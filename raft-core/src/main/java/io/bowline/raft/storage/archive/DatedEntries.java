@@ -4,12 +4,13 @@ import io.bowline.raft.model.EntryBatch;
 import java.time.Instant;
 
 /**
- * Archived entries and the wall-clock mark that dates them. Dates are in milliseconds since 1970.
+ * Archived entries and the clock of the record that dates them. Dates are in milliseconds since
+ * 1970.
  *
  * @param from the earliest date that these entries can have
- * @param clock the wall clock of the mark, by which all these entries had been applied
- * @param replicatedTime the group's replicated time at the mark, in nanoseconds
- * @param estimated whether the mark is too late or too doubtful to serve as the entries' date
+ * @param clock the wall clock of the record, by which all these entries had been applied
+ * @param replicatedTime the group's replicated time at the record, in nanoseconds
+ * @param estimated whether the record is too late or too doubtful to serve as the entries' date
  */
 public record DatedEntries(
     EntryBatch entries, long from, long clock, long replicatedTime, boolean estimated) {
@@ -20,7 +21,7 @@ public record DatedEntries(
   }
 
   /**
-   * An estimate counts backwards from the mark. Replicated time never outruns real time
+   * An estimate counts backwards from the record. Replicated time never outruns real time
    * (protocol.md rule 13), so the estimate is late rather than early, and a restore errs early.
    */
   long millisOf(long index) {

@@ -9,6 +9,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.ArchivedBackup;
 import io.bowline.raft.storage.archive.DatedEntries;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.ReadOnlyLog;
@@ -44,7 +45,7 @@ record ReplaySource(
       throws IOException {
     List<Archive> folders = Archive.find(disk, directory);
     for (Archive folder : folders) {
-      for (Archive.Backup found : folder.backups()) {
+      for (ArchivedBackup found : folder.backups()) {
         if (found.file().toAbsolutePath().equals(backup.toAbsolutePath())) {
           // The group's other folders hold the terms of earlier restores and recoveries.
           long term = 0;

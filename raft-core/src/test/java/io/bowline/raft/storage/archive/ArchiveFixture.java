@@ -78,11 +78,11 @@ public final class ArchiveFixture {
     return this;
   }
 
-  Archive.Backup backUp(long index, long clock) throws IOException {
+  ArchivedBackup backUp(long index, long clock) throws IOException {
     return store(backupBytes(Snapshots.meta(index)), clock);
   }
 
-  Archive.Backup store(byte[] bytes, long clock) throws IOException {
+  ArchivedBackup store(byte[] bytes, long clock) throws IOException {
     try (PendingBackup backup = archiver.beginBackup(clock)) {
       backup.write(bytes);
       return backup.publish(clock);
@@ -108,7 +108,7 @@ public final class ArchiveFixture {
   /** Returns the target for a time, after checking that all its entries can be read. */
   Archive.Target restoreTo(long millis) throws IOException {
     Archive.Target target =
-        Archive.locate(Archive.find(disk, DIRECTORY), Instant.ofEpochMilli(millis));
+        ArchiveSearch.locate(Archive.find(disk, DIRECTORY), Instant.ofEpochMilli(millis));
     long last = target.backup().last().index();
     Archive.Cursor cursor = target.entries();
     for (DatedEntries batch = cursor.next(); batch != null; batch = cursor.next()) {

@@ -211,7 +211,7 @@ class ArchiverTest {
 
     for (CrashDisk each : List.of(disk, killed)) {
       ArchiveFixture reader = new ArchiveFixture(each.afterPowerCut(false));
-      assertThat(reader.archive().verify(done -> {})).isEmpty();
+      assertThat(new ArchiveVerifier(reader.archive()).verify(done -> {})).isEmpty();
       assertThat(reader.indexAt(2_000)).isEqualTo(25);
     }
   }
@@ -237,7 +237,7 @@ class ArchiverTest {
       }
       for (CrashDisk state : crashing.sampleCrashStates(random, 4)) {
         Archive archive = new ArchiveFixture(state).archive();
-        assertThat(archive.verify(done -> {})).isEmpty();
+        assertThat(new ArchiveVerifier(archive).verify(done -> {})).isEmpty();
         assertThat(archive.locate(durable).last().index()).isEqualTo(durable);
         ArchiveFixture restarted = restartOn(state);
         restarted.appendUpTo(60, 6 * HOUR);

@@ -21,6 +21,8 @@ import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.ArchiveFixture;
+import io.bowline.raft.storage.archive.ArchiveSearch;
+import io.bowline.raft.storage.archive.ArchiveVerifier;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -173,8 +175,9 @@ class GoldenFilesTest {
         load(GOLDEN.resolve("backup.hex")));
     List<Archive> found = Archive.find(stored, ArchiveFixture.DIRECTORY);
 
-    assertThat(found.get(0).verify(done -> {})).isEmpty();
-    assertThat(Archive.locate(found, Instant.ofEpochSecond(8)).last()).isEqualTo(new EntryId(9, 3));
+    assertThat(new ArchiveVerifier(found.get(0)).verify(done -> {})).isEmpty();
+    assertThat(ArchiveSearch.locate(found, Instant.ofEpochSecond(8)).last())
+        .isEqualTo(new EntryId(9, 3));
   }
 
   @Test

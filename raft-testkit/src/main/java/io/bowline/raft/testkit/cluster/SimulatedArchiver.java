@@ -7,6 +7,7 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.ArchivedBackup;
 import io.bowline.raft.storage.archive.Archiver;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.disk.ProcessDisk;
@@ -75,7 +76,7 @@ public final class SimulatedArchiver {
   }
 
   /** Returns whether a fault has corrupted the backup since it was archived. */
-  public boolean isCorrupt(Archive.Backup backup) {
+  public boolean isCorrupt(ArchivedBackup backup) {
     return corruptBackups.contains(disk.fileAt(backup.file()));
   }
 
@@ -213,7 +214,7 @@ public final class SimulatedArchiver {
     }
     if (archiver.prune(now) > 0) {
       simulation.marks().hit(SnapshotCoverage.ARCHIVE_PRUNED);
-      List<Archive.Backup> left = Archive.find(process, DIRECTORY).get(0).backups();
+      List<ArchivedBackup> left = Archive.find(process, DIRECTORY).get(0).backups();
       if (isCorrupt(left.get(0)) || left.get(0).date().plus(keep).toEpochMilli() > now) {
         throw simulation.failure("ARCHIVE_IS_KEPT", "pruning left only " + left);
       }

@@ -22,6 +22,8 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.ArchiveSearch;
+import io.bowline.raft.storage.archive.ArchiveVerifier;
 import io.bowline.raft.storage.archive.Archiver;
 import io.bowline.raft.storage.common.RebuildJournal;
 import io.bowline.raft.storage.directory.HostSalvage;
@@ -199,13 +201,13 @@ final class SampleDirectories {
   private static void readArchive(Disk disk, Path path) throws Exception {
     List<Archive> found = Archive.find(disk, path);
     Archive archive = found.get(0);
-    allowIoException(() -> archive.verify(done -> {}));
+    allowIoException(() -> new ArchiveVerifier(archive).verify(done -> {}));
     for (long millis = 0; millis <= 5_000; millis += 1_000) {
       Instant time = Instant.ofEpochMilli(millis);
-      allowIoException(() -> Archive.locate(found, time));
+      allowIoException(() -> ArchiveSearch.locate(found, time));
     }
     for (Archive.Range range : archive.ranges()) {
-      allowIoException(() -> Archive.locate(found, range.until()));
+      allowIoException(() -> ArchiveSearch.locate(found, range.until()));
       allowIoException(() -> restore(disk, path, archive.locate(range.lastIndex())));
     }
     try (Archiver archiver = newArchiver(disk)) {

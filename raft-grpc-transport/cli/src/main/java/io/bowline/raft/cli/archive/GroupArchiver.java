@@ -2,7 +2,7 @@ package io.bowline.raft.cli.archive;
 
 import io.bowline.raft.model.AppliedEntries;
 import io.bowline.raft.model.Outcome.Committed;
-import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.ArchivedBackup;
 import io.bowline.raft.storage.archive.Archiver;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -123,7 +123,7 @@ final class GroupArchiver {
             reply.getPart().writeTo(pending);
             reportBackupProgress(reply.getPart().size());
           });
-      Archive.Backup backup = pending.publish(System.currentTimeMillis());
+      ArchivedBackup backup = pending.publish(System.currentTimeMillis());
       out.accept("verified a backup of " + backupBytes + " bytes, up to entry " + backup.last());
     }
   }

@@ -8,6 +8,7 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.Archive.Range;
+import io.bowline.raft.storage.archive.ArchiveVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -150,7 +151,7 @@ public final class ArchiveCommand {
 
   private static List<String> verifyFiles(Archive archive) throws IOException {
     try (ProgressBar bar = ProgressBars.builder("verify " + archive.group(), 100).build()) {
-      return archive.verify(fraction -> bar.stepTo((long) (100 * fraction)));
+      return new ArchiveVerifier(archive).verify(fraction -> bar.stepTo((long) (100 * fraction)));
     }
   }
 }

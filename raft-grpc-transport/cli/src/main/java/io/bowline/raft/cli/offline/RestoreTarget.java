@@ -4,6 +4,7 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.ArchiveSearch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -103,10 +104,10 @@ final class RestoreTarget {
     Instant time = until();
     EntryId entry = before();
     if (time != null) {
-      return Archive.locate(folders, time);
+      return ArchiveSearch.locate(folders, time);
     }
     if (entry != null) {
-      return Archive.locateBefore(folders, entry);
+      return ArchiveSearch.locateBefore(folders, entry);
     }
     return folders.get(folders.size() - 1).locateLast();
   }

@@ -13,6 +13,8 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.ArchiveVerifier;
+import io.bowline.raft.storage.archive.ArchivedBackup;
 import io.bowline.raft.storage.archive.DatedEntries;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
@@ -77,9 +79,9 @@ public final class ArchiveChecks {
       return;
     }
     Archive archive = Archive.find(disk, SimulatedArchiver.DIRECTORY).get(0);
-    List<Archive.Backup> intact =
+    List<ArchivedBackup> intact =
         archive.backups().stream().filter(backup -> !archiver.isCorrupt(backup)).toList();
-    List<String> problems = archive.verify(done -> {});
+    List<String> problems = new ArchiveVerifier(archive).verify(done -> {});
     if (problems.size() != archive.backups().size() - intact.size()) {
       throw simulation.failure(CHECK, "verify reports " + problems);
     } else if (intact.isEmpty()) {

@@ -1,0 +1,122 @@
+package io.bowline.raft.storage.archive;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.storage.archive.Archive.Range;
+import io.bowline.raft.storage.archive.Archive.Target;
+import io.bowline.raft.storage.archive.ArchiveFolder.Content;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Finds the target of a restore among the folders of one group. */
+public final class ArchiveSearch {
+  /** The last entry that an archive dates at or before some time. */
+  private record Match(Archive archive, long index, boolean estimated) {}
+
+  private ArchiveSearch() {}
+
+  /** Chooses the last entry that was applied by the given time, in the archives of one group. */
+  public static Target locate(List<Archive> archives, Instant time) throws IOException {
+    long millis = millis(time);
+    List<Match> matches = new ArrayList<>();
+    for (Archive archive : archives) {
+      matches.addAll(matches(archive, millis));
+    }
+    if (matches.isEmpty()) {
+      throw new StorageException(
+          "cannot restore to "
+              + time
+              + ", which is outside the archive or in a gap"
+              + Archive.nearest(archives, millis, r -> millis(r.from()), r -> millis(r.until())));
+    }
+    Match match = onlyMatch(matches, time);
+    Target target = match.archive().locate(match.index());
+    boolean estimated = target.estimated() || match.estimated();
+    return new Target(target.archive(), target.backup(), target.last(), target.date(), estimated);
+  }
+
+  private static long millis(Instant time) {
+    return Math.abs(time.getEpochSecond()) < Long.MAX_VALUE / 2_000
+        ? time.toEpochMilli()
+        : Long.signum(time.getEpochSecond()) * Long.MAX_VALUE;
+  }
+
+  private static List<Match> matches(Archive archive, long time) throws IOException {
+    List<ArchiveSegment> segments = archive.segments();
+    List<Match> found = new ArrayList<>();
+    for (int i = 0; i < segments.size(); i++) {
+      ArchiveSegment segment = segments.get(i);
+      ArchiveSegment next = i + 1 < segments.size() ? segments.get(i + 1) : null;
+      boolean continued = next != null && next.after() == segment.last() && next.from() == time;
+      if (segment.from() <= time && time <= segment.until() && !continued) {
+        found.add(matchIn(archive, segment, time));
+      }
+    }
+    found.removeIf(match -> archive.rangeOf(match.index()) == null);
+    for (Range range : archive.ranges()) {
+      // The records can lag behind a backup, and a file that had only empty records can be missing.
+      if (found.isEmpty() && millis(range.from()) <= time && time <= millis(range.until())) {
+        long index =
+            segments.stream()
+                .filter(segment -> segment.until() <= time && range.contains(segment.last()))
+                .mapToLong(ArchiveSegment::last)
+                .reduce(range.firstIndex(), Math::max);
+        found.add(new Match(archive, index, false));
+      }
+    }
+    return found;
+  }
+
+  private static Match matchIn(Archive archive, ArchiveSegment segment, long time)
+      throws IOException {
+    Content content = archive.content(segment);
+    for (ArchiveRecord record : content.records()) {
+      long index = record.after();
+      while (index < record.last() && record.dated().millisOf(index + 1) <= time) {
+        index++;
+      }
+      if (record.until() > time || (record.until() == segment.until() && index == segment.last())) {
+        return new Match(archive, index, record.dated().estimated());
+      }
+    }
+    throw archive.corrupt(segment, content);
+  }
+
+  /** Chooses the entry that precedes the given one, in the archives of one group. */
+  public static Target locateBefore(List<Archive> archives, EntryId entry) throws IOException {
+    long index = entry.index();
+    List<Match> matches = new ArrayList<>();
+    String problem = ", which is outside the archive or in a gap";
+    for (Archive archive : archives) {
+      DatedEntries found = archive.rangeOf(index - 1) == null ? null : archive.entry(index);
+      if (found != null && found.entries().last().equals(entry)) {
+        matches.add(new Match(archive, index - 1, false));
+      } else if (found != null) {
+        problem = ", because the archived entry at that index is " + found.entries().last();
+      }
+    }
+    if (matches.isEmpty()) {
+      throw new StorageException(
+          "cannot restore to before entry "
+              + entry
+              + problem
+              + Archive.nearest(archives, index - 1, Range::firstIndex, Range::lastIndex));
+    }
+    return onlyMatch(matches, "entry " + entry).archive().locate(index - 1);
+  }
+
+  private static Match onlyMatch(List<Match> matches, Object target) throws StorageException {
+    if (matches.size() > 1) {
+      throw new StorageException(
+          target
+              + " is ambiguous. It matches "
+              + matches.stream()
+                  .map(match -> "the state after entry " + match.index() + " in " + match.archive())
+                  .toList()
+              + ": give one folder, or an entry instead of a time");
+    }
+    return matches.get(0);
+  }
+}
