@@ -22,6 +22,8 @@ import java.util.Optional;
  *     failed handshake
  * @param storesEntries whether it responds, has disk space and keeps up with the log, so that it
  *     helps to commit new entries
+ * @param troubleCode the stable code of {@code trouble}, such as {@code log_lagging}
+ *     (docs/operations/health.md). Later releases may add codes
  */
 public record MemberStatus(
     Member member,
@@ -34,7 +36,49 @@ public record MemberStatus(
     Replication replication,
     Optional<SnapshotWork> transfer,
     Optional<String> trouble,
-    boolean storesEntries) {
+    boolean storesEntries,
+    Optional<String> troubleCode) {
+  /**
+   * Creates a status without a trouble code.
+   *
+   * @param member see the record
+   * @param alive see the record
+   * @param lastHeard see the record
+   * @param matchIndex see the record
+   * @param applied see the record
+   * @param lagEntries see the record
+   * @param lagBytes see the record
+   * @param replication see the record
+   * @param transfer see the record
+   * @param trouble see the record
+   * @param storesEntries see the record
+   */
+  public MemberStatus(
+      Member member,
+      boolean alive,
+      Optional<Duration> lastHeard,
+      long matchIndex,
+      long applied,
+      long lagEntries,
+      long lagBytes,
+      Replication replication,
+      Optional<SnapshotWork> transfer,
+      Optional<String> trouble,
+      boolean storesEntries) {
+    this(
+        member,
+        alive,
+        lastHeard,
+        matchIndex,
+        applied,
+        lagEntries,
+        lagBytes,
+        replication,
+        transfer,
+        trouble,
+        storesEntries,
+        Optional.empty());
+  }
 
   /**
    * Creates the status of a member that stores entries if it is alive.

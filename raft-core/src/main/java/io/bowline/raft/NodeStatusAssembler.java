@@ -10,6 +10,7 @@ import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.observe.HealthState;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
 import java.time.Duration;
@@ -25,6 +26,9 @@ record NodeStatusAssembler(
     long nowNanos,
     RaftConfig config,
     @Nullable AutopilotStatus autopilot) {
+
+  /** A member's problem as its leader sees it. */
+  private record Trouble(String code, String text) {}
 
   NodeStatus status() {
     // Read the halt reason before the applied index. In the opposite order, the node could apply
@@ -60,8 +64,9 @@ record NodeStatusAssembler(
   private ServiceStatus service() {
     NodeObserver observer = runtime.observer();
     NodeObserver.CommitTimes times = observer.commitTimes();
+    Optional<HealthState.Problem> problem = Optional.ofNullable(observer.problem());
     return new ServiceStatus(
-        Optional.ofNullable(observer.notServingReason()),
+        problem.map(HealthState.Problem::description),
         observer.sessionCount(),
         runtime.refusals().totals().stream()
             .map(sum -> new ServiceStatus.Refused(sum.reason(), sum.count(), sum.last()))
@@ -73,7 +78,8 @@ record NodeStatusAssembler(
         runtime.comparator().differences(),
         runtime.guard().failures().current().stream().map(this::failure).toList(),
         Optional.ofNullable(autopilot),
-        runtime.comparator().versionDifferences());
+        runtime.comparator().versionDifferences(),
+        problem.map(HealthState.Problem::code));
   }
 
   private ServiceStatus.Failure failure(FailureTracker.Failure failure) {
@@ -91,6 +97,7 @@ record NodeStatusAssembler(
   }
 
   private MemberStatus leader(Member member) {
+    Optional<Trouble> trouble = trouble(core.leaderProblem());
     return new MemberStatus(
         member,
         true,
@@ -101,8 +108,9 @@ record NodeStatusAssembler(
         0,
         Replication.LEADER,
         Optional.empty(),
-        trouble(core.leaderProblem()),
-        storesEntries(core.leaderProblem()));
+        trouble.map(Trouble::text),
+        storesEntries(core.leaderProblem()),
+        trouble.map(Trouble::code));
   }
 
   private MemberStatus follower(Member member, CoreStatus.Replication peer) {
@@ -115,6 +123,8 @@ record NodeStatusAssembler(
     boolean hasLostData = !alive && peer.unexpectedIncarnation() != null;
     long matchIndex = hasLostData ? 0 : peer.matchIndex();
     long lag = core.last().index() - matchIndex;
+    Optional<Trouble> trouble =
+        alive ? condition.flatMap(last -> trouble(last, peer)) : unresponsiveReason(member, peer);
     return new MemberStatus(
         member,
         alive,
@@ -128,45 +138,53 @@ record NodeStatusAssembler(
             .filter(
                 work -> work.kind() == SnapshotWork.Kind.SENDING && member.id().equals(work.peer()))
             .findFirst(),
-        alive ? condition.flatMap(last -> trouble(last, peer)) : unresponsiveReason(member, peer),
-        alive && storesEntries(peer.problem()));
+        trouble.map(Trouble::text),
+        alive && storesEntries(peer.problem()),
+        trouble.map(Trouble::code));
   }
 
-  private static Optional<String> trouble(
+  private static Optional<Trouble> trouble(
       CoreStatus.Condition condition, CoreStatus.Replication peer) {
     if (condition.stateLost()) {
       return Optional.of(
-          "the member's state is corrupt or lost; it is waiting for a snapshot from the leader");
+          new Trouble(
+              "state_lost",
+              "the member's state is corrupt or lost; it is waiting for a snapshot from the leader"));
     }
-    Optional<String> current = trouble(peer.problem());
+    Optional<Trouble> current = trouble(peer.problem());
     return current.isPresent() || condition.lostUpTo() == 0
         ? current
         : Optional.of(
-            "the member lost acknowledged entries up to index "
-                + condition.lostUpTo()
-                + ", and the leader sent them again. Its disk was restored from a snapshot, or"
-                + " does not honour fsync: see docs/operations/copies.md");
+            new Trouble(
+                "entries_lost",
+                "the member lost acknowledged entries up to index "
+                    + condition.lostUpTo()
+                    + ", and the leader sent them again. Its disk was restored from a snapshot, or"
+                    + " does not honour fsync: see docs/operations/copies.md"));
   }
 
-  private static Optional<String> trouble(@Nullable ServingProblem problem) {
+  private static Optional<Trouble> trouble(@Nullable ServingProblem problem) {
     return problem == null || problem == ServingProblem.CATCHING_UP
         ? Optional.empty()
-        : Optional.of("the member " + problem.description());
+        : Optional.of(new Trouble(problem.code(), "the member " + problem.description()));
   }
 
   private static boolean storesEntries(@Nullable ServingProblem problem) {
     return problem == null || problem.storesEntries();
   }
 
-  private Optional<String> unresponsiveReason(Member member, CoreStatus.Replication peer) {
+  private Optional<Trouble> unresponsiveReason(Member member, CoreStatus.Replication peer) {
     Incarnation other = peer.unexpectedIncarnation();
     return other == null
         ? Optional.ofNullable(runtime.handshakeFailure(member.id()))
+            .map(text -> new Trouble("handshake_failed", text))
         : Optional.of(
-            "a node with a different data directory (another incarnation, "
-                + other
-                + ") is using this member's ID. Autopilot replaces the member with that node;"
-                + " without autopilot, replace the member yourself");
+            new Trouble(
+                "other_incarnation",
+                "a node with a different data directory (another incarnation, "
+                    + other
+                    + ") is using this member's ID. Autopilot replaces the member with that node;"
+                    + " without autopilot, replace the member yourself"));
   }
 
   private SnapshotStatus snapshots() {

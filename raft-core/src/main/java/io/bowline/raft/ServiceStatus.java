@@ -27,6 +27,8 @@ import java.util.Optional;
  * @param autopilot what autopilot will do next; empty if it does not manage this replica
  * @param versionDifferences the members that support another application level and whose replies
  *     differed from this replica's, each with a description (docs/operations/diverged.md)
+ * @param troubleCode the stable code of {@code trouble}, such as {@code no_leader}; empty while the
+ *     node is healthy. Later releases may add codes
  */
 public record ServiceStatus(
     Optional<String> trouble,
@@ -39,7 +41,50 @@ public record ServiceStatus(
     Map<NodeId, String> divergedFrom,
     List<Failure> failures,
     Optional<AutopilotStatus> autopilot,
-    Map<NodeId, String> versionDifferences) {
+    Map<NodeId, String> versionDifferences,
+    Optional<String> troubleCode) {
+  /**
+   * Creates a status without a trouble code.
+   *
+   * @param trouble see the record
+   * @param sessions see the record
+   * @param refused see the record
+   * @param timedCommits see the record
+   * @param commitTime see the record
+   * @param applicationLevel see the record
+   * @param config see the record
+   * @param divergedFrom see the record
+   * @param failures see the record
+   * @param autopilot see the record
+   * @param versionDifferences see the record
+   */
+  public ServiceStatus(
+      Optional<String> trouble,
+      int sessions,
+      List<Refused> refused,
+      long timedCommits,
+      Duration commitTime,
+      int applicationLevel,
+      RaftConfig config,
+      Map<NodeId, String> divergedFrom,
+      List<Failure> failures,
+      Optional<AutopilotStatus> autopilot,
+      Map<NodeId, String> versionDifferences) {
+    this(
+        trouble,
+        sessions,
+        refused,
+        timedCommits,
+        commitTime,
+        applicationLevel,
+        config,
+        divergedFrom,
+        failures,
+        autopilot,
+        versionDifferences,
+        Optional.empty());
+  }
+
   /**
    * Creates the status of a replica whose replies equal those of other versions.
    *

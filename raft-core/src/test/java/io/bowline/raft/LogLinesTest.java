@@ -123,6 +123,7 @@ class LogLinesTest {
     assertThat(log.awaitLine("no leader for"))
         .startsWith("WARN node n1, group g, term ")
         .contains(
+            "health=no_leader",
             ": no leader for 5 s: n2 cannot be reached at local:2",
             "n3 does not count as a member: it has incarnation");
     assertThat(log.lines("if its disk was lost"))

@@ -1,5 +1,7 @@
 package io.bowline.raft.core;
 
+import java.util.Locale;
+
 /**
  * A reason why a replica is not able to serve, in order of precedence. {@link ServingMonitor}
  * detects them. Each reason states what the replica can still do, so that the code which chooses
@@ -35,6 +37,11 @@ public enum ServingProblem {
     this.description = description;
     this.storesEntries = storesEntries;
     this.mayTakeOver = mayTakeOver;
+  }
+
+  /** Returns the code that the status shows. It is a stable interface. */
+  public String code() {
+    return name().toLowerCase(Locale.ROOT);
   }
 
   /** Returns the rest of a sentence whose subject is the replica. */

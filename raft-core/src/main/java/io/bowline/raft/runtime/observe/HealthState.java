@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.observe;
 
 import io.bowline.raft.runtime.exec.DeadlineTimer;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the Raft stage.
  */
 public final class HealthState {
-  /** The reasons for not serving, in order of precedence. */
+  /** The reasons for not serving, in order of precedence. Their names are a stable interface. */
   public enum Problem {
     ENDED("the node was closed or has halted"),
     REMOVED("the node was removed from its group"),
@@ -33,7 +34,11 @@ public final class HealthState {
       this.description = description;
     }
 
-    String description() {
+    public String code() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
+    public String description() {
       return description;
     }
   }

@@ -98,6 +98,11 @@ public final class NodeObserver {
   }
 
   /** Why the node is not serving, or null if it is. */
+  public HealthState.@Nullable Problem problem() {
+    return problem;
+  }
+
+  /** Describes the {@link #problem}, or returns null if there is none. */
   public @Nullable String notServingReason() {
     HealthState.Problem current = problem;
     return current == null ? null : current.description();
@@ -189,7 +194,7 @@ public final class NodeObserver {
    */
   public void onStopped(@Nullable String haltReason, @Nullable Throwable cause, long lastApplied) {
     if (haltReason != null) {
-      log.error(cause, "node halted: " + haltReason);
+      log.error(cause, "node halted: " + haltReason, "health", HealthState.Problem.ENDED.code());
       feed.publish(RaftEvent.Kind.HEALTH, "halted: " + haltReason);
     } else {
       log.info("stopped", "applied", lastApplied);
@@ -258,7 +263,11 @@ public final class NodeObserver {
       details.add("this node is not a voter");
     }
     details.add("see docs/operations/no-leader.md");
-    warn("no leader for " + seconds + " s: " + String.join("; ", details));
+    log.warn(
+        null,
+        "no leader for " + seconds + " s: " + String.join("; ", details),
+        "health",
+        HealthState.Problem.NO_LEADER.code());
   }
 
   // ---- membership
@@ -367,10 +376,8 @@ public final class NodeObserver {
 
   /** Reports why the node is not serving, or with null that it is serving. */
   public void onHealthChanged(HealthState.@Nullable Problem current) {
-    if (current == HealthState.Problem.DISK_STALLED
-        || current == HealthState.Problem.APPLY_STUCK
-        || current == HealthState.Problem.COMMIT_STALLED) {
-      warn("not serving: " + current.description());
+    if (current != null) {
+      logProblem(current);
     }
     boolean diskProblem =
         current == HealthState.Problem.DISK_FULL || current == HealthState.Problem.DISK_STALLED;
@@ -382,6 +389,17 @@ public final class NodeObserver {
     metrics.setServing(serving);
     guard.call("the transport", () -> transport.health(group, serving));
     listener.serving(serving);
+  }
+
+  private void logProblem(HealthState.Problem current) {
+    String message = "not serving: " + current.description();
+    switch (current) {
+      case DISK_STALLED, APPLY_STUCK, COMMIT_STALLED ->
+          log.warn(null, message, "health", current.code());
+      // Every start, election and stop passes through these, in each of a host's groups.
+      case NO_LEADER, BEHIND, ENDED -> log.debug(message, "health", current.code());
+      default -> log.info(message, "health", current.code());
+    }
   }
 
   private void warn(String message) {

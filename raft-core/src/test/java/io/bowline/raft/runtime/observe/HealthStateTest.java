@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -155,13 +154,12 @@ class HealthStateTest {
   void everyProblemIsDocumented() throws IOException {
     List<String> rows =
         Files.readAllLines(PAGE).stream()
-            .takeWhile(l -> !l.equals("## Failing work"))
+            .takeWhile(l -> !l.equals("## The leader's view"))
             .filter(l -> l.matches("\\| `[a-z_]+` .*"))
             .toList();
 
     assertThat(rows.stream().map(row -> row.replaceFirst("\\| `([a-z_]+)` .*", "$1")))
-        .containsExactlyElementsOf(
-            Stream.of(Problem.values()).map(t -> t.name().toLowerCase(Locale.ROOT)).toList());
+        .containsExactlyElementsOf(Stream.of(Problem.values()).map(Problem::code).toList());
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.cli.diagnosis.ClusterDiagnosis;
+import io.bowline.raft.cli.diagnosis.Finding;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
@@ -54,6 +55,7 @@ class DoctorTlsTest {
       Survey survey = Survey.only(admin, List.of(node.host.address()), "", Duration.ofSeconds(30));
 
       assertThat(ClusterDiagnosis.of(survey).findings())
+          .map(Finding::text)
           .singleElement()
           .asString()
           .contains("check its certificate chain");

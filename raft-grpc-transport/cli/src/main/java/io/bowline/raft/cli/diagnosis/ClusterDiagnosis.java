@@ -1,8 +1,8 @@
 package io.bowline.raft.cli.diagnosis;
 
 import com.google.errorprone.annotations.FormatMethod;
+import io.bowline.raft.cli.diagnosis.Finding.Kind;
 import io.bowline.raft.cli.output.Table;
-import io.bowline.raft.core.ServingProblem;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.FailureView;
 import io.bowline.raft.grpc.proto.GroupView;
@@ -11,7 +11,7 @@ import io.bowline.raft.grpc.proto.MemberView;
 import io.bowline.raft.grpc.proto.ReplicationView;
 import io.bowline.raft.grpc.proto.ScrubView;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.Comparator;
 import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,20 +36,7 @@ public final class ClusterDiagnosis {
   private static final int METADATA_SNAPSHOT_LEVEL = 3;
   private static final int METADATA_SNAPSHOT_VOTERS = 3;
 
-  /** The order of the findings: a problem is listed before those that it can cause. */
-  private enum Rank {
-    HALT,
-    CAUSE,
-    LOST_MAJORITY,
-    UNREACHABLE,
-    SYMPTOM,
-    AVAILABILITY,
-    ADVICE,
-    /** Normal during a rolling upgrade, which must be able to wait until there is no finding. */
-    NOTE
-  }
-
-  private final Map<Rank, List<String>> findings = new EnumMap<>(Rank.class);
+  private final List<Finding> findings = new ArrayList<>();
   private final Set<String> drainedHosts = new TreeSet<>();
 
   private ClusterDiagnosis() {}
@@ -60,53 +47,52 @@ public final class ClusterDiagnosis {
     survey.answers().stream()
         .filter(answer -> answer.host() == null)
         .forEach(answer -> diagnosis.reportUnreachable(answer, groups));
-    PlacementDiagnosis placement = new PlacementDiagnosis(survey, groups);
-    placement.findings.forEach(finding -> diagnosis.report(Rank.CAUSE, finding));
-    placement.notes.forEach(note -> diagnosis.report(Rank.NOTE, note));
+    diagnosis.findings.addAll(new PlacementDiagnosis(survey, groups).findings);
     diagnosis.checkHosts(survey);
     groups.forEach(diagnosis::checkGroup);
     if (StatusNotes.isPaused(survey)) {
-      diagnosis.report(Rank.ADVICE, "autopilot is paused and repairs nothing: run admin resume");
+      diagnosis.report(
+          Kind.AUTOPILOT_PAUSED, "autopilot is paused and repairs nothing: run admin resume");
     }
     return diagnosis;
   }
 
   /** Returns the problems, causes first. */
-  public List<String> findings() {
-    return findings.entrySet().stream()
-        .filter(ranked -> ranked.getKey() != Rank.NOTE)
-        .flatMap(ranked -> ranked.getValue().stream())
+  public List<Finding> findings() {
+    return findings.stream()
+        .filter(finding -> !finding.isNote())
+        .sorted(Comparator.comparing(Finding::rank))
         .distinct()
         .toList();
   }
 
   /** Returns the remarks that are no problem. */
-  public List<String> notes() {
-    return findings.getOrDefault(Rank.NOTE, List.of());
+  public List<Finding> notes() {
+    return findings.stream().filter(Finding::isNote).toList();
   }
 
-  private void report(Rank rank, String finding) {
-    findings.computeIfAbsent(rank, any -> new ArrayList<>()).add(finding);
+  private void report(Kind kind, String text) {
+    findings.add(new Finding(kind, text));
   }
 
   @FormatMethod
-  private void reportIf(Rank rank, boolean isWrong, String format, Object... values) {
+  private void reportIf(Kind kind, boolean isWrong, String format, Object... values) {
     if (isWrong) {
-      report(rank, String.format(Locale.ROOT, format, values));
+      report(kind, String.format(Locale.ROOT, format, values));
     }
   }
 
   private void checkFiles(String node, ScrubView scrub) {
     for (String problem : scrub.getProblemsList()) {
       report(
-          Rank.CAUSE,
+          Kind.CORRUPT_FILE,
           node
               + ": "
               + problem
               + ". Before you restart this node, read docs/operations/damaged-log.md");
     }
     reportIf(
-        Rank.ADVICE,
+        Kind.FILES_REPAIRED,
         scrub.getRepairedFiles() > 0,
         "%s has repaired corrupt files since it started (%d files, %d scrub passes): check its disk",
         node,
@@ -121,7 +107,7 @@ public final class ClusterDiagnosis {
     for (GroupView group : host.getGroupsList()) {
       for (FailureView failure : group.getFailuresList()) {
         String error = failure.getLastError();
-        if (!GroupCondition.isHalted(group)
+        if (!StatusCodes.isHalted(group)
             && !host.getTlsProblemsList().contains(error)
             && !host.getScrub().getProblemsList().contains(error)) {
           byCause
@@ -132,7 +118,7 @@ public final class ClusterDiagnosis {
     }
     for (List<Map.Entry<String, FailureView>> same : byCause.values()) {
       report(
-          Rank.CAUSE,
+          Kind.WORK_FAILING,
           host.getNode()
               + " of group "
               + same.get(0).getKey()
@@ -145,7 +131,7 @@ public final class ClusterDiagnosis {
 
   private void reportUnreachable(Survey.Answer answer, List<GroupCondition> groups) {
     String remedy;
-    if (GroupCondition.isUntrusted(answer)) {
+    if (StatusCodes.isUntrusted(answer)) {
       remedy =
           "the node is running, so check its certificate chain and CA, and those of this command";
     } else if (groups.stream().anyMatch(group -> group.isInContactWith(answer.address()))) {
@@ -163,7 +149,7 @@ public final class ClusterDiagnosis {
       remedy = "start it";
     }
     report(
-        Rank.UNREACHABLE,
+        StatusCodes.isUntrusted(answer) ? Kind.CERTIFICATE_REJECTED : Kind.UNREACHABLE,
         answer.address() + " does not answer (" + answer.failure() + "): " + remedy);
   }
 
@@ -172,19 +158,19 @@ public final class ClusterDiagnosis {
       HostView host = answer.host();
       if (host != null) {
         host.getTlsProblemsList()
-            .forEach(problem -> report(Rank.CAUSE, host.getNode() + ": " + problem));
+            .forEach(problem -> report(Kind.TLS_PROBLEM, host.getNode() + ": " + problem));
         checkFiles(host.getNode(), host.getScrub());
         checkFailingWork(host);
         if (host.getDrained() && drainedHosts.add(host.getNode())) {
           report(
-              Rank.ADVICE,
+              Kind.DRAINED,
               StatusNotes.formatDrain(host)
                   + ": after its maintenance, run admin undrain "
                   + host.getNode());
         }
         long ahead = answer.clockAheadMillis();
         reportIf(
-            Rank.ADVICE,
+            Kind.CLOCK_SKEW,
             Math.abs(ahead) > MAX_CLOCK_SKEW_MILLIS,
             "the clock of %s is %.1f s %s this machine's: synchronize both with "
                 + "NTP, because certificate checks and log timestamps depend on the time",
@@ -193,7 +179,7 @@ public final class ClusterDiagnosis {
             ahead > 0 ? "ahead of" : "behind");
         boolean isLastDay = Math.abs(host.getCertificateDays()) < 1;
         reportIf(
-            host.getCertificateDays() > 0 ? Rank.ADVICE : Rank.CAUSE,
+            host.getCertificateDays() > 0 ? Kind.CERTIFICATE_EXPIRING : Kind.CERTIFICATE_EXPIRED,
             host.hasCertificateDays() && host.getCertificateDays() < minCertificateDays(host),
             "the certificate chain of %s expires in %.1f %s: replace its files",
             host.getNode(),
@@ -203,14 +189,14 @@ public final class ClusterDiagnosis {
     }
     List<HostView> hosts = survey.hosts();
     reportIfDifferent(
-        Rank.CAUSE,
+        Kind.CLUSTERS_DIFFER,
         "the cluster IDs",
         hosts,
         HostView::getNode,
         HostView::getCluster,
         "correct --nodes, or the address of a member");
     reportIfDifferent(
-        Rank.NOTE,
+        Kind.VERSIONS_DIFFER,
         "the versions",
         hosts,
         HostView::getNode,
@@ -223,7 +209,7 @@ public final class ClusterDiagnosis {
    * that lists which nodes have which value.
    */
   private <T> void reportIfDifferent(
-      Rank rank,
+      Kind kind,
       String what,
       List<T> all,
       Function<T, String> node,
@@ -236,7 +222,7 @@ public final class ClusterDiagnosis {
                 .computeIfAbsent(String.valueOf(value.apply(one)), any -> new TreeSet<>())
                 .add(node.apply(one)));
     reportIf(
-        rank,
+        kind,
         nodesByValue.size() > 1,
         "%s differ, %s: %s",
         what,
@@ -251,7 +237,7 @@ public final class ClusterDiagnosis {
     halted.forEach(
         (reason, nodes) ->
             report(
-                Rank.HALT,
+                Kind.HALTED,
                 "group "
                     + id
                     + " has halted on "
@@ -260,13 +246,11 @@ public final class ClusterDiagnosis {
                     + reason
                     + ". Fix the cause, then restart: see docs/operations/health.md#halted-nodes"));
     if (group.hasLostMajority()) {
-      report(Rank.LOST_MAJORITY, group.describeNoLeader());
+      findings.add(group.describeNoLeader());
     } else if (group.hasLeader()) {
       checkFollowers(id, group);
-    } else if (!group.reports().stream()
-        .map(Survey.Seen::group)
-        .allMatch(GroupCondition::isHalted)) {
-      report(Rank.AVAILABILITY, group.describeNoLeader());
+    } else if (!group.reports().stream().map(Survey.Seen::group).allMatch(StatusCodes::isHalted)) {
+      findings.add(group.describeNoLeader());
     }
   }
 
@@ -275,7 +259,7 @@ public final class ClusterDiagnosis {
     long voters =
         best.getMembersList().stream().filter(member -> member.getRole().equals("VOTER")).count();
     reportIf(
-        Rank.NOTE,
+        Kind.FEATURE_LEVEL_LOW,
         best.hasDatabaseBytes()
             && voters >= METADATA_SNAPSHOT_VOTERS
             && best.getSettings().getFeatureLevel() < METADATA_SNAPSHOT_LEVEL,
@@ -284,13 +268,13 @@ public final class ClusterDiagnosis {
         id,
         METADATA_SNAPSHOT_LEVEL);
     reportIf(
-        Rank.AVAILABILITY,
+        Kind.SINGLE_VOTER,
         voters == 1,
         "group %s has only one voter, so it survives no failure: %s",
         id,
         group.remedy("add two more", "start the other listed hosts"));
     reportIf(
-        Rank.AVAILABILITY,
+        Kind.NO_SPARE_VOTER,
         voters != 1 && best.getMayFail() < 1,
         "group %s loses its quorum if one more of its %d voters fails: bring back "
             + "any unreachable or lagging voters, or %s",
@@ -299,7 +283,7 @@ public final class ClusterDiagnosis {
         group.remedy("add a voter", "list other hosts in their place"));
     List<String> alreadyExplained =
         group.reports().stream()
-            .filter(seen -> GroupCondition.isHalted(seen.group()) || !group.isMember(seen))
+            .filter(seen -> StatusCodes.isHalted(seen.group()) || !group.isMember(seen))
             .map(seen -> seen.host().getNode())
             .toList();
     best.getMembersList().stream()
@@ -314,7 +298,7 @@ public final class ClusterDiagnosis {
     List<Survey.Seen> all = group.reports();
     Function<Survey.Seen, String> node = seen -> seen.host().getNode();
     checkAvailability(id, group);
-    Divergence.reportedIn(group).finding().ifPresent(finding -> report(Rank.CAUSE, finding));
+    Divergence.reportedIn(group).finding().ifPresent(findings::add);
     checkVersionDifferences(id, all);
     checkApplicationLevel(group);
     all.forEach(seen -> checkReplica(group, seen));
@@ -323,7 +307,7 @@ public final class ClusterDiagnosis {
       all.forEach(seen -> checkStoredAddress(id, seen, all));
     }
     reportIfDifferent(
-        Rank.CAUSE,
+        Kind.BOOTSTRAP_IDS_DIFFER,
         "the bootstrap IDs of group " + id,
         all.stream().filter(seen -> !seen.group().getFounding().isEmpty()).toList(),
         node,
@@ -331,7 +315,7 @@ public final class ClusterDiagnosis {
         "the nodes were bootstrapped separately, and these are two groups that can "
             + "never merge, so stop one of them, or destroy the leftovers of a destroyed group");
     reportIfDifferent(
-        Rank.NOTE,
+        Kind.APPLICATION_LEVELS_DIFFER,
         "the supported application levels of group " + id,
         all,
         node,
@@ -339,7 +323,7 @@ public final class ClusterDiagnosis {
         "finish the upgrade");
     for (String setting : new TreeSet<>(best.getConfigMap().keySet())) {
       reportIfDifferent(
-          Rank.NOTE,
+          Kind.SETTINGS_DIFFER,
           "the values of " + setting + " in group " + id,
           all,
           node,
@@ -357,7 +341,7 @@ public final class ClusterDiagnosis {
             .mapToInt(seen -> seen.group().getApplicationLevel())
             .summaryStatistics();
     reportIf(
-        Rank.NOTE,
+        Kind.APPLICATION_LEVEL_LOW,
         group.hasLeader()
             && supported.getCount() == best.getMembersCount()
             && supported.getMin() > best.getSettings().getApplicationLevel(),
@@ -374,7 +358,7 @@ public final class ClusterDiagnosis {
       var first = new TreeMap<>(seen.group().getVersionDifferencesMap()).firstEntry();
       if (first != null) {
         report(
-            Rank.CAUSE,
+            Kind.REPLIES_DIFFER,
             String.format(
                 "%s and %s of group %s run different versions of the service and differ in %s: stop"
                     + " the upgrade, and read docs/operations/diverged.md#during-an-upgrade",
@@ -398,7 +382,7 @@ public final class ClusterDiagnosis {
         .forEach(
             stored ->
                 reportIf(
-                    Rank.UNREACHABLE,
+                    Kind.ADDRESS_DIFFERS,
                     node.group().getLeader().isEmpty()
                         && !stored.isEmpty()
                         && !stored.equals(node.address()),
@@ -414,25 +398,24 @@ public final class ClusterDiagnosis {
     ReplicationView seen = member.getReplication();
     String label = member.getId() + " of group " + group;
     reportIf(
-        Rank.SYMPTOM,
+        Kind.MEMBER_SILENT,
         !seen.getAlive(),
         "%s is not responding to its leader: %s",
         label,
         seen.getTrouble().isEmpty()
             ? "check its log output and the network between the two nodes"
-            : seen.getTrouble());
+            : StatusNotes.formatTrouble(seen));
     // A drain is reported once for the host, not for each of its groups.
     boolean isOnlyDrained =
-        drainedHosts.contains(member.getId())
-            && seen.getTrouble().contains(ServingProblem.DECLINES_LEADERSHIP.description());
+        drainedHosts.contains(member.getId()) && StatusCodes.declinesLeadership(seen);
     reportIf(
-        Rank.SYMPTOM,
+        Kind.MEMBER_TROUBLE,
         seen.getAlive() && !seen.getTrouble().isEmpty() && !isOnlyDrained,
         "%s: %s",
         label,
-        seen.getTrouble());
+        StatusNotes.formatTrouble(seen));
     reportIf(
-        Rank.SYMPTOM,
+        Kind.LOG_LAG,
         seen.getAlive() && seen.getLagBytes() > MAX_LAG_BYTES,
         "%s lags by %d entries (%s): if the lag does not shrink, check its disk and network",
         label,
@@ -444,10 +427,11 @@ public final class ClusterDiagnosis {
     GroupView own = seen.group();
     String label = seen.host().getNode() + " of group " + own.getGroup();
     boolean isMember = group.isMember(seen);
-    boolean isRunning = !GroupCondition.isHalted(own);
-    StatusNotes.formatNextStep(own).ifPresent(step -> report(Rank.ADVICE, label + ": " + step));
+    boolean isRunning = !StatusCodes.isHalted(own);
+    StatusNotes.formatNextStep(own)
+        .ifPresent(step -> report(Kind.AUTOPILOT_PENDING, label + ": " + step));
     reportIf(
-        Rank.ADVICE,
+        Kind.ALWAYS_BOOTSTRAPS,
         own.getAutopilot().getAlwaysBootstraps(),
         "%s forms an empty group if all hosts lose their data: unset bowline.autopilot.bootstrap",
         seen.host().getNode());
@@ -455,17 +439,17 @@ public final class ClusterDiagnosis {
       String remedy = remedyForNonMember(group, own);
       Optional<String> lostData = group.describeLostData(seen);
       report(
-          lostData.isPresent() ? Rank.CAUSE : Rank.ADVICE,
+          lostData.isPresent() ? Kind.REPLICA_LOST : Kind.NOT_A_MEMBER,
           label + " is running but is not a member: " + lostData.orElse(remedy));
     }
     reportIf(
-        Rank.SYMPTOM,
+        Kind.NOT_SERVING,
         isRunning && isMember && !own.getTrouble().isEmpty(),
         "%s is not serving (%s): see docs/operations/health.md",
         label,
-        own.getTrouble());
+        StatusNotes.formatTrouble(own));
     reportIf(
-        Rank.SYMPTOM,
+        Kind.APPLY_LAG,
         isRunning && own.getCommitIndex() - own.getApplied() > MAX_APPLY_LAG_ENTRIES,
         "%s has not applied %d committed entries: see docs/operations/health.md#stalled-node",
         label,
@@ -475,7 +459,7 @@ public final class ClusterDiagnosis {
     long stateBytes = Math.max(own.getSnapshotBytes(), own.getDatabaseBytes());
     long needed = Math.max(MIN_FREE_DISK_BYTES, 2 * stateBytes);
     reportIf(
-        own.getTrouble().isEmpty() ? Rank.ADVICE : Rank.CAUSE,
+        own.getTrouble().isEmpty() ? Kind.DISK_LOW : Kind.DISK_LOW_NOT_SERVING,
         own.hasUsableBytes() && own.getUsableBytes() < needed,
         "%s has %s free on its disk: provide at least %s (%s missing)",
         label,
@@ -485,7 +469,7 @@ public final class ClusterDiagnosis {
   }
 
   private static String remedyForNonMember(GroupCondition group, GroupView own) {
-    if (GroupCondition.isRemoved(own)) {
+    if (StatusCodes.isRemoved(own)) {
       return "it was removed, and cannot rejoin. See docs/operations/members.md#destroy-a-replica";
     } else if (own.hasAutopilot() && group.best().hasAutopilot()) {
       return "the leader's autopilot adds or retires it";

@@ -1,5 +1,6 @@
 package io.bowline.raft.cli.diagnosis;
 
+import io.bowline.raft.cli.diagnosis.Finding.Kind;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.MemberView;
 import java.util.Collections;
@@ -28,7 +29,7 @@ public final class Divergence {
     Divergence divergence = new Divergence(group.best().getGroup());
     List<String> members = group.best().getMembersList().stream().map(MemberView::getId).toList();
     for (Survey.Seen seen : group.reports()) {
-      if (group.isMember(seen) && !GroupCondition.isHalted(seen.group())) {
+      if (group.isMember(seen) && !StatusCodes.isHalted(seen.group())) {
         Map<String, String> peers = new TreeMap<>(seen.group().getDivergedFromMap());
         peers.keySet().retainAll(members);
         peers.forEach((peer, what) -> divergence.add(seen.host().getNode(), peer, what));
@@ -44,7 +45,7 @@ public final class Divergence {
   }
 
   /** Returns the finding for {@code doctor}, unless no replicas differ. */
-  public Optional<String> finding() {
+  public Optional<Finding> finding() {
     if (differsFrom.isEmpty()) {
       return Optional.empty();
     }
@@ -69,10 +70,12 @@ public final class Divergence {
                 + evidence
                 + ", and no majority is known to agree";
     return Optional.of(
-        "group "
-            + group
-            + " has diverged: "
-            + who
-            + ". Before you restart or replace a node, read docs/operations/diverged.md");
+        new Finding(
+            Kind.DIVERGED,
+            "group "
+                + group
+                + " has diverged: "
+                + who
+                + ". Before you restart or replace a node, read docs/operations/diverged.md"));
   }
 }

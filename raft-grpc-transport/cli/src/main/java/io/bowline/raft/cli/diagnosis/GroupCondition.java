@@ -1,5 +1,6 @@
 package io.bowline.raft.cli.diagnosis;
 
+import io.bowline.raft.cli.diagnosis.Finding.Kind;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.ClosedReplicaView;
 import io.bowline.raft.grpc.proto.GroupView;
@@ -13,7 +14,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -23,12 +23,6 @@ import java.util.stream.Stream;
  * @param reports one value of {@link Survey#groups}, with the most authoritative report first
  */
 public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
-  /** The start of a halted replica's problem text, in the wording of any release. */
-  private static final Pattern HALTED = Pattern.compile("(the node|it) has halted: ");
-
-  private static final Pattern CERTIFICATE_REJECTED =
-      Pattern.compile("the certificate of .* is refused|rejected this side's certificate");
-
   static List<GroupCondition> all(Survey survey) {
     return survey.groups().values().stream()
         .map(reports -> new GroupCondition(survey, reports))
@@ -52,27 +46,9 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
         .findFirst();
   }
 
-  static boolean isRemoved(GroupView view) {
-    return view.getTrouble().endsWith(" was removed from its group");
-  }
-
-  public static boolean isHalted(GroupView view) {
-    return HALTED.matcher(view.getTrouble()).lookingAt();
-  }
-
-  /** A root replica also reports its host's placed groups, but serves and votes regardless. */
-  private static boolean onlyHostIsUnready(GroupView view) {
-    return view.getTrouble().endsWith("a placed group misses its replica on this host");
-  }
-
   /** Excludes a halted leader of an older release, which keeps reporting its last role. */
   public static boolean isLeading(GroupView view) {
-    return view.hasMayFail() && !isHalted(view);
-  }
-
-  /** Returns whether the node is running, but one side rejected the other's certificate. */
-  static boolean isUntrusted(Survey.Answer answer) {
-    return CERTIFICATE_REJECTED.matcher(answer.failure()).find();
+    return view.hasMayFail() && !StatusCodes.isHalted(view);
   }
 
   public GroupView best() {
@@ -118,15 +94,16 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     if (own == null) {
       return Optional.of(
           hostAnswers(member) ? "its replica is lost or not open" : "it does not answer");
-    } else if (!own.group().getTrouble().isEmpty() && !onlyHostIsUnready(own.group())) {
-      return Optional.of(own.group().getTrouble());
+    } else if (!own.group().getTrouble().isEmpty() && !StatusCodes.onlyHostIsUnready(own.group())) {
+      return Optional.of(StatusNotes.formatTrouble(own.group()));
     } else if (isDamaged(own.group())) {
       return Optional.of("its database is corrupt");
     } else if (hasLeader() && !member.getReplication().getAlive()) {
       return Optional.of("it is not responding to its leader");
     }
-    String trouble = member.getReplication().getTrouble();
-    boolean isOnlyDrained = own.host().getDrained() && trouble.contains("declines leadership");
+    String trouble = StatusNotes.formatTrouble(member.getReplication());
+    boolean isOnlyDrained =
+        own.host().getDrained() && StatusCodes.declinesLeadership(member.getReplication());
     return trouble.isEmpty() || isOnlyDrained ? Optional.empty() : Optional.of(trouble);
   }
 
@@ -170,8 +147,8 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
   Map<String, Set<String>> haltedNodes() {
     Map<String, Set<String>> nodes = new TreeMap<>();
     for (Survey.Seen seen : reports) {
-      if (isHalted(seen.group())) {
-        String reason = HALTED.matcher(seen.group().getTrouble()).replaceFirst("");
+      if (StatusCodes.isHalted(seen.group())) {
+        String reason = StatusCodes.haltReason(seen.group());
         nodes.computeIfAbsent(reason, any -> new TreeSet<>()).add(seen.host().getNode());
       }
     }
@@ -202,7 +179,7 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
               + bootstrapId
               + ": see docs/operations/founding.md");
     }
-    if (isRemoved(seen.group())) {
+    if (StatusCodes.isRemoved(seen.group())) {
       return Optional.empty(); // The host has returned with data that was replaced meanwhile.
     }
     String id = seen.host().getNode();
@@ -262,7 +239,7 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     Set<String> reached =
         reports.stream().map(seen -> seen.host().getNode()).collect(Collectors.toSet());
     return reports.stream()
-        .filter(seen -> !hasLeader() && isMember(seen) && !isHalted(seen.group()))
+        .filter(seen -> !hasLeader() && isMember(seen) && !StatusCodes.isHalted(seen.group()))
         .filter(seen -> !seen.group().getLeader().isEmpty())
         .filter(seen -> !reached.contains(seen.group().getLeader()))
         .findFirst();
@@ -293,7 +270,9 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     return hostAnswers(member)
         || survey.answers().stream()
             .anyMatch(
-                answer -> answer.address().equals(member.getAddress()) && !isUntrusted(answer));
+                answer ->
+                    answer.address().equals(member.getAddress())
+                        && !StatusCodes.isUntrusted(answer));
   }
 
   private boolean hostAnswers(MemberView member) {
@@ -308,17 +287,19 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
   }
 
   /** Explains why no leader of the group has answered, and gives the next step. */
-  public String describeNoLeader() {
+  public Finding describeNoLeader() {
     Survey.Seen follower = followerOfUnreachedLeader().orElse(null);
     if (follower != null) {
-      return follower.host().getNode()
-          + " reports that "
-          + follower.group().getLeader()
-          + " leads group "
-          + best().getGroup()
-          + ", but this command did not reach that node: add an address for it to --nodes, or run"
-          + " the command on a member's machine. If that node is down, see"
-          + " docs/operations/no-leader.md";
+      return new Finding(
+          Kind.LEADER_NOT_REACHED,
+          follower.host().getNode()
+              + " reports that "
+              + follower.group().getLeader()
+              + " leads group "
+              + best().getGroup()
+              + ", but this command did not reach that node: add an address for it to --nodes, or run"
+              + " the command on a member's machine. If that node is down, see"
+              + " docs/operations/no-leader.md");
     }
     String missing =
         voters().stream()
@@ -333,41 +314,54 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     String problem = "group " + best().getGroup() + " has no leader";
     List<String> closed = voters().stream().filter(this::isClosed).map(MemberView::getId).toList();
     if (!closed.isEmpty()) {
-      return problem
-          + ", and its replica is stored but not open on "
-          + String.join(", ", closed)
-          + ": open it there before you consider a recovery";
+      return new Finding(
+          Kind.REPLICAS_CLOSED,
+          problem
+              + ", and its replica is stored but not open on "
+              + String.join(", ", closed)
+              + ": open it there before you consider a recovery");
     } else if (isOrphaned()) {
-      return ("group %1$s is orphaned, because the hosts of most of its voters run without it"
-              + " (missing: %2$s). If you deleted the group, destroy each leftover, as in bowline"
-              + " admin destroy %3$s --group %1$s --confirm %4$s. If those hosts lost their data"
-              + " for good, use bowline recover instead: see docs/operations/recover.md")
-          .formatted(id(), missing, reports.get(0).host().getNode(), best().getFounding());
+      return new Finding(
+          Kind.ORPHANED,
+          ("group %1$s is orphaned, because the hosts of most of its voters run without it"
+                  + " (missing: %2$s). If you deleted the group, destroy each leftover, as in bowline"
+                  + " admin destroy %3$s --group %1$s --confirm %4$s. If those hosts lost their data"
+                  + " for good, use bowline recover instead: see docs/operations/recover.md")
+              .formatted(id(), missing, reports.get(0).host().getNode(), best().getFounding()));
     } else if (hasLostMajority()) {
-      return problem
-          + ", because no majority of its voters responds (missing: "
-          + missing
-          + "). Check from a member's machine whether they are reachable, and start them with their data. If their data is lost for good, use bowline recover: "
-          + "see docs/operations/recover.md";
+      return new Finding(
+          Kind.LOST_MAJORITY,
+          problem
+              + ", because no majority of its voters responds (missing: "
+              + missing
+              + "). Check from a member's machine whether they are reachable, and start them with their data. If their data is lost for good, use bowline recover: "
+              + "see docs/operations/recover.md");
     }
     List<String> withoutState =
         reports.stream()
             .filter(
-                seen -> isMember(seen) && !isHalted(seen.group()) && lacksItsDatabase(seen.group()))
+                seen ->
+                    isMember(seen)
+                        && !StatusCodes.isHalted(seen.group())
+                        && lacksItsDatabase(seen.group()))
             .map(seen -> seen.host().getNode())
             .sorted()
             .toList();
     if (!withoutState.isEmpty()) {
-      return problem
-          + ", and the databases of "
-          + String.join(", ", withoutState)
-          + " are lost or older than their logs, so those nodes cannot lead. Start any stopped"
-          + " voters. If that does not help, copy an intact member's database to one of them: see"
-          + " docs/operations/no-leader.md#copy-a-database";
+      return new Finding(
+          Kind.DATABASES_LOST,
+          problem
+              + ", and the databases of "
+              + String.join(", ", withoutState)
+              + " are lost or older than their logs, so those nodes cannot lead. Start any stopped"
+              + " voters. If that does not help, copy an intact member's database to one of them: see"
+              + " docs/operations/no-leader.md#copy-a-database");
     }
-    return problem
-        + " among the reachable nodes"
-        + (missing.isEmpty() ? "" : " (missing: " + missing + ")")
-        + ": see docs/operations/no-leader.md";
+    return new Finding(
+        best().getFounding().isEmpty() ? Kind.NOT_BOOTSTRAPPED : Kind.NO_LEADER,
+        problem
+            + " among the reachable nodes"
+            + (missing.isEmpty() ? "" : " (missing: " + missing + ")")
+            + ": see docs/operations/no-leader.md");
   }
 }

@@ -1,5 +1,6 @@
 package io.bowline.raft.cli.diagnosis;
 
+import io.bowline.raft.cli.diagnosis.Finding.Kind;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.ClosedReplicaView;
 import io.bowline.raft.grpc.proto.HostView;
@@ -20,8 +21,7 @@ import java.util.stream.Collectors;
 final class PlacementDiagnosis {
   private static final int MAX_NAMED_GROUPS = 3;
 
-  final List<String> findings = new ArrayList<>();
-  final List<String> notes = new ArrayList<>();
+  final List<Finding> findings = new ArrayList<>();
 
   private final Survey survey;
 
@@ -47,9 +47,10 @@ final class PlacementDiagnosis {
     groupsByError.forEach(
         (error, ids) -> {
           if (error.isEmpty()) {
-            notes.add(host.getNode() + " stores, but has not opened, " + name(ids));
+            report(Kind.NOT_OPEN, host.getNode() + " stores, but has not opened, " + name(ids));
           } else {
-            findings.add(
+            report(
+                Kind.CANNOT_OPEN,
                 "%s cannot open %s: %s. The data is still stored: fix the cause or roll back the release, then restart the host"
                     .formatted(host.getNode(), name(ids), error));
           }
@@ -66,7 +67,8 @@ final class PlacementDiagnosis {
         .forEach(host -> lacking.add(host.getNode()));
     root.reports().forEach(seen -> lacking.remove(seen.host().getNode()));
     for (String node : lacking) {
-      findings.add(
+      report(
+          Kind.ROOT_MISSING,
           "%s runs no replica of the root group %s: start or restart that host with its data, unless it is still starting"
               .formatted(node, root.id()));
     }
@@ -79,7 +81,9 @@ final class PlacementDiagnosis {
     zones.forEach(
         (node, zone) -> {
           if (zone.isEmpty()) {
-            notes.add(node + " is listed without a zone, so autopilot takes it for another zone");
+            report(
+                Kind.ZONE_MISSING,
+                node + " is listed without a zone, so autopilot takes it for another zone");
           }
         });
     Map<String, List<String>> groupsByZone = new TreeMap<>();
@@ -98,7 +102,8 @@ final class PlacementDiagnosis {
     }
     groupsByZone.forEach(
         (zone, ids) ->
-            notes.add(
+            report(
+                Kind.ZONE_MAJORITY,
                 "the loss of zone %s would stop %s: spread the voters evenly over at least three zones"
                     .formatted(zone, name(ids))));
   }
@@ -111,10 +116,15 @@ final class PlacementDiagnosis {
             .map(GroupCondition::id)
             .toList();
     if (!even.isEmpty()) {
-      notes.add(
+      report(
+          Kind.EVEN_VOTERS,
           "the number of voters of %s is even, so one fewer would tolerate as many failures"
               .formatted(name(even)));
     }
+  }
+
+  private void report(Kind kind, String text) {
+    findings.add(new Finding(kind, text));
   }
 
   private static void add(Map<String, List<String>> groupsByKey, String key, String group) {

@@ -4,6 +4,7 @@ import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.FailureView;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
+import io.bowline.raft.grpc.proto.ReplicationView;
 import java.util.Optional;
 
 /** Words the remarks that both {@code status} and {@code doctor} print. */
@@ -42,5 +43,17 @@ public final class StatusNotes {
         + failure.getAttempts()
         + "), last error: "
         + failure.getLastError();
+  }
+
+  public static String formatTrouble(GroupView view) {
+    return withCode(view.getTrouble(), view.getTroubleCode());
+  }
+
+  public static String formatTrouble(ReplicationView view) {
+    return withCode(view.getTrouble(), view.getTroubleCode());
+  }
+
+  static String withCode(String text, String code) {
+    return code.isEmpty() ? text : text + " [" + code + "]";
   }
 }

@@ -115,7 +115,7 @@ public final class StopCheck {
                 host.isEmpty()
                     || group
                         .reportOf(voter)
-                        .filter(seen -> !GroupCondition.isHalted(seen.group()))
+                        .filter(seen -> !StatusCodes.isHalted(seen.group()))
                         .isPresent());
   }
 

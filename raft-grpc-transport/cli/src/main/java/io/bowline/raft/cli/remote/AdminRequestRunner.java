@@ -195,7 +195,7 @@ public final class AdminRequestRunner {
   private AdminOutcome explain(AdminOutcome outcome, GroupCondition group, List<WishStep> steps) {
     AdminOutcome.Builder explained = outcome.toBuilder();
     if (outcome.getReason().equals("NOT_LEADER") && !remote.only && !group.hasLeader()) {
-      explained.setMessage(group.describeNoLeader());
+      explained.setMessage(group.describeNoLeader().text());
     } else if (outcome.getReason().equals("NOT_REACHED")) {
       JoiningNodeProbe.findProblem(admin, group.reports().get(0), steps)
           .ifPresent(

@@ -2,6 +2,8 @@ package io.bowline.raft.cli.remote;
 
 import com.google.gson.GsonBuilder;
 import io.bowline.raft.cli.diagnosis.ClusterDiagnosis;
+import io.bowline.raft.cli.diagnosis.Finding;
+import io.bowline.raft.cli.diagnosis.Finding.Kind;
 import io.bowline.raft.cli.diagnosis.GroupCondition;
 import io.bowline.raft.cli.output.EscapingPrinter;
 import io.bowline.raft.grpc.GrpcAdmin;
@@ -9,9 +11,9 @@ import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.MemberView;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -38,8 +40,8 @@ public final class DoctorCommand implements Callable<Integer> {
               + " state, which must implement ComparableState.")
   boolean comparesState;
 
-  private final List<String> stateFindings = new ArrayList<>();
-  private final List<String> stateNotes = new ArrayList<>();
+  private final List<Finding> stateFindings = new ArrayList<>();
+  private final List<Finding> stateNotes = new ArrayList<>();
 
   /** The nodes that each group's comparison covered, with a result or with a finding. */
   private final Map<String, List<String>> coveredNodes = new HashMap<>();
@@ -76,10 +78,13 @@ public final class DoctorCommand implements Callable<Integer> {
    * Returns a finding for each check that could not be made. The comparisons used earlier surveys,
    * which may have missed nodes or whole groups of the one that is printed.
    */
-  List<String> missedChecks(Survey survey) {
-    List<String> missed = new ArrayList<>();
+  List<Finding> missedChecks(Survey survey) {
+    List<Finding> missed = new ArrayList<>();
     if (survey.groups().isEmpty() && (comparesState || !remote.group.isEmpty())) {
-      missed.add("no group was checked, because the nodes report none: check --nodes and --group");
+      missed.add(
+          new Finding(
+              Kind.NOT_CHECKED,
+              "no group was checked, because the nodes report none: check --nodes and --group"));
     }
     survey
         .groups()
@@ -111,15 +116,17 @@ public final class DoctorCommand implements Callable<Integer> {
    * Describes the members that neither answered nor failed to. A survey misses a member that the
    * given nodes do not list yet, and one at whose address another node answers.
    */
-  private static List<String> describeUnqueriedMembers(GroupCondition group) {
+  private static List<Finding> describeUnqueriedMembers(GroupCondition group) {
     return group.best().getMembersList().stream()
         .filter(member -> group.survey().answers().stream().noneMatch(one -> concerns(one, member)))
         .map(
             member ->
-                member.getId()
-                    + " was not checked, because this command did not reach it at "
-                    + member.getAddress()
-                    + ": add an address for it to --nodes")
+                new Finding(
+                    Kind.NOT_CHECKED,
+                    member.getId()
+                        + " was not checked, because this command did not reach it at "
+                        + member.getAddress()
+                        + ": add an address for it to --nodes"))
         .toList();
   }
 
@@ -134,17 +141,20 @@ public final class DoctorCommand implements Callable<Integer> {
       return remote.printOutcome(AdminRequestRunner.noResponse(survey));
     }
     ClusterDiagnosis diagnosis = ClusterDiagnosis.of(survey);
-    List<String> notes = Stream.concat(stateNotes.stream(), diagnosis.notes().stream()).toList();
-    List<String> findings =
+    List<Finding> notes = Stream.concat(stateNotes.stream(), diagnosis.notes().stream()).toList();
+    List<Finding> findings =
         Stream.of(stateFindings, diagnosis.findings(), missedChecks(survey))
             .flatMap(List::stream)
             .distinct()
             .toList();
     if (remote.isJson()) {
-      Map<String, List<String>> json = new TreeMap<>(Map.of("findings", findings));
+      Map<String, List<String>> json = new LinkedHashMap<>();
+      json.put("findings", findings.stream().map(Finding::text).toList());
       if (comparesState || !notes.isEmpty()) {
-        json.put("notes", notes);
+        json.put("notes", notes.stream().map(Finding::text).toList());
       }
+      json.put("findingCodes", findings.stream().map(Finding::code).toList());
+      json.put("noteCodes", notes.stream().map(Finding::code).toList());
       EscapingPrinter.println(new GsonBuilder().disableHtmlEscaping().create().toJson(json));
     } else {
       notes.forEach(EscapingPrinter::println);

@@ -1,6 +1,8 @@
 package io.bowline.raft.cli.remote;
 
 import io.bowline.raft.cli.diagnosis.Divergence;
+import io.bowline.raft.cli.diagnosis.Finding;
+import io.bowline.raft.cli.diagnosis.Finding.Kind;
 import io.bowline.raft.cli.diagnosis.GroupCondition;
 import io.bowline.raft.cli.output.Table;
 import io.bowline.raft.grpc.GrpcAdmin;
@@ -36,7 +38,7 @@ final class StateComparison {
   private static final Duration NO_DEADLINE = Duration.ofDays(365);
 
   /** The findings for {@code doctor}, and the results that are no problem. */
-  record Result(List<String> findings, List<String> notes) {}
+  record Result(List<Finding> findings, List<Finding> notes) {}
 
   private final GrpcAdmin admin;
   private final GroupCondition group;
@@ -107,19 +109,22 @@ final class StateComparison {
           .filter(other -> !other.hash().equals(one.hash()))
           .forEach(other -> divergence.add(one.node, other.node, evidence));
     }
-    List<String> findings = new ArrayList<>(divergence.finding().stream().toList());
-    List<String> notes = new ArrayList<>();
+    List<Finding> findings = new ArrayList<>(divergence.finding().stream().toList());
+    List<Finding> notes = new ArrayList<>();
     if (findings.isEmpty()) {
       String nodes =
           compared.stream().map(call -> call.node).sorted().collect(Collectors.joining(", "));
-      notes.add("group " + id + ": " + evidence + " is equal on " + nodes);
+      notes.add(
+          new Finding(
+              Kind.STATES_EQUAL, "group " + id + ": " + evidence + " is equal on " + nodes));
     }
     omitted.forEach(why -> findings.add(notCompared(id, why)));
     return new Result(findings, notes);
   }
 
-  static String notCompared(String group, String why) {
-    return "the state of group " + group + " was not compared: " + why;
+  static Finding notCompared(String group, String why) {
+    return new Finding(
+        Kind.NOT_COMPARED, "the state of group " + group + " was not compared: " + why);
   }
 
   /** The request to one replica, on its own thread. */

@@ -1,6 +1,7 @@
 package io.bowline.raft.cli.remote;
 
 import io.bowline.raft.cli.diagnosis.GroupCondition;
+import io.bowline.raft.cli.diagnosis.StatusCodes;
 import io.bowline.raft.cli.diagnosis.StatusNotes;
 import io.bowline.raft.cli.output.EscapingPrinter;
 import io.bowline.raft.cli.output.Table;
@@ -45,7 +46,7 @@ final class StatusTables {
       }
       if (group.hasLostMajority()
           || (!remote.only && group.followerOfUnreachedLeader().isPresent())) {
-        notes.add(group.describeNoLeader());
+        notes.add(group.describeNoLeader().toString());
       }
     }
     survey.answers().stream()
@@ -65,9 +66,9 @@ final class StatusTables {
   private static void addStatusRow(Table nodes, GroupCondition group, Survey.Seen seen) {
     GroupView view = seen.group();
     // A halted node of an older release keeps reporting its last role and leader.
-    boolean isHalted = GroupCondition.isHalted(view);
+    boolean isHalted = StatusCodes.isHalted(view);
     String serving = view.getFailuresCount() == 0 ? "serves" : "serves, with failing work";
-    String health = view.getTrouble().isEmpty() ? serving : view.getTrouble();
+    String health = view.getTrouble().isEmpty() ? serving : StatusNotes.formatTrouble(view);
     nodes.add(
         view.getGroup(),
         seen.host().getNode(),
@@ -150,7 +151,9 @@ final class StatusTables {
         known ? seen.getMatchIndex() : "",
         known ? seen.getApplied() : "",
         known ? seen.getLagEntries() + " (" + Table.formatBytes(seen.getLagBytes()) + ")" : "",
-        seen.hasTransfer() ? formatSnapshotProgress(seen.getTransfer()) : seen.getTrouble());
+        seen.hasTransfer()
+            ? formatSnapshotProgress(seen.getTransfer())
+            : StatusNotes.formatTrouble(seen));
   }
 
   static String formatSnapshotProgress(SnapshotWorkView work) {

@@ -38,7 +38,7 @@ class ClusterDiagnosisTest {
 
   /** Returns the findings after applying {@code change} to the leader's status. */
   private static List<String> findings(long clockAheadMillis, Consumer<HostView.Builder> change) {
-    return diagnose(clockAheadMillis, change).findings();
+    return diagnose(clockAheadMillis, change).findings().stream().map(Finding::text).toList();
   }
 
   private static ClusterDiagnosis diagnose(
@@ -106,6 +106,7 @@ class ClusterDiagnosisTest {
     cluster.replica("n1").removeMembers(2);
 
     assertThat(ClusterDiagnosis.of(cluster.survey()).findings())
+        .map(Finding::text)
         .anyMatch(
             finding -> finding.contains("is not a member: the leader runs without autopilot"));
   }
@@ -174,6 +175,7 @@ class ClusterDiagnosisTest {
     }
 
     assertThat(ClusterDiagnosis.of(new Survey(answers)).findings())
+        .map(Finding::text)
         .singleElement()
         .asString()
         .startsWith("group g has halted on n1, n2, n3: apply failed");
@@ -212,6 +214,7 @@ class ClusterDiagnosisTest {
                 new Survey.Answer("c:1", leftover.build(), "", 0)));
 
     assertThat(ClusterDiagnosis.of(survey).findings())
+        .map(Finding::text)
         .noneMatch(finding -> finding.contains("recover") || finding.contains("admin replace"))
         .anyMatch(finding -> finding.startsWith("n3") && finding.contains("bootstrap ID old"));
   }
@@ -286,7 +289,7 @@ class ClusterDiagnosisTest {
       }
     }
     answers.add(new Survey.Answer("gateway:1", reached.build(), "", 0));
-    return ClusterDiagnosis.of(new Survey(answers)).findings();
+    return ClusterDiagnosis.of(new Survey(answers)).findings().stream().map(Finding::text).toList();
   }
 
   @Test

@@ -24,6 +24,7 @@ class DivergenceFindingTest {
       divergence.add(pair.substring(0, 1), pair.substring(1), "X");
     }
 
-    assertThat(divergence.finding().orElseThrow()).startsWith("group g has diverged: " + expected);
+    assertThat(divergence.finding().orElseThrow().text())
+        .startsWith("group g has diverged: " + expected);
   }
 }

@@ -72,8 +72,8 @@ class GroupConditionTest {
     GroupCondition lost =
         condition((id, view) -> view.setDatabaseBytes(0).setApplied(id.equals("n3") ? 95 : 0));
 
-    assertThat(intact.describeNoLeader()).doesNotContain("database");
-    assertThat(lost.describeNoLeader()).contains("databases of n1, n2 ", "#copy-a-database");
+    assertThat(intact.describeNoLeader().text()).doesNotContain("database");
+    assertThat(lost.describeNoLeader().text()).contains("databases of n1, n2 ", "#copy-a-database");
   }
 
   @Test
@@ -87,7 +87,7 @@ class GroupConditionTest {
     }
     Survey survey = new Survey(answers);
 
-    assertThat(new GroupCondition(survey, survey.groups().get("g")).describeNoLeader())
+    assertThat(new GroupCondition(survey, survey.groups().get("g")).describeNoLeader().text())
         .contains("no majority", "n2 at", "which runs without this replica")
         .doesNotContain("n4");
   }

@@ -11,11 +11,13 @@ class PlacementDiagnosisTest {
   private SurveyFixture cluster = SurveyFixture.threeVoters();
 
   private String findings() {
-    return String.join("\n", ClusterDiagnosis.of(cluster.survey()).findings());
+    return String.join(
+        "\n",
+        ClusterDiagnosis.of(cluster.survey()).findings().stream().map(Finding::text).toList());
   }
 
   private List<String> notes() {
-    return ClusterDiagnosis.of(cluster.survey()).notes();
+    return ClusterDiagnosis.of(cluster.survey()).notes().stream().map(Finding::text).toList();
   }
 
   private GroupSummary row() {

@@ -43,7 +43,6 @@ final class StatusCodec {
             .setLastTerm(status.lastTerm())
             .setCommitIndex(status.commitIndex())
             .setApplied(status.lastApplied())
-            .setTrouble(describeProblem(status))
             .setIncarnation(orEmpty(status.incarnation()))
             .setMembershipIndex(status.membershipIndex())
             .setSettings(toProto(status.membership().settings()));
@@ -53,6 +52,7 @@ final class StatusCodec {
     if (usableBytes != Long.MAX_VALUE) {
       view.setUsableBytes(usableBytes);
     }
+    addTrouble(view, status);
     status.mayFail().ifPresent(view::setMayFail);
     if (status.members().isEmpty()) {
       status.membership().members().forEach(member -> view.addMembers(toProto(member)));
@@ -68,13 +68,16 @@ final class StatusCodec {
     return view.build();
   }
 
-  private static String describeProblem(NodeStatus status) {
+  /** Older CLIs match the start and the end of these texts. */
+  private static void addTrouble(GroupView.Builder view, NodeStatus status) {
     if (status.haltedBecause() != null) {
-      return "the node has halted: " + status.haltedBecause();
+      view.setTroubleCode("ended").setTrouble("the node has halted: " + status.haltedBecause());
+    } else if (status.founding().state() != Founding.State.COMPLETE) {
+      view.setTroubleCode("no_leader").setTrouble(status.founding().text());
+    } else {
+      status.service().trouble().ifPresent(view::setTrouble);
+      status.service().troubleCode().ifPresent(view::setTroubleCode);
     }
-    return status.founding().state() == Founding.State.COMPLETE
-        ? status.service().trouble().orElse("")
-        : status.founding().text();
   }
 
   private static void add(GroupView.Builder view, SnapshotStatus snapshots) {
@@ -149,7 +152,8 @@ final class StatusCodec {
             .setApplied(memberStatus.applied())
             .setLagEntries(memberStatus.lagEntries())
             .setLagBytes(memberStatus.lagBytes())
-            .setTrouble(memberStatus.trouble().orElse(""));
+            .setTrouble(memberStatus.trouble().orElse(""))
+            .setTroubleCode(memberStatus.troubleCode().orElse(""));
     memberStatus.transfer().ifPresent(work -> view.setTransfer(toProto(work)));
     return view.build();
   }

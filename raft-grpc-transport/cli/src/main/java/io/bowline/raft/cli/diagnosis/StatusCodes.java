@@ -1,0 +1,73 @@
+package io.bowline.raft.cli.diagnosis;
+
+import io.bowline.raft.core.ServingProblem;
+import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.GroupView;
+import io.bowline.raft.grpc.proto.ReplicationView;
+import io.bowline.raft.runtime.observe.HealthState.Problem;
+import java.util.regex.Pattern;
+
+/**
+ * Reads the codes in a status. Servers up to preview 6 send none, so this class recognises their
+ * texts instead. No other class of the CLI may decide by a message's text.
+ */
+public final class StatusCodes {
+  private static final Pattern HALTED = Pattern.compile("^(the node|it) has halted: ");
+  private static final Pattern CERTIFICATE_REJECTED =
+      Pattern.compile("the certificate of .* is refused|rejected this side's certificate");
+
+  private StatusCodes() {}
+
+  /** Decides by the role, because a replica that is still closing also has the code "ended". */
+  public static boolean isHalted(GroupView view) {
+    return view.getTroubleCode().isEmpty()
+        ? HALTED.matcher(view.getTrouble()).find()
+        : view.getRole().equals("HALTED");
+  }
+
+  static boolean isRemoved(GroupView view) {
+    return codeOf(view).equals(Problem.REMOVED.code());
+  }
+
+  /** A root replica also reports its host's placed groups, but serves and votes regardless. */
+  static boolean onlyHostIsUnready(GroupView view) {
+    return codeOf(view).equals(Problem.PLACED_GROUPS.code());
+  }
+
+  private static String codeOf(GroupView view) {
+    String text = view.getTrouble();
+    if (!view.getTroubleCode().isEmpty()) {
+      return view.getTroubleCode();
+
+    } else if (text.endsWith(" was removed from its group")) {
+      return Problem.REMOVED.code();
+    }
+    return text.endsWith("a placed group misses its replica on this host")
+        ? Problem.PLACED_GROUPS.code()
+        : "";
+  }
+
+  static String haltReason(GroupView view) {
+    return HALTED.matcher(view.getTrouble()).replaceFirst("");
+  }
+
+  static boolean declinesLeadership(ReplicationView view) {
+    return view.getTroubleCode().isEmpty()
+        ? view.getTrouble().contains("declines leadership")
+        : view.getTroubleCode().equals(ServingProblem.DECLINES_LEADERSHIP.code());
+  }
+
+  /** Returns whether the server is too old to know the request. */
+  public static boolean isUnknownRequest(AdminOutcome outcome) {
+    return outcome.getMessage().startsWith("unknown admin request");
+  }
+
+  /**
+   * Returns whether the node is running, but one side rejected the other's certificate. This text
+   * comes from the CLI's own transport, because the server could send no status.
+   */
+  static boolean isUntrusted(Survey.Answer answer) {
+    return CERTIFICATE_REJECTED.matcher(answer.failure()).find();
+  }
+}
