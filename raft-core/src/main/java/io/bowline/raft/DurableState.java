@@ -11,6 +11,7 @@ import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -134,8 +135,9 @@ public interface DurableState extends Snapshottable {
   /**
    * Returns the current values of the {@code bowline.database} metrics. The keys are {@code bytes},
    * {@code cache.bytes}, {@code pending.merge.bytes}, {@code handler.exceptions}, which counts the
-   * unexpected exceptions that did not halt the node, and {@code stalled}, which is 1 while the
-   * database delays writes and otherwise 0. Any may be missing, and other keys are ignored.
+   * unexpected exceptions that did not halt the node, {@code undeclared.tables}, and {@code
+   * stalled}, which is 1 while the database delays writes and otherwise 0. Any may be missing, and
+   * other keys are ignored.
    *
    * <p>Called when the node starts, and then every five seconds until it returns an empty map. It
    * runs on any thread, and a last call may overlap the closing of the node.
@@ -144,6 +146,29 @@ public interface DurableState extends Snapshottable {
    */
   default Map<String, Long> databaseMetrics() {
     return Map.of();
+  }
+
+  /**
+   * Checks that this version of the service can find the stored data. Called when the node opens an
+   * intact state, and after each restore. It should take little time, change nothing, and ignore
+   * storage errors, which the node handles when it meets them.
+   *
+   * @return why the node must not use this state; empty by default. The node then fails to open, or
+   *     halts after the restore. Its files stay valid for another version
+   */
+  default Optional<String> checkStoredTables() {
+    return Optional.empty();
+  }
+
+  /**
+   * Describes a mismatch between the service and its data that does not stop the node. The node
+   * reports it as the failing work {@code tables}. Called like {@link #databaseMetrics}, and after
+   * each restore.
+   *
+   * @return the current problem; empty by default
+   */
+  default Optional<String> tableProblem() {
+    return Optional.empty();
   }
 
   /**

@@ -34,6 +34,17 @@ public interface QueryableStateMachine<C, R> extends StateMachine<C, R> {
   }
 
   /**
+   * Describes the levels and tables of this version of the service. Called when the node opens, and
+   * by the simulator.
+   *
+   * @return by default only the level that the {@link #commandTypes} imply
+   */
+  default ServiceDeclaration serviceDeclaration() {
+    return ServiceDeclaration.implying(
+        commandTypes().stream().mapToInt(CommandType::impliedLevel).max().orElse(1));
+  }
+
+  /**
    * Receives the clock with which a query can tell how much of a TTL is left. Called once, when the
    * node opens. The default does nothing.
    *

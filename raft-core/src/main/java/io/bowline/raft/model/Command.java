@@ -3,8 +3,10 @@ package io.bowline.raft.model;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request together with its {@link CommandType}. A service with typed commands runs on a {@code
@@ -21,9 +23,24 @@ public final class Command {
   private final CommandType<?, ?> type;
   private final Object request;
 
+  /**
+   * The bytes that this command was decoded from, if its type has earlier requests. Older members
+   * would get these bytes, and encoding the request again can give others.
+   */
+  private final byte @Nullable [] received;
+
   Command(CommandType<?, ?> type, Object request) {
+    this(type, request, null);
+  }
+
+  private Command(CommandType<?, ?> type, Object request, byte @Nullable [] received) {
     this.type = type;
     this.request = request;
+    this.received = received;
+  }
+
+  Command receivedAs(byte[] bytes) {
+    return new Command(type, request, bytes);
   }
 
   /** Returns the command that the leader proposes when a timer is due. See {@link Reply#tick}. */
@@ -33,9 +50,39 @@ public final class Command {
 
   /** Returns a codec that encodes any command, and decodes the given types and the tick. */
   public static Codec<Command> codec(Collection<? extends CommandType<?, ?>> types) {
-    Function<ByteBuffer, CommandType<?, ?>> finder = CommandType.finder(NameHeader.COMMAND, types);
-    return Codec.of(
-        command -> command.encode(command.type), bytes -> finder.apply(bytes).decodeCommand(bytes));
+    return new TypedCodec(List.copyOf(types), CommandType.finder(NameHeader.COMMAND, types));
+  }
+
+  record TypedCodec(List<CommandType<?, ?>> types, Function<ByteBuffer, CommandType<?, ?>> finder)
+      implements Codec<Command> {
+    boolean has(String name) {
+      return types.stream().anyMatch(type -> type.name().equals(name));
+    }
+
+    @Override
+    public byte[] encode(Command command) {
+      return command.encode(command.type);
+    }
+
+    @Override
+    public Command decode(ByteBuffer bytes) {
+      return finder.apply(bytes).decodeCommand(bytes);
+    }
+  }
+
+  /**
+   * Decodes the request with each {@linkplain CommandType#before earlier codec} that a member may
+   * still use at the group's application level. The leader calls this before it proposes a command.
+   *
+   * @throws RuntimeException if such a codec throws it, or returns null
+   */
+  public void requireDecodableAt(int applicationLevel) {
+    for (Codec<?> earlier : type.earlierRequestsAt(applicationLevel)) {
+      ByteBuffer bytes = ByteBuffer.wrap(received != null ? received : encode(type));
+      ByteBuffer body = NameHeader.COMMAND.bodyIn(bytes).orElseThrow();
+      Objects.requireNonNull(
+          earlier.decode(body.slice().asReadOnlyBuffer()), "the earlier codec returned null");
+    }
   }
 
   private <Q> byte[] encode(CommandType<Q, ?> own) {

@@ -4,7 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -38,11 +40,20 @@ public final class CommandType<Q, A> {
   private final Codec<A> replies;
   private final int level;
 
-  private CommandType(String name, Codec<Q> requests, Codec<A> replies, int level) {
+  /** The request codecs of older versions, by the level that replaced each. Never modified. */
+  private final NavigableMap<Integer, Codec<?>> earlierRequests;
+
+  private CommandType(
+      String name,
+      Codec<Q> requests,
+      Codec<A> replies,
+      int level,
+      NavigableMap<Integer, Codec<?>> earlierRequests) {
     this.name = name;
     this.requests = requests;
     this.replies = replies;
     this.level = level;
+    this.earlierRequests = earlierRequests;
   }
 
   /**
@@ -66,7 +77,8 @@ public final class CommandType<Q, A> {
         name,
         NameHeader.COMMAND.prefix(name, requests, problem),
         NameHeader.COMMAND_REPLY.prefix(name, Codec.withReplyFallback(replies), problem),
-        1);
+        1,
+        Collections.emptyNavigableMap());
   }
 
   /**
@@ -82,7 +94,47 @@ public final class CommandType<Q, A> {
       throw new IllegalArgumentException(
           "since(" + applicationLevel + ") of " + this + ": pass a level of at least 1");
     }
-    return new CommandType<>(name, requests, replies, applicationLevel);
+    return new CommandType<>(name, requests, replies, applicationLevel, earlierRequests);
+  }
+
+  /**
+   * Returns a copy whose request has changed at an application level, for example by a new field.
+   * Until the group reaches that level, the leader refuses each request that the earlier codec
+   * cannot decode, because it would halt the members that are not upgraded yet. A node that has
+   * this command supports that level. Call this method once for each change.
+   *
+   * @param applicationLevel the first level of the changed request; at least 2
+   * @param earlier the codec that the older version passed to {@link #of}. Only {@code decode} is
+   *     called, on any thread
+   * @throws IllegalArgumentException if the level is below 2, or already has an earlier codec
+   */
+  public CommandType<Q, A> before(int applicationLevel, Codec<?> earlier) {
+    if (applicationLevel < 2 || earlierRequests.containsKey(applicationLevel)) {
+      throw new IllegalArgumentException(
+          "before("
+              + applicationLevel
+              + ") of "
+              + this
+              + ": pass each level once, and none below 2");
+    }
+    NavigableMap<Integer, Codec<?>> all = new TreeMap<>(earlierRequests);
+    all.put(applicationLevel, requireNonNull(earlier, "earlier"));
+    return new CommandType<>(name, requests, replies, level, all);
+  }
+
+  /** Returns the highest level that was passed to {@link #since} or {@link #before}, or 1. */
+  public int impliedLevel() {
+    return earlierRequests.isEmpty() ? level : Math.max(level, earlierRequests.lastKey());
+  }
+
+  /** Returns whether the codec is a {@link Command#codec} whose types lack this one's name. */
+  public boolean isMissingFrom(Codec<?> codec) {
+    return codec instanceof Command.TypedCodec typed && !name.isEmpty() && !typed.has(name);
+  }
+
+  /** Returns the request codecs of the older versions that may run in a group at this level. */
+  Collection<Codec<?>> earlierRequestsAt(int groupLevel) {
+    return earlierRequests.tailMap(groupLevel, false).values();
   }
 
   /** Returns the name. */
@@ -134,7 +186,12 @@ public final class CommandType<Q, A> {
   }
 
   Command decodeCommand(ByteBuffer bytes) {
-    return command(requests.decode(bytes));
+    if (earlierRequests.isEmpty()) {
+      return command(requests.decode(bytes));
+    }
+    byte[] received = new byte[bytes.remaining()];
+    bytes.duplicate().get(received);
+    return command(requests.decode(bytes)).receivedAs(received);
   }
 
   Reply decodeReply(ByteBuffer bytes) {

@@ -177,7 +177,7 @@ public record RunPlan(
   }
 
   /** Returns whether this run starts with the service's older version. */
-  boolean startsWithPreviousVersion() {
+  public boolean startsWithPreviousVersion() {
     return upgrade && (seed & 1) == 1;
   }
 

@@ -80,16 +80,17 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   }
 
   /**
-   * Creates a service with typed commands, which supply the codecs and the application level.
+   * Creates a service with typed commands. The state machine supplies the codecs and the levels.
    *
    * @param machine as for {@link #of(Supplier, Codec, Codec)}, such as {@code service::inMemory}
    */
   public static <M extends QueryableStateMachine<Command, Reply>>
       ServiceUnderTest<Command, Reply, M> of(Supplier<? extends M> machine) {
-    List<CommandType<?, ?>> types = machine.get().commandTypes();
+    M sample = machine.get();
+    List<CommandType<?, ?>> types = sample.commandTypes();
     return new ServiceUnderTest<Command, Reply, M>(
             machine, Command.codec(types), Reply.codec(types))
-        .applicationLevel(types.stream().mapToInt(CommandType::level).max().orElse(1));
+        .applicationLevel(sample.serviceDeclaration().supportedLevel());
   }
 
   /** Sets the command generator. It must use no randomness other than the supplied generator. */
@@ -298,6 +299,9 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
    *
    * <p>The versions may have different types. Their encoded replies must be equal, and so must the
    * values of their {@link #hashedBy} functions. Leader tasks run only on upgraded nodes.
+   *
+   * <p>If this version declares its tables, every simulation first compares the two declarations,
+   * and a {@code @SimTest} fails without {@code upgrade = true}; see docs/guide/testing.md.
    */
   public ServiceUnderTest<C, R, M> upgradedFrom(Served<?, ?> older) {
     previousVersion = Objects.requireNonNull(older, "older");

@@ -41,7 +41,12 @@ public final class KeyCodec<K> {
 
   private final int length;
 
-  private KeyCodec(Function<K, byte[]> encoder, Function<ByteBuffer, K> decoder, int length) {
+  /** Names the encoding. Codecs with equal shapes read each other's keys. */
+  final String shape;
+
+  private KeyCodec(
+      String shape, Function<K, byte[]> encoder, Function<ByteBuffer, K> decoder, int length) {
+    this.shape = shape;
     this.encoder = encoder;
     this.decoder = decoder;
     this.length = length;
@@ -53,12 +58,16 @@ public final class KeyCodec<K> {
    */
   public static KeyCodec<String> utf8() {
     return new KeyCodec<>(
-        key -> key.getBytes(UTF_8), in -> new String(remaining(in), UTF_8), VARIABLE_LENGTH);
+        "utf8",
+        key -> key.getBytes(UTF_8),
+        in -> new String(remaining(in), UTF_8),
+        VARIABLE_LENGTH);
   }
 
   /** Returns a codec for longs, in numeric order. */
   public static KeyCodec<Long> int64() {
     return new KeyCodec<>(
+        "int64",
         key -> ByteBuffer.allocate(Long.BYTES).putLong(key ^ Long.MIN_VALUE).array(),
         in -> in.getLong() ^ Long.MIN_VALUE,
         Long.BYTES);
@@ -67,6 +76,7 @@ public final class KeyCodec<K> {
   /** Returns a codec for ints, in numeric order. */
   public static KeyCodec<Integer> int32() {
     return new KeyCodec<>(
+        "int32",
         key -> ByteBuffer.allocate(Integer.BYTES).putInt(key ^ Integer.MIN_VALUE).array(),
         in -> in.getInt() ^ Integer.MIN_VALUE,
         Integer.BYTES);
@@ -79,6 +89,7 @@ public final class KeyCodec<K> {
   public static KeyCodec<UUID> uuid() {
     int length = 2 * Long.BYTES;
     return new KeyCodec<>(
+        "uuid",
         key ->
             ByteBuffer.allocate(length)
                 .putLong(key.getMostSignificantBits())
@@ -92,6 +103,7 @@ public final class KeyCodec<K> {
   public static KeyCodec<Instant> instant() {
     int length = Long.BYTES + Integer.BYTES;
     return new KeyCodec<>(
+        "instant",
         key ->
             ByteBuffer.allocate(length)
                 .putLong(key.getEpochSecond() ^ Long.MIN_VALUE)
@@ -103,7 +115,7 @@ public final class KeyCodec<K> {
 
   /** Returns a codec for byte arrays, in unsigned lexicographic order. */
   public static KeyCodec<byte[]> bytes() {
-    return new KeyCodec<>(key -> key, KeyCodec::remaining, VARIABLE_LENGTH);
+    return new KeyCodec<>("bytes", key -> key, KeyCodec::remaining, VARIABLE_LENGTH);
   }
 
   /**
@@ -122,6 +134,7 @@ public final class KeyCodec<K> {
       Function<K, B> second,
       KeyCodec<B> secondCodec) {
     return new KeyCodec<>(
+        "pair(" + firstCodec.shape + ", " + secondCodec.shape + ")",
         key ->
             concat(
                 firstCodec.encodeDelimited(first.apply(key)),

@@ -57,17 +57,20 @@ public final class RocksQuery<Q, A> {
     return new RocksQuery<>(type, answerer, true);
   }
 
-  QueryType.Handler<Q, A> handler(Engine engine, LongSupplier clock) {
+  QueryType.Handler<Q, A> handler(Engine engine, LongSupplier clock, TableChecker tables) {
     return onView
         ? type.handledOnView(
             engine::openView,
-            (view, request, cancelled) -> answer(new RocksView(view, cancelled, clock), request))
+            (view, request, cancelled) ->
+                answer(new RocksView(view, cancelled, clock), tables, request))
         : type.handledBy(
             request ->
-                answer(new RocksView(engine.latestForQueries(), () -> false, clock), request));
+                answer(
+                    new RocksView(engine.latestForQueries(), () -> false, clock), tables, request));
   }
 
-  private A answer(RocksView view, Q request) throws Exception {
+  private A answer(RocksView view, TableChecker tables, Q request) throws Exception {
+    view.reportUsesTo(tables);
     try {
       return answerer.answer(view, request);
     } finally {

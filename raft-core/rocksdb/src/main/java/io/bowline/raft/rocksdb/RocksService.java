@@ -2,6 +2,7 @@ package io.bowline.raft.rocksdb;
 
 import static java.util.Objects.requireNonNull;
 
+import io.bowline.raft.ServiceDeclaration;
 import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
@@ -10,11 +11,14 @@ import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
- * A replicated service whose state is in {@link Table}s: its commands, queries and timers.
+ * A replicated service whose state is in {@link Table}s: its tables, commands, queries, timers and
+ * application levels.
  *
  * <pre>{@code
  * class Visits {
@@ -26,6 +30,7 @@ import java.util.function.BiFunction;
  *
  *   static final RocksService SERVICE =
  *       RocksService.create()
+ *           .tables(COUNTS)
  *           .command(VISIT, (guest, tx) -> tx.merge(COUNTS, guest, 1L, Long::sum))
  *           .lookup(COUNT, (view, guest) -> view.get(COUNTS, guest).orElse(0L));
  * }
@@ -41,23 +46,125 @@ import java.util.function.BiFunction;
  * <p>Immutable and thread-safe: each method returns a copy, and many groups may share a service.
  */
 public final class RocksService implements StateMachineFactory<Command, Reply> {
+  /** Each is 0 until it is set. */
+  private record Levels(int highest, int oldest) {}
+
   private final ServiceHandlers handlers;
+  private final DeclaredTables tables;
+  private final Levels levels;
   private final RocksConfig config;
   private final boolean rejectsExceptions;
 
-  private RocksService(ServiceHandlers handlers, RocksConfig config, boolean rejectsExceptions) {
+  private RocksService(
+      ServiceHandlers handlers,
+      DeclaredTables tables,
+      Levels levels,
+      RocksConfig config,
+      boolean rejectsExceptions) {
     this.handlers = handlers;
+    this.tables = tables;
+    this.levels = levels;
     this.config = config;
     this.rejectsExceptions = rejectsExceptions;
   }
 
   private RocksService with(ServiceHandlers changed) {
-    return new RocksService(changed, config, rejectsExceptions);
+    return new RocksService(changed, tables, levels, config, rejectsExceptions);
+  }
+
+  private RocksService with(DeclaredTables changed) {
+    return new RocksService(handlers, changed, levels, config, rejectsExceptions);
+  }
+
+  private RocksService with(Levels changed) {
+    return new RocksService(handlers, tables, changed, config, rejectsExceptions);
   }
 
   /** Returns a service without commands, and with {@link RocksConfig#defaults}. */
   public static RocksService create() {
-    return new RocksService(ServiceHandlers.EMPTY, RocksConfig.defaults(), false);
+    return new RocksService(
+        ServiceHandlers.EMPTY,
+        DeclaredTables.NONE,
+        new Levels(0, 0),
+        RocksConfig.defaults(),
+        false);
+  }
+
+  /**
+   * Adds tables, and turns on the checks of docs/guide/releases.md#table-checks. The service must
+   * then declare every table and timer table that it uses:
+   *
+   * <ul>
+   *   <li>A node refuses a database that has rows in any other table, as after a rename.
+   *   <li>A node reports a table whose first or last rows do not decode.
+   *   <li>Using any other table throws {@linkplain #inMemory in memory}, and is reported on disk.
+   * </ul>
+   *
+   * @throws IllegalArgumentException if two tables have the same name, or one is retired
+   */
+  public RocksService tables(Table<?, ?>... added) {
+    return with(tables.withActive(List.of(added)).completed());
+  }
+
+  /**
+   * Declares timer tables that have no handler, because commands take their timers with {@link
+   * TimerTable#removeDue}. {@link #timers} declares the others.
+   *
+   * @throws IllegalArgumentException if two timer tables have the same name, or one is retired
+   */
+  public RocksService timerTables(TimerTable<?>... added) {
+    return with(tables.withActive(Stream.of(added).map(table -> table.slots).toList()));
+  }
+
+  /**
+   * Names tables that the service has given up on purpose. Their rows stay, and are not checked.
+   * Commands may still use such a table, in order to empty it.
+   *
+   * @throws IllegalArgumentException if a name is invalid, or is already declared or retired
+   */
+  public RocksService retiredTables(String... names) {
+    return with(tables.withRetired(List.of(names), /* areTimerTables= */ false));
+  }
+
+  /**
+   * Names timer tables that the service has given up on purpose. A node still refuses a database in
+   * which one has a pending timer, because only the older members would fire it.
+   *
+   * @throws IllegalArgumentException if a name is invalid, or is already declared or retired
+   */
+  public RocksService retiredTimerTables(String... names) {
+    return with(tables.withRetired(List.of(names), /* areTimerTables= */ true));
+  }
+
+  /**
+   * Sets the highest application level that this version supports, in place of {@link
+   * io.bowline.raft.GroupBuilder#applicationLevel}. If both are set and differ, the group does not
+   * open.
+   *
+   * @param level at least 1. It is raised to the highest level that a command mentions
+   * @throws IllegalArgumentException if the level is below 1
+   */
+  public RocksService applicationLevel(int level) {
+    return with(new Levels(requireLevel("applicationLevel", level), levels.oldest()));
+  }
+
+  /**
+   * Sets the lowest application level whose commands this version can apply, in place of {@link
+   * io.bowline.raft.GroupBuilder#oldestApplicationLevel}. If both are set and differ, the group
+   * does not open.
+   *
+   * @param level from 1 to the {@link #applicationLevel}
+   * @throws IllegalArgumentException if the level is below 1
+   */
+  public RocksService oldestApplicationLevel(int level) {
+    return with(new Levels(levels.highest(), requireLevel("oldestApplicationLevel", level)));
+  }
+
+  private static int requireLevel(String setting, int level) {
+    if (level < 1) {
+      throw new IllegalArgumentException(setting + "=" + level + ": pass a level of at least 1");
+    }
+    return level;
   }
 
   /**
@@ -99,7 +206,7 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * @throws IllegalArgumentException if the service has timers of that name
    */
   public <K> RocksService timers(TimerTable<K> table, BiConsumer<K, RocksTransaction> handler) {
-    return with(handlers.withTimers(table, requireNonNull(handler, "handler")));
+    return with(handlers.withTimers(table, requireNonNull(handler, "handler"))).timerTables(table);
   }
 
   /**
@@ -114,12 +221,13 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * new {@linkplain RocksTransaction#applicationLevel application level}.
    */
   public RocksService rejectingExceptions() {
-    return new RocksService(handlers, config, true);
+    return new RocksService(handlers, tables, levels, config, true);
   }
 
   /** Sets the memory and options of the databases that this service opens. */
   public RocksService config(RocksConfig settings) {
-    return new RocksService(handlers, requireNonNull(settings, "settings"), rejectsExceptions);
+    return new RocksService(
+        handlers, tables, levels, requireNonNull(settings, "settings"), rejectsExceptions);
   }
 
   /**
@@ -129,12 +237,27 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    */
   @Override
   public RocksStateMachine<Command, Reply> open(Path directory) throws IOException {
-    return RocksStateMachine.open(
-        directory, new TypedApplication(handlers, rejectsExceptions), config);
+    return RocksStateMachine.open(directory, newApplication(), config);
   }
 
   /** Creates an empty state machine for the simulator; see {@link RocksStateMachine#inMemory}. */
   public RocksStateMachine<Command, Reply> inMemory() {
-    return RocksStateMachine.inMemory(new TypedApplication(handlers, rejectsExceptions));
+    return RocksStateMachine.inMemory(newApplication());
+  }
+
+  private TypedApplication newApplication() {
+    int impliedLevel =
+        handlers.commands().values().stream()
+            .mapToInt(command -> command.type().impliedLevel())
+            .max()
+            .orElse(1);
+    ServiceDeclaration declaration =
+        new ServiceDeclaration(
+            levels.highest(),
+            impliedLevel,
+            levels.oldest(),
+            tables.keyShapes(),
+            tables.retiredLabels());
+    return new TypedApplication(handlers, tables, declaration, rejectsExceptions);
   }
 }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.ComparableState;
 import io.bowline.raft.QueryableStateMachine;
+import io.bowline.raft.ServiceDeclaration;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.SyncableState;
 import io.bowline.raft.TimedStateMachine;
@@ -25,6 +26,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -60,6 +62,7 @@ public sealed class RocksStateMachine<C, R>
   private final Engine engine;
   private final RocksApplication<C, R> application;
 
+  private final TableChecker tables;
   private volatile LongSupplier clock = RocksView.NO_CLOCK;
 
   /** By table name. Cleared whenever the tables may differ from the last transaction's view. */
@@ -71,6 +74,11 @@ public sealed class RocksStateMachine<C, R>
   private RocksStateMachine(Engine engine, RocksApplication<C, R> application) {
     this.engine = engine;
     this.application = application;
+    this.tables =
+        new TableChecker(
+            engine,
+            application instanceof TypedApplication typed ? typed.tables : DeclaredTables.NONE,
+            /* failsOnUse= */ engine instanceof MemoryEngine);
   }
 
   static <C, R> RocksStateMachine<C, R> create(Engine engine, RocksApplication<C, R> application) {
@@ -179,6 +187,7 @@ public sealed class RocksStateMachine<C, R>
   @Override
   public void apply(CommittedBatch<C, R> batch) throws Exception {
     RocksTransaction tx = new RocksTransaction(engine.latest(), batch, timerGaps);
+    tx.reportUsesTo(tables);
     applying = new OpenTransaction(Thread.currentThread(), tx);
     try {
       while (batch.next()) {
@@ -212,7 +221,8 @@ public sealed class RocksStateMachine<C, R>
   @Override
   public List<QueryType.Handler<?, ?>> queryHandlers() {
     return application.queries().stream()
-        .<QueryType.Handler<?, ?>>map(query -> query.handler(engine, () -> clock.getAsLong()))
+        .<QueryType.Handler<?, ?>>map(
+            query -> query.handler(engine, () -> clock.getAsLong(), tables))
         .toList();
   }
 
@@ -224,6 +234,23 @@ public sealed class RocksStateMachine<C, R>
   @Override
   public List<CommandType<?, ?>> commandTypes() {
     return application instanceof TypedApplication typed ? typed.commandTypes() : List.of();
+  }
+
+  @Override
+  public ServiceDeclaration serviceDeclaration() {
+    return application instanceof TypedApplication typed
+        ? typed.declaration
+        : ServiceDeclaration.implying(1);
+  }
+
+  @Override
+  public Optional<String> checkStoredTables() {
+    return tables.checkStored();
+  }
+
+  @Override
+  public Optional<String> tableProblem() {
+    return tables.problem();
   }
 
   @Override
@@ -281,6 +308,7 @@ public sealed class RocksStateMachine<C, R>
   @Override
   public Map<String, Long> databaseMetrics() {
     Map<String, Long> metrics = new TreeMap<>(engine.metrics());
+    metrics.putAll(tables.metrics());
     if (application instanceof TypedApplication typed) {
       metrics.putAll(typed.metrics());
     }

@@ -54,7 +54,7 @@ public final class RocksTransaction extends RocksView {
 
   /** Inserts or replaces the key's value, which must not be null. */
   public <K, V> void put(Table<K, V> table, K key, V value) {
-    requireUsable();
+    requireUsable(table);
     write(table.encodeKey(key), Optional.of(table.encodeValue(value)));
   }
 
@@ -80,7 +80,7 @@ public final class RocksTransaction extends RocksView {
 
   /** Deletes the key, if present. */
   public <K> void delete(Table<K, ?> table, K key) {
-    requireUsable();
+    requireUsable(table);
     write(table.encodeKey(key), Optional.empty());
   }
 

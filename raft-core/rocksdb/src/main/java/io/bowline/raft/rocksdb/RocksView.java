@@ -37,7 +37,7 @@ public sealed class RocksView permits RocksTransaction {
   /** The uncommitted writes, which hide the stored values. An empty value is a deletion. */
   final NavigableMap<byte[], Optional<byte[]>> changes = KeySpan.newMap();
 
-  /** The first storage error, which the application may have caught. */
+  /** The first storage error or forbidden use of a table, which the application may have caught. */
   private @Nullable RuntimeException failure;
 
   /** Why a key or value did not decode for the current command, which may have caught it. */
@@ -45,11 +45,14 @@ public sealed class RocksView permits RocksTransaction {
 
   private boolean finished;
 
-  public RocksView(Engine.Reader reader, BooleanSupplier cancelled) {
+  /** Null unless this view serves a handler. */
+  private @Nullable TableChecker checker;
+
+  RocksView(Engine.Reader reader, BooleanSupplier cancelled) {
     this(reader, cancelled, NO_CLOCK);
   }
 
-  public RocksView(Engine.Reader reader, BooleanSupplier cancelled, LongSupplier clock) {
+  RocksView(Engine.Reader reader, BooleanSupplier cancelled, LongSupplier clock) {
     this.clock = clock;
     this.reader = reader;
     this.cancelled = cancelled;
@@ -68,7 +71,7 @@ public sealed class RocksView permits RocksTransaction {
 
   /** Returns the key's value, or empty if the table does not contain the key. */
   public final <K, V> Optional<V> get(Table<K, V> table, K key) {
-    requireUsable();
+    requireUsable(table);
     byte[] encoded = table.encodeKey(key);
     Optional<byte[]> changed = changes.get(encoded);
     if (changed != null) {
@@ -103,11 +106,13 @@ public sealed class RocksView permits RocksTransaction {
    * store the position of the head and scan {@linkplain Table.Range#from from} there.
    */
   public final <K, V> Stream<Map.Entry<K, V>> scan(Table.Range<K, V> range) {
+    requireUsable(range.table);
     return entries(range.span).map(entry -> decode(range.table::decode, entry));
   }
 
   /** Like {@link #scan(Table.Range)}, but returns only the keys, and decodes no values. */
   public final <K> Stream<K> keys(Table.Range<K, ?> range) {
+    requireUsable(range.table);
     return entries(range.span).map(entry -> decode(range.table::decodeKey, entry.getKey()));
   }
 
@@ -120,9 +125,25 @@ public sealed class RocksView permits RocksTransaction {
     }
   }
 
-  public final Stream<Map.Entry<byte[], byte[]>> entries(KeySpan span) {
+  final Stream<Map.Entry<byte[], byte[]>> entries(KeySpan span) {
     requireUsable();
     return StreamSupport.stream(new Scan(span), false);
+  }
+
+  final void reportUsesTo(TableChecker tableChecker) {
+    checker = tableChecker;
+  }
+
+  final void requireUsable(Table<?, ?> table) {
+    requireUsable();
+    if (checker != null) {
+      try {
+        checker.onUse(table.id);
+      } catch (IllegalStateException e) {
+        failure = e;
+        throw e;
+      }
+    }
   }
 
   final void requireUsable() {

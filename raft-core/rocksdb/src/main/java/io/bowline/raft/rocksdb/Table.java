@@ -6,18 +6,22 @@ import static java.util.Objects.requireNonNull;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.rocksdb.engine.KeySpan;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Map;
 
 /**
  * Names a sorted map in the database, and gives the types of its keys and values. Declare it as a
- * constant; a table needs no creation, and is empty until a command writes to it. Immutable and
- * thread-safe.
+ * constant, and pass it to {@link RocksService#tables}. A table needs no creation, and is empty
+ * until a command writes to it. Immutable and thread-safe.
  *
  * @param <K> the key type
  * @param <V> the value type
  */
 public final class Table<K, V> {
   private final String name;
+
+  /** For a part of a timer table, identifies the whole. */
+  final TableId id;
 
   /** Starts every stored key of this table: the name and a zero byte. */
   private final byte[] keyPrefix;
@@ -28,6 +32,7 @@ public final class Table<K, V> {
   Table(String name, KeyCodec<K> keys, Codec<V> values) {
     this.name = name;
     this.keyPrefix = (name + '\0').getBytes(US_ASCII);
+    this.id = TableId.ofKey(keyPrefix);
     this.keys = requireNonNull(keys, "keys");
     this.values = Codec.withStorageFallback(requireNonNull(values, "values"));
   }
@@ -60,7 +65,7 @@ public final class Table<K, V> {
     return new Range<>(this, KeySpan.startingWith(keyPrefix));
   }
 
-  public byte[] encodeKey(K key) {
+  byte[] encodeKey(K key) {
     return KeyCodec.concat(keyPrefix, keys.encode(key));
   }
 
@@ -81,6 +86,17 @@ public final class Table<K, V> {
     return keys.decode(ByteBuffer.wrap(key).position(keyPrefix.length));
   }
 
+  /** Throws if this table's codecs cannot have written the stored row. */
+  void requireDecodable(Map.Entry<byte[], byte[]> stored) {
+    if (!Arrays.equals(encodeKey(decode(stored).getKey()), stored.getKey())) {
+      throw new IllegalArgumentException("the key is not of type " + keyShape());
+    }
+  }
+
+  String keyShape() {
+    return keys.shape;
+  }
+
   @Override
   public String toString() {
     return "table '" + name + "'";
@@ -99,7 +115,7 @@ public final class Table<K, V> {
    */
   public static final class Range<K, V> {
     final Table<K, V> table;
-    public final KeySpan span;
+    final KeySpan span;
 
     private Range(Table<K, V> table, KeySpan span) {
       this.table = table;

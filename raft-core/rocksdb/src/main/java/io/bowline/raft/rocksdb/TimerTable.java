@@ -2,6 +2,7 @@ package io.bowline.raft.rocksdb;
 
 import io.bowline.raft.TimerMap;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.rocksdb.engine.KeySpan;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +61,7 @@ public final class TimerTable<K> {
   private static final String LAST = "last";
 
   // Invariant: each is the inverse of the other.
-  private final Table<K, Slot> slots;
+  final Table<K, Slot> slots;
   private final Table<Slot, K> queue;
 
   private final Table<String, Slot> marks;
@@ -190,6 +191,11 @@ public final class TimerTable<K> {
   /** Returns the earliest deadline, for {@link TimedRocksApplication#nextDeadline}. */
   public OptionalLong nextDeadline(RocksView view) {
     return deadlineOf(view.get(marks, HEAD));
+  }
+
+  /** Returns a span that has a row exactly if the named table has a pending timer. */
+  static KeySpan headSpan(String name) {
+    return new TimerTable<>(name, KeyCodec.bytes()).marks.range().withPrefix(HEAD).span;
   }
 
   private static OptionalLong deadlineOf(Optional<Slot> slot) {

@@ -2,6 +2,7 @@ package io.bowline.raft.rocksdb;
 
 import static java.util.Objects.requireNonNull;
 
+import io.bowline.raft.ServiceDeclaration;
 import io.bowline.raft.logging.ControlCharacters;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Command;
@@ -29,11 +30,19 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
   private static final int MAX_TIMERS_PER_COMMAND = 1_000;
   private static final Duration TIMER_RETRY_DELAY = Duration.ofMinutes(1);
 
+  final DeclaredTables tables;
+  final ServiceDeclaration declaration;
   private final ServiceHandlers handlers;
   private final RejectionPolicy rejections;
   private final Set<String> reportedTimerTables = new HashSet<>();
 
-  TypedApplication(ServiceHandlers handlers, boolean rejectsExceptions) {
+  TypedApplication(
+      ServiceHandlers handlers,
+      DeclaredTables tables,
+      ServiceDeclaration declaration,
+      boolean rejectsExceptions) {
+    this.tables = tables;
+    this.declaration = declaration;
     this.handlers = handlers;
     this.rejections = new RejectionPolicy(rejectsExceptions);
   }
@@ -109,7 +118,9 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
   /** Only warns, because a handler may itself take such timers with {@code removeDue}. */
   private void reportTimersWithoutHandler(RocksTransaction tx) {
     for (String table : tx.changedTimerTables()) {
-      if (!handlers.timers().containsKey(table) && reportedTimerTables.add(table)) {
+      if (!handlers.timers().containsKey(table)
+          && reportedTimerTables.add(table)
+          && !tables.active().containsKey(new TableId(table, true))) {
         LOG.warn(
             null,
             "the timer table '"

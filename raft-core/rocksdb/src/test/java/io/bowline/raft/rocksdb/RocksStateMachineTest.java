@@ -236,7 +236,12 @@ class RocksStateMachineTest {
       @SuppressWarnings("unchecked")
       var handler =
           (QueryType.OnView<Engine.View, String, Long>)
-              query.handler(engine, RocksView.NO_CLOCK).answerer();
+              query
+                  .handler(
+                      engine,
+                      RocksView.NO_CLOCK,
+                      new TableChecker(engine, DeclaredTables.NONE, false))
+                  .answerer();
 
       try (Engine.View view = handler.opener().call()) {
         changes.put(NAMES.encodeKey(2L), Optional.of(new byte[0]));

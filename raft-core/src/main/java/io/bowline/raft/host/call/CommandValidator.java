@@ -57,6 +57,24 @@ public final class CommandValidator<C> {
     this.log = log;
   }
 
+  /** Warns about each command that a legacy codec disables, although it belongs to that level. */
+  public void warnOfMissingLegacyCommands(List<CommandType<?, ?>> types) {
+    for (Map.Entry<Integer, Codec<?>> legacy : rules.legacyCodecs().entrySet()) {
+      for (CommandType<?, ?> type : types) {
+        if (type.level() <= legacy.getKey() && type.isMissingFrom(legacy.getValue())) {
+          log.warn(
+              null,
+              "legacyCommands("
+                  + legacy.getKey()
+                  + ") lacks "
+                  + type
+                  + ", so this node refuses it at that level. Replace legacyCommands by"
+                  + " CommandType.before and since; see docs/guide/releases.md#recipes");
+        }
+      }
+    }
+  }
+
   /** Returns why this node cannot decode the command or the submitter may not send it, or null. */
   public @Nullable Refusal check(Payload command, Submitter submitter) {
     boolean interrupted = Thread.currentThread().isInterrupted();
@@ -108,7 +126,7 @@ public final class CommandValidator<C> {
     Refusal tooNew = null;
     try {
       if (rules.commands().decode(command.view()) instanceof Command typed) {
-        tooNew = checkTypeLevel(typed.type(), level);
+        tooNew = checkTyped(typed, level);
       } else {
         warnIfUnprotected();
       }
@@ -117,6 +135,29 @@ public final class CommandValidator<C> {
     }
     // An old type can have a changed request, which only the older codec recognizes.
     return tooNew != null ? tooNew : checkLegacyCodec(command, level);
+  }
+
+  private static @Nullable Refusal checkTyped(Command command, int level) {
+    Refusal tooNew = checkTypeLevel(command.type(), level);
+    if (tooNew != null) {
+      return tooNew;
+    }
+    boolean interrupted = Thread.currentThread().isInterrupted();
+    try {
+      command.requireDecodableAt(level);
+      return null;
+    } catch (Throwable e) {
+      return UserCodeRefusals.failure(
+          "the group is at application level "
+              + level
+              + ": upgrade all members and raise the level before you send this request. The"
+              + " earlier codec of "
+              + command.type()
+              + " cannot decode it: ",
+          e);
+    } finally {
+      UserCodeGuard.clearInterrupt(interrupted);
+    }
   }
 
   private static @Nullable Refusal checkTypeLevel(CommandType<?, ?> type, int level) {

@@ -30,12 +30,16 @@ final class SeedInvocation
   private final SimCluster cluster;
 
   SeedInvocation(
-      RunPlan plan, FailureReport failure, AtomicBoolean failed, StateCallTotals totals) {
+      RunPlan plan,
+      FailureReport failure,
+      AtomicBoolean failed,
+      StateCallTotals totals,
+      UpgradeRunTracker upgrades) {
     this.plan = plan;
     this.failure = failure;
     this.failed = failed;
     this.totals = totals;
-    this.cluster = new SimCluster(plan, failure);
+    this.cluster = new SimCluster(plan, failure, upgrades);
   }
 
   @Override

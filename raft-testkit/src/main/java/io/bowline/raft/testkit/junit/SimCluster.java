@@ -5,6 +5,7 @@ import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.StateCalls;
+import io.bowline.raft.testkit.checks.calls.DeclarationCheck;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.ArrayList;
@@ -18,11 +19,13 @@ public final class SimCluster {
   private final RunPlan plan;
   private final FailureReport failure;
   private final List<StateCalls> stateCalls = new ArrayList<>();
+  private final UpgradeRunTracker upgrades;
   private boolean used;
 
-  SimCluster(RunPlan plan, FailureReport failure) {
+  SimCluster(RunPlan plan, FailureReport failure, UpgradeRunTracker upgrades) {
     this.plan = plan;
     this.failure = failure;
+    this.upgrades = upgrades;
   }
 
   /**
@@ -49,6 +52,9 @@ public final class SimCluster {
   /** Like {@link #run(Application)}, but with a custom plan derived from {@link #plan()}. */
   public RunReport run(RunPlan customPlan, Application<?, ?> application) {
     used = true;
+    // These failures depend on no seed, so they need no replay and no shrinking.
+    DeclarationCheck.requireCompatible(application);
+    upgrades.onRun(customPlan, application);
     RunReport report;
     try {
       report = new SimulatedRun(customPlan, RunObserver.NONE, application).run();

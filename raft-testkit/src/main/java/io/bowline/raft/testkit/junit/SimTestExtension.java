@@ -43,12 +43,14 @@ final class SimTestExtension implements TestTemplateInvocationContextProvider {
     FailureReport failure =
         new FailureReport(context.getRequiredTestClass(), method, test.shrinking());
     StateCallTotals totals = new StateCallTotals();
+    UpgradeRunTracker upgrades = new UpgradeRunTracker();
     String name = context.getRequiredTestClass().getSimpleName() + "." + method.getName();
     return seeds(test)
         .takeWhile(seed -> !failed.get())
         .<TestTemplateInvocationContext>mapToObj(
-            seed -> new SeedInvocation(plan.withSeed(seed), failure, failed, totals))
-        .onClose(() -> totals.print(name));
+            seed -> new SeedInvocation(plan.withSeed(seed), failure, failed, totals, upgrades))
+        .onClose(() -> totals.print(name))
+        .onClose(() -> upgrades.warnIfNoneRan(name));
   }
 
   private static RunPlan plan(SimTest test) {

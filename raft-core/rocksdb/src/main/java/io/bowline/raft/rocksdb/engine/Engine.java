@@ -5,6 +5,7 @@ import io.bowline.raft.model.StateRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -71,6 +72,18 @@ public interface Engine extends AutoCloseable {
   }
 
   View openView();
+
+  /**
+   * Reads up to {@code limit} of a span's first entries with bounded work, and with no effect on
+   * the engine. It may miss the writes that wait for disk space.
+   *
+   * @return null if there is no answer, because of a storage error or very many deleted keys
+   */
+  default @Nullable List<Map.Entry<byte[], byte[]>> probe(KeySpan span, int limit) {
+    Deque<Map.Entry<byte[], byte[]>> page = new ArrayDeque<>();
+    latest().readPage(span, limit, page);
+    return List.copyOf(page);
+  }
 
   List<StateRecord> records();
 

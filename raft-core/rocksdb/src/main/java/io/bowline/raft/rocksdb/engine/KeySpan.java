@@ -17,7 +17,7 @@ public final class KeySpan {
   /** Exclusive. */
   public final byte[] end;
 
-  final boolean descending;
+  public final boolean descending;
 
   private KeySpan(byte[] start, byte[] end, boolean descending) {
     this.start = start;

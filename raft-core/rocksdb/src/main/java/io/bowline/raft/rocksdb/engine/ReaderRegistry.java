@@ -5,7 +5,9 @@ import io.bowline.raft.rocksdb.engine.Engine.Reader;
 import io.bowline.raft.rocksdb.engine.Engine.View;
 import io.bowline.raft.rocksdb.engine.GuardedDatabase.NativeCall;
 import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -28,6 +30,9 @@ final class ReaderRegistry {
 
   /** Only a long scan reads pages of this many entries. It must not evict the cached blocks. */
   private static final int UNCACHED_PAGE_ENTRIES = 256;
+
+  /** The deleted keys that one step of a probe may skip. */
+  private static final long MAX_PROBE_SKIPS = 100_000;
 
   private static final int MAX_READ_ATTEMPTS = 600;
   private static final long READ_RETRY_NANOS = 100_000_000L;
@@ -68,6 +73,29 @@ final class ReaderRegistry {
             return view;
           }
         });
+  }
+
+  /** Implements {@link Engine#probe}. */
+  @Nullable List<Map.Entry<byte[], byte[]>> probe(KeySpan span, int limit) {
+    Deque<Map.Entry<byte[], byte[]>> page = new ArrayDeque<>();
+    boolean isComplete = db.call(() -> db.hasInstance() && tryToFill(page, span, limit));
+    return isComplete || !page.isEmpty() ? List.copyOf(page) : null;
+  }
+
+  private boolean tryToFill(Deque<Map.Entry<byte[], byte[]>> page, KeySpan span, int limit) {
+    try (Slice start = new Slice(span.start);
+        Slice end = new Slice(span.end);
+        ReadOptions options = new ReadOptions()) {
+      options.setFillCache(false).setMaxSkippableInternalKeys(MAX_PROBE_SKIPS);
+      options.setIterateLowerBound(start).setIterateUpperBound(end);
+      try (RocksIterator iterator = db.rocks().newIterator(db.tables(), options)) {
+        fill(page, iterator, span.descending, limit);
+        return true;
+      }
+    } catch (RocksDBException e) {
+      // Rethrowing would pause compactions, for damage that the node has not been told about.
+      return false;
+    }
   }
 
   /** Closes every view. The caller must hold the exclusive lock. */

@@ -1,6 +1,5 @@
 package io.bowline.raft.rocksdb.engine;
 
-
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
@@ -143,6 +142,11 @@ public final class RocksEngine implements Engine {
   @Override
   public View openView() {
     return readers.openView();
+  }
+
+  @Override
+  public @Nullable List<Map.Entry<byte[], byte[]>> probe(KeySpan span, int limit) {
+    return readers.probe(span, limit);
   }
 
   @Override

@@ -2,42 +2,15 @@ package io.bowline.raft.rocksdb.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.Codec;
-import io.bowline.raft.rocksdb.KeyCodec;
-import io.bowline.raft.rocksdb.RocksView;
-import io.bowline.raft.rocksdb.Table;
-import java.io.IOException;
-import java.nio.file.Path;
+import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class ScanCacheTest {
-  private static final Table<Long, byte[]> EVENTS =
-      Table.of("events", KeyCodec.int64(), Codec.bytes());
-  private static final KeySpan END = EVENTS.range().after(5L).span;
+  private static final KeySpan END = KeySpan.startingWith(new byte[] {1}).past(key(5));
 
-  @Test
-  void onlyQueriesReadTheEndOfARangeFromTheCache(@TempDir Path directory) throws IOException {
-    try (Engine engine = new RocksEngine(directory, 4 << 20)) {
-      assertThat(new RocksView(engine.latestForQueries(), () -> false).entries(END)).isEmpty();
-      NavigableMap<byte[], Optional<byte[]>> changes = KeySpan.newMap();
-      changes.put(EVENTS.encodeKey(6L), Optional.of(new byte[] {1}));
-      engine.write(changes, List.of());
-      engine.beginSync().run();
-
-      // RocksDB returns a new array for each read.
-      assertThat(firstValue(engine.latestForQueries()))
-          .containsExactly(1)
-          .isSameAs(firstValue(engine.latestForQueries()))
-          .isNotSameAs(firstValue(engine.latest()));
-    }
-  }
-
-  private static byte[] firstValue(Engine.Reader reader) {
-    return new RocksView(reader, () -> false).entries(END).findFirst().orElseThrow().getValue();
+  private static byte[] key(long number) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put((byte) 1).putLong(number).array();
   }
 
   @Test
@@ -46,11 +19,11 @@ class ScanCacheTest {
     cache.onRead(END, List.of());
     byte[] reused = new byte[400];
 
-    cache.onWritten(EVENTS.encodeKey(6L), reused);
+    cache.onWritten(key(6L), reused);
     reused[0] = 1;
     assertThat(cache.get(END).firstEntry().getValue()).containsOnly(0);
 
-    cache.onWritten(EVENTS.encodeKey(7L), reused);
+    cache.onWritten(key(7L), reused);
     assertThat(cache.get(END)).isNull();
   }
 

@@ -88,6 +88,7 @@ public final class ServiceRunContext<C, R> {
     this.group = group;
     this.simulation = simulation;
     this.application = application;
+    DeclarationCheck.requireCompatible(application);
     Served<?, ?> old = application.previousVersion();
     CommandBytes<C> bytes = new CommandBytes<>(application.commands());
     this.previousVersion = old == null ? null : new PreviousVersion<>(application, old, bytes);

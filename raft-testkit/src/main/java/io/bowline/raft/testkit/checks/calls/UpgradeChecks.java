@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.checks.calls;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.ComparableState;
 import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.model.Command;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.simulation.Names;
@@ -58,7 +59,12 @@ public final class UpgradeChecks<C, R> {
     }
     byte[] bytes = old.commands().encode(command);
     try {
-      return previous.bytes().adopt(bytes);
+      C adopted = previous.bytes().adopt(bytes);
+      if (adopted instanceof Command typed) {
+        // With a wrong earlier codec, the leader would only refuse, which no other check forbids.
+        typed.requireDecodableAt(previous.applicationLevel());
+      }
+      return adopted;
     } catch (RuntimeException e) {
       throw failure(
           (name(false) + " cannot decode '" + command + "', which a client of " + name(true))

@@ -1,0 +1,217 @@
+package io.bowline.raft.rocksdb;
+
+import static java.util.Objects.requireNonNull;
+
+import io.bowline.raft.logging.ControlCharacters;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.KeySpan;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.Collectors;
+
+/**
+ * Checks one database against the tables that its service declares. It finds three mistakes:
+ *
+ * <ol>
+ *   <li>A stored table is not declared, as after a rename. The replica is refused.
+ *   <li>A sampled row does not decode. This is only reported, because one bad row would otherwise
+ *       keep every node from starting after a power cut.
+ *   <li>A handler uses an undeclared table. On disk this is only reported, because throwing on the
+ *       upgraded members alone would make them diverge. In memory it fails the test.
+ * </ol>
+ *
+ * <p>All reads are {@linkplain Engine#probe probes}, so the work depends on the number of tables
+ * and not of rows. A probe without an answer proves nothing, and passes.
+ *
+ * <p>Thread-safe.
+ */
+final class TableChecker {
+  static final String ALLOW_PROPERTY = "bowline.allowUndeclaredTables";
+
+  private static final GuardedLogger LOG = GuardedLogger.of(TableChecker.class);
+  private static final String RUNBOOK = "docs/guide/releases.md#table-checks";
+  private static final int ROWS_PER_END = 4;
+  private static final int MAX_REPORTED_TABLES = 10;
+  private static final int MAX_REPORTED_KEY_BYTES = 48;
+
+  private final Engine engine;
+  private final DeclaredTables declared;
+  private final boolean failsOnUse;
+  private final Set<TableId> usedUndeclared = new ConcurrentSkipListSet<>();
+
+  /** Describes one bad row of each table that has one. Guarded by this object. */
+  private final SortedMap<TableId, String> badRows = new TreeMap<>();
+
+  TableChecker(Engine engine, DeclaredTables declared, boolean failsOnUse) {
+    this.engine = engine;
+    this.declared = declared;
+    this.failsOnUse = failsOnUse;
+  }
+
+  /** Called for every read and write of a handler. */
+  void onUse(TableId id) {
+    if (declared.allowsUse(id)) {
+      return;
+    }
+    if (failsOnUse) {
+      throw new IllegalStateException(describeUse(List.of(id)));
+    }
+    if (usedUndeclared.size() < MAX_REPORTED_TABLES && usedUndeclared.add(id)) {
+      LOG.warn(null, describeUse(List.of(id)) + "; see " + RUNBOOK);
+    }
+  }
+
+  private static String describeUse(Collection<TableId> tables) {
+    return "the service uses "
+        + join(tables)
+        + ", which it does not declare. If the table has rows, this version refuses its next"
+        + " start. Declare it with RocksService.tables, or a timer table with RocksService.timers";
+  }
+
+  /** Implements {@link io.bowline.raft.DurableState#checkStoredTables}. */
+  synchronized Optional<String> checkStored() {
+    if (!declared.isComplete()) {
+      return Optional.empty();
+    }
+    badRows.clear();
+    declared.active().values().forEach(this::sample);
+    badRows.values().forEach(problem -> LOG.warn(null, problem + "; see " + RUNBOOK));
+
+    Set<TableId> unknown = findUnknownTables();
+    if (unknown.isEmpty()) {
+      return Optional.empty();
+    }
+    String problem =
+        "the database has rows in "
+            + join(unknown)
+            + ", which this version of the service does not declare";
+    if (Boolean.getBoolean(ALLOW_PROPERTY)) {
+      LOG.warn(null, problem + ". Continuing, because " + ALLOW_PROPERTY + " is set");
+      return Optional.empty();
+    }
+    return Optional.of(
+        problem
+            + ". The data is intact. If the name was changed, restore the old name. Otherwise"
+            + " declare or retire the table; a retired timer table must be empty. See "
+            + RUNBOOK
+            + ". If you are rolling back a version that wrote the table, start with -D"
+            + ALLOW_PROPERTY
+            + "=true, and follow docs/operations/diverged.md#during-an-upgrade");
+  }
+
+  /** Searches only between the known tables, so that their deleted keys cost nothing. */
+  private Set<TableId> findUnknownTables() {
+    Set<TableId> known = new TreeSet<>(declared.active().keySet());
+    // Older members would still fire the timers of a retired table, so it must have none.
+    declared.retired().stream().filter(id -> !id.isTimerTable()).forEach(known::add);
+    Set<TableId> unknown = new TreeSet<>();
+    KeySpan rest = KeySpan.ALL;
+    for (TableId id : known) {
+      collectTables(rest.before(id.span().start), unknown);
+      rest = rest.from(id.span().end);
+    }
+    collectTables(rest, unknown);
+    return unknown;
+  }
+
+  private void collectTables(KeySpan gap, Set<TableId> found) {
+    KeySpan rest = gap;
+    while (!rest.isEmpty() && found.size() < MAX_REPORTED_TABLES) {
+      List<Map.Entry<byte[], byte[]>> first = engine.probe(rest, 1);
+      if (first == null && !rest.descending) {
+        rest = rest.reversed(); // A queue has its deleted keys at one end only.
+      } else if (first == null) {
+        LOG.warn(
+            null,
+            "part of the database was not checked for undeclared tables, because it has too many"
+                + " deleted keys or cannot be read");
+        return;
+      } else if (first.isEmpty()) {
+        return;
+      } else {
+        TableId id = TableId.ofKey(first.get(0).getKey());
+        if (!id.isTimerTable() || hasPendingTimer(id)) {
+          found.add(id);
+        }
+        rest = rest.descending ? rest.before(id.span().start) : rest.from(id.span().end);
+      }
+    }
+  }
+
+  /** A drained timer table keeps a bookkeeping row, which does not count. */
+  private boolean hasPendingTimer(TableId id) {
+    List<?> head = engine.probe(TimerTable.headSpan(id.name()), 1);
+    return head != null && !head.isEmpty();
+  }
+
+  /** Updates the table's entry in {@link #badRows}, unless neither end can be read. */
+  private void sample(Table<?, ?> table) {
+    KeySpan all = table.range().span;
+    for (KeySpan end : List.of(all, all.reversed())) {
+      List<Map.Entry<byte[], byte[]>> rows = engine.probe(end, ROWS_PER_END);
+      if (rows == null) {
+        continue;
+      }
+      badRows.remove(table.id);
+      for (Map.Entry<byte[], byte[]> row : rows) {
+        Throwable thrown = UserCodeGuard.attempt(() -> table.requireDecodable(row));
+        if (thrown != null) {
+          badRows.put(table.id, describeRow(table, row.getKey(), thrown));
+          return;
+        }
+      }
+    }
+  }
+
+  private static String describeRow(Table<?, ?> table, byte[] key, Throwable thrown) {
+    int start = table.range().span.start.length;
+    int end = Math.min(key.length, start + MAX_REPORTED_KEY_BYTES);
+    return "the row of "
+        + table.id
+        + " with key 0x"
+        + HexFormat.of().formatHex(key, start, end)
+        + (end < key.length ? "..." : "")
+        + " does not decode: "
+        + ControlCharacters.escape(FailureTracker.describe(thrown));
+  }
+
+  /** Implements {@link io.bowline.raft.DurableState#tableProblem}. */
+  synchronized Optional<String> problem() {
+    // Sample again, because a command may have replaced or deleted the bad rows.
+    List.copyOf(badRows.keySet()).forEach(id -> sample(requireNonNull(declared.active().get(id))));
+    List<String> problems = new ArrayList<>();
+    if (!usedUndeclared.isEmpty()) {
+      problems.add(describeUse(usedUndeclared));
+    }
+    if (!badRows.isEmpty()) {
+      problems.add(
+          "this version of the service cannot read "
+              + join(badRows.keySet())
+              + ". If it has changed a key or a value type, roll it back. For example, "
+              + badRows.get(badRows.firstKey()));
+    }
+    return problems.isEmpty() ? Optional.empty() : Optional.of(String.join("; also, ", problems));
+  }
+
+  Map<String, Long> metrics() {
+    return declared.isComplete()
+        ? Map.of("undeclared.tables", (long) usedUndeclared.size())
+        : Map.of();
+  }
+
+  private static String join(Collection<TableId> tables) {
+    return tables.stream().map(TableId::toString).collect(Collectors.joining(" and "));
+  }
+}

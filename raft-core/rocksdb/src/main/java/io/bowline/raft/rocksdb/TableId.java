@@ -1,0 +1,38 @@
+package io.bowline.raft.rocksdb;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.bowline.raft.rocksdb.engine.KeySpan;
+
+/**
+ * Identifies a table or a timer table, which may share a name. Every stored key starts with the
+ * name, followed by a zero byte for a table and by a slash for a timer table. IDs sort as their
+ * keys do.
+ */
+record TableId(String name, boolean isTimerTable) implements Comparable<TableId> {
+  static TableId ofKey(byte[] key) {
+    int end = 0;
+    while (key[end] != 0 && key[end] != '/') {
+      end++;
+    }
+    return new TableId(new String(key, 0, end, US_ASCII), key[end] == '/');
+  }
+
+  KeySpan span() {
+    return KeySpan.startingWith(prefix().getBytes(US_ASCII));
+  }
+
+  private String prefix() {
+    return name + (isTimerTable ? '/' : '\0');
+  }
+
+  @Override
+  public int compareTo(TableId other) {
+    return prefix().compareTo(other.prefix());
+  }
+
+  @Override
+  public String toString() {
+    return (isTimerTable ? "timer table '" : "table '") + name + "'";
+  }
+}

@@ -1,0 +1,48 @@
+package io.bowline.raft;
+
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The levels and tables of one version of a service. A {@code RocksService} supplies it, so that
+ * the host and the simulator use the same values. Immutable.
+ *
+ * @param applicationLevel as for {@link GroupBuilder#applicationLevel}, or 0 if it is not set
+ * @param impliedLevel the highest level that the commands and other settings mention; at least 1
+ * @param oldestApplicationLevel as for {@link GroupBuilder#oldestApplicationLevel}, or 0 if it is
+ *     not set
+ * @param tables maps each table's label, such as {@code table 'accounts'}, to the shape of its
+ *     keys, such as {@code utf8}. Empty if the service does not declare its tables
+ * @param retiredTables the labels of the tables that this version has given up on purpose
+ */
+public record ServiceDeclaration(
+    int applicationLevel,
+    int impliedLevel,
+    int oldestApplicationLevel,
+    Map<String, String> tables,
+    Set<String> retiredTables) {
+  /** Copies the collections. */
+  public ServiceDeclaration {
+    tables = Map.copyOf(tables);
+    retiredTables = Set.copyOf(retiredTables);
+  }
+
+  /**
+   * Returns the declaration of a service that sets no level and declares no table.
+   *
+   * @param impliedLevel at least 1
+   * @return the declaration
+   */
+  public static ServiceDeclaration implying(int impliedLevel) {
+    return new ServiceDeclaration(0, impliedLevel, 0, Map.of(), Set.of());
+  }
+
+  /**
+   * Returns the highest application level that this version supports.
+   *
+   * @return the higher of the set level and the implied one
+   */
+  public int supportedLevel() {
+    return Math.max(applicationLevel, impliedLevel);
+  }
+}
