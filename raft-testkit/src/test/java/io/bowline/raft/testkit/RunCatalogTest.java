@@ -90,7 +90,11 @@ class RunCatalogTest {
 
   @ParameterizedTest
   @Tag("slow")
-  @CsvSource({"corrupt_database, DATABASE_RECREATED", "full_database, DATABASE_FULL"})
+  @CsvSource({
+    "corrupt_database, DATABASE_RECREATED",
+    "full_database, DATABASE_FULL",
+    "starved_database, DATABASE_REOPENED"
+  })
   void databaseCaseReachesItsEvent(String name, SnapshotCoverage event) {
     Stream<RunReport> reports =
         seedsOf(name)

@@ -169,7 +169,8 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     SimulatedNode machine = cluster.node(slot);
     SimulatedDatabase<?, ?> database = cluster.service().database(slot);
     return machine.isShuttingDown()
-        || (database != null && (database.isCorrupt() || database.isOutOfDiskSpace()))
+        || (database != null
+            && (database.isCorrupt() || database.hasStopped() || database.isOutOfDiskSpace()))
         || hasFailedSnapshot(machine.node())
         || isDelayedByFault(machine)
         || open.stream().anyMatch(transfer -> transfer.machine == machine && !transfer.isEnded());

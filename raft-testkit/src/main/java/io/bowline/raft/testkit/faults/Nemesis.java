@@ -84,6 +84,7 @@ public final class Nemesis {
         .anyMatch(
             fault ->
                 fault instanceof SnapshotFault.CorruptDatabase
+                    || fault instanceof SnapshotFault.StarvedDatabase
                     || fault instanceof SnapshotFault.FullDatabase);
   }
 

@@ -337,6 +337,24 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
+  /** Denies file descriptors to a simulated database, which its node must then reopen. */
+  record StarvedDatabase(NodeId node) implements SnapshotFault {
+    @Override
+    public FaultArea area() {
+      return FaultArea.DISK;
+    }
+
+    @Override
+    public Runnable strike(Cluster cluster) {
+      SimulatedDatabase<?, ?> database = cluster.service().database(cluster.slot(node));
+      if (database == null) {
+        return () -> {};
+      }
+      database.setLacksDescriptors(true);
+      return () -> database.setLacksDescriptors(false);
+    }
+  }
+
   /** Makes writing or restoring a snapshot take the given nanoseconds. */
   record SlowState(NodeId node, long nanos) implements SnapshotFault {
     @Override

@@ -32,6 +32,7 @@ final class SnapshotFaultGenerator {
       generator.injectOnce(true, randomNanos(3, 15), this::raise, 1, 6);
       generator.injectRepeatedly(rebuilds, randomNanos(3, 15), this::corruptDatabase, 0.1, 1);
       generator.injectRepeatedly(oneIn(3), randomNanos(10, 60), this::fullDatabase, 1, 15);
+      generator.injectRepeatedly(oneIn(2), randomNanos(3, 20), this::starvedDatabase, 0.1, 5);
     }
   }
 
@@ -41,6 +42,10 @@ final class SnapshotFaultGenerator {
 
   private Fault fullDatabase() {
     return new SnapshotFault.FullDatabase(generator.pickTarget());
+  }
+
+  private Fault starvedDatabase() {
+    return new SnapshotFault.StarvedDatabase(generator.pickTarget());
   }
 
   private Fault corruptDatabase() {

@@ -56,6 +56,8 @@ public final class SimulatedDatabase<C, R>
   /** A node halts instead of healing more bad sectors than this. */
   private static final int MAX_BAD_SECTORS = 3;
 
+  private static final String NO_DESCRIPTORS = "injected: Too many open files";
+
   /** A committed transaction. {@code state} is null if it changed only records. */
   private record Transaction(
       long number, @Nullable StateSnapshot state, List<StateRecord> records) {}
@@ -76,6 +78,10 @@ public final class SimulatedDatabase<C, R>
   private int badSectors;
   private boolean failsAsUnreadable;
   private boolean isFull;
+  private boolean lacksDescriptors;
+
+  /** Whether a write has met a lack of descriptors. All writes then fail until a reopening. */
+  private boolean hasStopped;
 
   /** Creates an empty database. The supplier's state machines must be {@link Snapshottable}. */
   public SimulatedDatabase(Supplier<? extends Replica<C, R>> emptyMachine) {
@@ -126,6 +132,37 @@ public final class SimulatedDatabase<C, R>
     }
   }
 
+  /** Starts or ends a shortage in which writes stop the database, and reopening it fails. */
+  public void setLacksDescriptors(boolean lacks) {
+    lacksDescriptors = lacks;
+  }
+
+  public boolean hasStopped() {
+    return hasStopped;
+  }
+
+  private void requireRunning() {
+    hasStopped |= lacksDescriptors;
+    if (hasStopped) {
+      throw new UncheckedIOException(
+          new StorageException(NO_DESCRIPTORS, new IOException(NO_DESCRIPTORS)));
+    }
+  }
+
+  @Override
+  public boolean needsReopening(StorageException error) {
+    return NO_DESCRIPTORS.equals(error.getMessage());
+  }
+
+  /** Rewinds the state machine in place, because the node keeps using its query handlers. */
+  @Override
+  public void reopenDatabase() throws Exception {
+    hasStopped = false;
+    requireRunning();
+    loseUnsynced();
+    load(durableState != null ? durableState : ((Snapshottable) emptyMachine.get()).snapshot());
+  }
+
   private void failOn(Corruption... kinds) {
     if (Arrays.asList(kinds).contains(corruption)) {
       throw new UncheckedIOException(
@@ -154,6 +191,7 @@ public final class SimulatedDatabase<C, R>
 
   private void commit(@Nullable StateSnapshot state, List<StateRecord> records) {
     failOn(Corruption.MERGE);
+    requireRunning();
     unsynced.add(new Transaction(++lastTransaction, state, List.copyOf(records)));
   }
 
@@ -243,6 +281,7 @@ public final class SimulatedDatabase<C, R>
     long upTo = lastTransaction;
     return () -> {
       failOn(Corruption.MERGE);
+      requireRunning();
       requireSpace();
       persistUpTo(upTo);
       unsyncedRestore = unsyncedRestore <= upTo ? 0 : unsyncedRestore;
@@ -287,15 +326,20 @@ public final class SimulatedDatabase<C, R>
       committed = transaction.state() == null ? committed : transaction.state();
     }
     machine = emptyMachine.get();
+    hasStopped = false;
     if (committed != null) {
-      try {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        committed.writeTo(bytes);
-        ((Snapshottable) machine).restore(new ByteArrayInputStream(bytes.toByteArray()));
-      } catch (Exception e) {
-        throw new IllegalStateException("the state machine cannot restore its own snapshot", e);
-      }
+      load(committed);
     }
     return withAllInterfaces();
+  }
+
+  private void load(StateSnapshot state) {
+    try {
+      ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+      state.writeTo(bytes);
+      ((Snapshottable) machine).restore(new ByteArrayInputStream(bytes.toByteArray()));
+    } catch (Exception e) {
+      throw new IllegalStateException("the state machine cannot restore its own snapshot", e);
+    }
   }
 }

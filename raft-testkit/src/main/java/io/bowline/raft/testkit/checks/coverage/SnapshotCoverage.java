@@ -58,6 +58,8 @@ public enum SnapshotCoverage implements Mark {
   DATABASE_LOST(FaultArea.DISK),
   /** A node replaced its corrupt database by a snapshot. */
   DATABASE_RECREATED(FaultArea.DISK),
+  /** A running node reopened its failed database. */
+  DATABASE_REOPENED(FaultArea.DISK),
   /** A node learned that the disk of its database is full. */
   DATABASE_FULL(FaultArea.DISK),
   /** The archiver deleted old files. */

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.cluster.process;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.DurableState;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.calls.StatePersistenceCoverage;
@@ -119,6 +120,23 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
   public void replaceDamagedDatabase() throws Exception {
     service.restoreStarted(slot);
     state.replaceDamagedDatabase();
+  }
+
+  @Override
+  public boolean needsReopening(StorageException error) {
+    return state.needsReopening(error);
+  }
+
+  /** The next {@link #stored} checks the reopened database like a restarted one. */
+  @Override
+  public void reopenDatabase() throws Exception {
+    queries.onRestore();
+    state.reopenDatabase();
+    service.simulation().marks().hit(SnapshotCoverage.DATABASE_REOPENED);
+    records.clear();
+    checksum = 0;
+    opened = false;
+    restored(0);
   }
 
   @Override

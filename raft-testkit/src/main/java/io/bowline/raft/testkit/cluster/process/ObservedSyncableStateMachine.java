@@ -112,6 +112,13 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
   }
 
   @Override
+  public void reopenDatabase() throws Exception {
+    lastRun = ++lastBegun;
+    position = 0;
+    super.reopenDatabase();
+  }
+
+  @Override
   public Callable<Void> beginSync() throws Exception {
     Callable<Void> task = state.beginSync();
     long index = position;
