@@ -84,6 +84,8 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   opens io.bowline.raft.runtime.compare to
       io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.database to
+      io.bowline.raft.testkit;
   opens io.bowline.raft.runtime.exec to
       io.bowline.raft.testkit;
   opens io.bowline.raft.runtime.handshake to
@@ -99,6 +101,10 @@ module io.bowline.raft {
   opens io.bowline.raft.runtime.scrub to
       io.bowline.raft.testkit;
   opens io.bowline.raft.runtime.session to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.snapshot to
+      io.bowline.raft.testkit;
+  opens io.bowline.raft.runtime.state to
       io.bowline.raft.testkit;
   opens io.bowline.raft.storage to
       io.bowline.raft.testkit;

@@ -2,7 +2,7 @@ package io.bowline.raft;
 
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.StateRecord;
-import io.bowline.raft.runtime.apply.Applier;
+import io.bowline.raft.runtime.state.Applier;
 import java.util.List;
 import java.util.Objects;
 

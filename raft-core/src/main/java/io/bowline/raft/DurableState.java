@@ -5,7 +5,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.StateRecord;
-import io.bowline.raft.runtime.apply.StoppedDatabase;
+import io.bowline.raft.runtime.database.StoppedDatabase;
 import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.nio.file.Path;

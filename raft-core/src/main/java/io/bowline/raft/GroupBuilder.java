@@ -1,50 +1,16 @@
 package io.bowline.raft;
 
-import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.host.ReplicaDirectory;
-import io.bowline.raft.host.autopilot.Autopilot;
-import io.bowline.raft.host.autopilot.HostList;
-import io.bowline.raft.host.call.CommandValidator;
-import io.bowline.raft.host.common.HostException;
-import io.bowline.raft.host.config.ConfiguredMembers;
-import io.bowline.raft.host.config.InitialMembersValidator;
-import io.bowline.raft.host.config.RestorePrecheck;
-import io.bowline.raft.host.config.StoragePrecheck;
-import io.bowline.raft.host.rebuild.DirectoryRebuilder;
-import io.bowline.raft.host.rebuild.GroupDirectoryLayout;
-import io.bowline.raft.logging.BlockedCallDetector;
-import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Codec;
-import io.bowline.raft.model.Command;
-import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.Problems;
-import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.Submitter;
-import io.bowline.raft.runtime.NodeRuntime;
-import io.bowline.raft.runtime.NodeSetup;
-import io.bowline.raft.runtime.NodeSetup.BootstrapMode;
-import io.bowline.raft.runtime.apply.ReplicatedState;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
-import io.bowline.raft.runtime.exec.GuardedEnvironment;
-import io.bowline.raft.runtime.exec.HealingGate;
-import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.storage.common.ServiceDirectory;
-import io.bowline.raft.storage.directory.SegmentedStorage;
-import io.bowline.raft.storage.shared.SharedLog;
-import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -68,47 +34,30 @@ public final class GroupBuilder<C, R> {
         (builder, decorator) -> ((GroupBuilder<?, ?>) builder).storageDecorator = decorator);
   }
 
-  private final RaftHost host;
-  private final GroupId group;
-  private final @Nullable StateMachineFactory<C, R> factory;
-
-  /** With a {@link #factory}, null until the group is being opened. */
-  private @Nullable StateMachine<C, R> stateMachine;
-
-  /** Whether the host has taken the node, which then closes the factory's state machine. */
-  private boolean nodeRegistered;
-
-  /** The index that a snapshot must reach if the factory's database could not open, or 0. */
-  private long healingIndex;
-
-  private @Nullable Codec<C> commands;
-  private @Nullable Codec<R> replies;
+  // NodeOpener reads these settings, and never changes them.
+  final RaftHost host;
+  final GroupId group;
+  final @Nullable StateMachineFactory<C, R> factory;
+  final @Nullable StateMachine<C, R> stateMachine;
+  @Nullable Codec<C> commands;
+  @Nullable Codec<R> replies;
 
   /** The argument of {@link #directory(Path)}. */
-  private @Nullable Path home;
+  @Nullable Path home;
 
-  /** The directory of the log, derived from {@link #home} during validation. */
-  private @Nullable Path directory;
-
-  private @Nullable StorageProvider storage;
-  private UnaryOperator<RaftStorage> storageDecorator = UnaryOperator.identity();
-  private RaftConfig config = RaftConfig.defaults();
-  private StorageOptions storageOptions = StorageOptions.defaults();
-  private RaftListener listener = new RaftListener() {};
-  private SnapshotConfig snapshots = SnapshotConfig.defaults();
-  private int applicationLevel = 1;
-  private int oldestApplicationLevel = 1;
-  private final NavigableMap<Integer, Codec<?>> legacyCommands = new TreeMap<>();
-  private @Nullable BiPredicate<Submitter, ? super C> admission;
-  private boolean quietStart;
-  private boolean isPlaced;
-  private final List<LeaderTask<C, R>> leaderTasks = new ArrayList<>();
-
-  /** The tick of a {@link TimedStateMachine}, collected during validation. */
-  private @Nullable C tick;
-
-  /** Collected during validation, so that an invalid list is refused before any file is created. */
-  private @Nullable QueryHandlerRegistry typedQueries;
+  @Nullable StorageProvider storage;
+  UnaryOperator<RaftStorage> storageDecorator = UnaryOperator.identity();
+  RaftConfig config = RaftConfig.defaults();
+  StorageOptions storageOptions = StorageOptions.defaults();
+  RaftListener listener = new RaftListener() {};
+  SnapshotConfig snapshots = SnapshotConfig.defaults();
+  int applicationLevel = 1;
+  int oldestApplicationLevel = 1;
+  final NavigableMap<Integer, Codec<?>> legacyCommands = new TreeMap<>();
+  @Nullable BiPredicate<Submitter, ? super C> admission;
+  boolean quietStart;
+  boolean isPlaced;
+  final List<LeaderTask<C, R>> leaderTasks = new ArrayList<>();
 
   GroupBuilder(
       RaftHost host,
@@ -304,22 +253,7 @@ public final class GroupBuilder<C, R> {
    *     locked or corrupt, or belongs to another node, group or cluster
    */
   public RaftNode<C, R> open() throws RaftException {
-    Autopilot autopilot = host.services.autopilot();
-    check(autopilot == null ? List.of("open() needs RaftHost.Builder.autopilot") : List.of(), null);
-    HostList list = Objects.requireNonNull(autopilot).list();
-    Membership listed = list.initialMembers(list.hosts().keySet());
-    if (home != null) {
-      host.requireParent(home);
-    }
-    return openOrRebuild(
-        listed,
-        () -> {
-          StoragePrecheck found = inspectStorage();
-          StorageOpener creating =
-              listed.member(host.node()) == null ? joining() : bootstrapping(listed);
-          StorageOpener opener = found.isEmpty() ? creating : resuming();
-          return open("open", found, opener, listed, BootstrapMode.ON_REQUEST);
-        });
+    return new NodeOpener<>(this).open();
   }
 
   /**
@@ -338,15 +272,7 @@ public final class GroupBuilder<C, R> {
    *     or cannot be created
    */
   public RaftNode<C, R> bootstrap(Membership initial) throws RaftException {
-    check(initial);
-    try {
-      host.nodes.requireOpen();
-      StoragePrecheck found = inspectStorage();
-      found.requireEmptyToBootstrap();
-      return open("bootstrap", found, bootstrapping(initial), initial, BootstrapMode.AT_ONCE);
-    } catch (HostException e) {
-      throw RaftException.of(e);
-    }
+    return new NodeOpener<>(this).bootstrap(initial);
   }
 
   /**
@@ -359,7 +285,7 @@ public final class GroupBuilder<C, R> {
    *     group or cluster
    */
   public RaftNode<C, R> resume() throws RaftException {
-    return resumeWith(null);
+    return new NodeOpener<>(this).resume(null);
   }
 
   /**
@@ -371,18 +297,7 @@ public final class GroupBuilder<C, R> {
    * @throws RaftException in the same cases as {@link #resume()}
    */
   public RaftNode<C, R> resume(Membership hints) throws RaftException {
-    return resumeWith(Objects.requireNonNull(hints, "hints"));
-  }
-
-  private RaftNode<C, R> resumeWith(@Nullable Membership hints) throws RaftException {
-    check(hints == null ? List.of() : InitialMembersValidator.addressProblems(hints), null);
-    return openOrRebuild(
-        hints,
-        () -> {
-          StoragePrecheck found = inspectStorage();
-          found.requireResumable();
-          return open("resume", found, resuming(), hints, BootstrapMode.AT_ONCE);
-        });
+    return new NodeOpener<>(this).resume(Objects.requireNonNull(hints, "hints"));
   }
 
   /**
@@ -405,14 +320,7 @@ public final class GroupBuilder<C, R> {
    * @throws RaftException in the same cases as {@link #bootstrap} and {@link #resume}
    */
   public RaftNode<C, R> bootstrapOrResume(Membership initial) throws RaftException {
-    check(initial);
-    return openOrRebuild(
-        initial,
-        () -> {
-          StoragePrecheck found = inspectStorage();
-          StorageOpener opener = found.isEmpty() ? bootstrapping(initial) : resuming();
-          return open("bootstrapOrResume", found, opener, initial, BootstrapMode.AFTER_LISTENING);
-        });
+    return new NodeOpener<>(this).bootstrapOrResume(initial);
   }
 
   /**
@@ -427,159 +335,7 @@ public final class GroupBuilder<C, R> {
    *     {@link #resume}
    */
   public RaftNode<C, R> join() throws RaftException {
-    check(List.of(), null);
-    return openOrRebuild(null, this::joinOrResume);
-  }
-
-  private RaftNode<C, R> joinOrResume() throws HostException {
-    // A member that moves to another storage by joining again may leave its old files behind.
-    StoragePrecheck found = storage == null ? inspectStorage() : inspect(storage);
-    found.requireJoinable();
-    StorageOpener opener = found.isEmpty() ? joining() : resuming();
-    return open("join", found, opener, null, BootstrapMode.AT_ONCE);
-  }
-
-  private StorageOpener joining() {
-    Membership self = Membership.of(Member.voter(host.node(), host.address()));
-    return provider ->
-        provider.join(
-            host.cluster(), group, host.node(), self, host.environment().random("incarnation"));
-  }
-
-  private RaftNode<C, R> openOrRebuild(
-      @Nullable Membership hints, DirectoryRebuilder.Opener<RaftNode<C, R>> opener)
-      throws RaftException {
-    try {
-      host.nodes.requireOpen();
-      if (directory == null
-          || !(storageProvider(newEnvironment()) instanceof SegmentedStorage files)) {
-        return opener.open();
-      }
-      GroupDirectoryLayout layout =
-          new GroupDirectoryLayout(
-              host.cluster(),
-              host.node(),
-              host::address,
-              host.environment(),
-              group,
-              directory,
-              files);
-      return host.rebuilder.open(
-          new DirectoryRebuilder.Target(directory, group, addresses(hints), layout), opener);
-    } catch (HostException e) {
-      throw RaftException.of(e);
-    }
-  }
-
-  private static Map<NodeId, String> addresses(@Nullable Membership hints) {
-    Map<NodeId, String> peers = new TreeMap<>();
-    if (hints != null) {
-      hints.members().forEach(member -> peers.put(member.id(), member.address()));
-    }
-    return peers;
-  }
-
-  private StoragePrecheck inspectStorage() throws HostException {
-    GuardedEnvironment environment = newEnvironment();
-    StoragePrecheck found = inspect(storageProvider(environment));
-    if (home != null && found.isEmpty()) {
-      for (Path other :
-          List.of(home, ServiceDirectory.log(home), ServiceDirectory.database(home))) {
-        found.requireNotMisplacedIn(filesIn(other, environment), other);
-      }
-    }
-    return found;
-  }
-
-  private StoragePrecheck inspect(StorageProvider provider) throws HostException {
-    return StoragePrecheck.inspect(provider, storageName(), group, host.node());
-  }
-
-  private String storageName() {
-    return String.valueOf(directory == null ? storage : directory);
-  }
-
-  private StorageOpener bootstrapping(Membership initial) {
-    return provider ->
-        provider.bootstrap(
-            host.cluster(), group, host.node(), initial, host.environment().random("incarnation"));
-  }
-
-  private StorageOpener resuming() {
-    return provider ->
-        (provider instanceof SegmentedStorage own
-                ? own.withApplicationLevel(applicationLevel)
-                : SharedLog.withApplicationLevel(provider, applicationLevel))
-            .resume(host.cluster(), group, host.node(), host.environment().random("epoch"));
-  }
-
-  private void check(Membership initial) {
-    Objects.requireNonNull(initial, "initial=null: pass the list of all initial members");
-    check(InitialMembersValidator.problems(initial, host.node()), initial.settings());
-  }
-
-  private void check(List<String> memberProblems, @Nullable GroupSettings settings) {
-    Problems problems = new Problems("group '" + group + "'");
-    problems.given("group", group, "pass a group ID");
-    if (factory == null) {
-      checkStateMachine(problems);
-      directory = home;
-      problems.unless(
-          directory == null ^ storage == null,
-          "directory=%s and storage=%s: set exactly one of them",
-          directory,
-          storage);
-    } else {
-      problems.given("directory", home, "set the directory for this replica's files");
-      directory = home == null || storage != null ? null : ServiceDirectory.log(home);
-    }
-    problems.unless(
-        config.maxBatchBytes() <= host.maxMessageBytes(),
-        "maxBatchBytes=%d exceeds the host's maxMessageBytes=%d",
-        config.maxBatchBytes(),
-        host.maxMessageBytes());
-    memberProblems.forEach(problem -> problems.unless(false, "%s", problem));
-    if (settings != null) {
-      settings.check(problems);
-    }
-    problems.unless(
-        group == null || !host.groups.containsKey(group),
-        "group=%s is open on this host already",
-        group);
-    problems.throwIfAny();
-  }
-
-  // The casts are safe, because only a state machine of Command and Reply lists command types.
-  @SuppressWarnings("unchecked")
-  private void checkStateMachine(Problems problems) {
-    problems.given("stateMachine", stateMachine, "pass the state machine to replicate");
-    problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
-    if (stateMachine instanceof QueryableStateMachine<C, R> typed
-        && !typed.commandTypes().isEmpty()) {
-      List<CommandType<?, ?>> types = typed.commandTypes();
-      commands = commands != null ? commands : (Codec<C>) Command.codec(types);
-      replies = replies != null ? replies : (Codec<R>) Reply.codec(types);
-      types.forEach(type -> applicationLevel = Math.max(applicationLevel, type.level()));
-    }
-    problems.given("commands", commands, "set the command codec");
-    problems.unless(
-        oldestApplicationLevel >= 1 && oldestApplicationLevel <= Math.max(1, applicationLevel),
-        "oldestApplicationLevel=%d with applicationLevel=%d: pass a level from 1 to applicationLevel",
-        oldestApplicationLevel,
-        applicationLevel);
-    for (int level : legacyCommands.keySet()) {
-      problems.unless(
-          level >= 1 && level < applicationLevel,
-          "legacyCommands(%d) with applicationLevel=%d: pass a level of at least 1 that is below applicationLevel",
-          level,
-          applicationLevel);
-    }
-    problems.given("replies", replies, "set the reply codec");
-    typedQueries = QueryHandlerRegistry.of(stateMachine, problems);
-    if (stateMachine instanceof TimedStateMachine<C, R> timed) {
-      tick = timed.tick();
-      problems.given("tick()", tick, "return the command that the leader proposes at a deadline");
-    }
+    return new NodeOpener<>(this).join();
   }
 
   /** Sets whether the routine messages of the start are logged at DEBUG instead of INFO. */
@@ -592,206 +348,5 @@ public final class GroupBuilder<C, R> {
   GroupBuilder<C, R> placed() {
     isPlaced = true;
     return this;
-  }
-
-  private GuardedEnvironment newEnvironment() {
-    return new GuardedEnvironment(host.environment(), group, host.node());
-  }
-
-  private StorageProvider storageProvider(GuardedEnvironment environment) {
-    return storage != null ? storage : filesIn(Objects.requireNonNull(directory), environment);
-  }
-
-  private SegmentedStorage filesIn(Path path, GuardedEnvironment environment) {
-    return new SegmentedStorage(
-        host.environment().disk(),
-        path,
-        storageOptions,
-        environment.executor(NodeEnvironment.Stage.MAINTENANCE));
-  }
-
-  /** Opens storage by bootstrapping, joining or resuming. */
-  private interface StorageOpener {
-    RaftStorage open(StorageProvider provider) throws StorageException;
-  }
-
-  /** Opens the factory's state machine, if any, and then the node. */
-  private RaftNode<C, R> open(
-      String call,
-      StoragePrecheck found,
-      StorageOpener opener,
-      @Nullable Membership given,
-      BootstrapMode mode)
-      throws HostException {
-    if (factory == null) {
-      return openNode(call, found, opener, given, mode);
-    }
-    StateMachine<C, R> machine;
-    DirectoryRebuilder.DatabaseGate gate = host.rebuilder.new DatabaseGate(group, addresses(given));
-    // A database next to an empty log is not this replica's.
-    HealingGate.CURRENT.set(host.rebuilder.isEnabled() && !found.isEmpty() ? gate : null);
-    try {
-      machine = factory.open(ServiceDirectory.database(Objects.requireNonNull(home)));
-    } catch (IOException e) {
-      // Wrap the cause, or a corrupt database would be taken for a corrupt log and rebuild it.
-      throw HostException.of(
-          new IOException("cannot open the state machine: " + e.getMessage(), e));
-    } finally {
-      HealingGate.CURRENT.remove();
-    }
-    try {
-      stateMachine = machine;
-      healingIndex = gate.healingIndex();
-      nodeRegistered = false;
-      Problems problems = new Problems("group '" + group + "'");
-      checkStateMachine(problems);
-      problems.throwIfAny();
-      return openNode(call, found, opener, given, mode);
-    } catch (HostException | RuntimeException | Error e) {
-      if (!nodeRegistered) {
-        RaftNode.closeStateMachine(machine, newEnvironment().guard());
-      }
-      throw e;
-    }
-  }
-
-  /**
-   * Opens the storage, then builds, registers and starts the node.
-   *
-   * @param given the member list that the application passed, or null if it passed none
-   */
-  private RaftNode<C, R> openNode(
-      String call,
-      StoragePrecheck found,
-      StorageOpener opener,
-      @Nullable Membership given,
-      BootstrapMode mode)
-      throws HostException {
-    GuardedEnvironment environment = newEnvironment();
-    environment.guard().logContext().setQuietStart(quietStart);
-    GuardedLogger log = environment.log(GroupBuilder.class);
-    if (found.isEmpty()) {
-      host.services.requestGuard.recordChange(group);
-    }
-    RaftStorage opened;
-    try {
-      opened = storageDecorator.apply(opener.open(storageProvider(environment)));
-    } catch (StorageException e) {
-      throw HostException.of(e);
-    }
-    RaftNode<C, R> node = null;
-    try {
-      log.routine(found.describeOpened(call, opened.identity()));
-      if (!(stateMachine instanceof Snapshottable)) {
-        RestorePrecheck.requireWholeLog(
-            log, group, Objects.requireNonNull(stateMachine).getClass(), opened);
-      }
-      boolean isRoot = mode == BootstrapMode.ON_REQUEST;
-      ConfiguredMembers list =
-          given == null || isRoot ? null : new ConfiguredMembers(group, host.node(), given);
-      if (list != null && mode == BootstrapMode.AFTER_LISTENING) {
-        list.requireUnchangedDuringBootstrap(opened.identity());
-      }
-      node = buildNode(environment, opened, given, mode);
-      node.addLeaderServices(tick, leaderTasks, environment);
-      String refusal = host.nodes.add(node);
-      if (refusal != null) {
-        node = null;
-        throw new HostException(refusal);
-      }
-      nodeRegistered = true;
-      node.runtime().repairer().attachTo(host.scrubber);
-      host.services.enableComparison(group, node.runtime(), host.compareInterval);
-      host.drainer.onOpening(node.runtime());
-      node.runtime().start();
-      Autopilot autopilot = host.services.autopilot();
-      if (autopilot != null && (isRoot || isPlaced)) {
-        autopilot.manage(group, node.runtime(), isRoot);
-      }
-      if (list != null) {
-        list.logDifferences(node.runtime().membership(), node.runtime().bootstrapId() != null, log);
-      }
-      return node;
-    } catch (RuntimeException | Error e) { // startup failed, so close the node or its storage
-      if (node != null) {
-        var unused = node.beginClose(Duration.ZERO);
-      }
-      throw e;
-    } finally {
-      if (node == null) {
-        opened.close();
-      }
-    }
-  }
-
-  private RaftNode<C, R> buildNode(
-      GuardedEnvironment environment,
-      RaftStorage opened,
-      @Nullable Membership given,
-      BootstrapMode mode)
-      throws HostException {
-    StateMachineAdapter<C, R> adapter =
-        new StateMachineAdapter<>(
-            Objects.requireNonNull(stateMachine),
-            Objects.requireNonNull(commands),
-            Objects.requireNonNull(replies),
-            Objects.requireNonNull(typedQueries));
-    ListenerAdapter events = new ListenerAdapter(listener, environment);
-    boolean usesSharedLog = SharedLog.isShared(storage);
-    boolean sendsFreshSnapshots =
-        opened.snapshots() != null
-            && (stateMachine instanceof DurableState
-                || (stateMachine instanceof Snapshottable && oldestApplicationLevel > 1));
-    NodeSetup setup =
-        new NodeSetup(
-            group,
-            InternalConfigFactory.toCoreConfig(
-                config,
-                opened.identity(),
-                host.services.quiesceAfterNanos(config.electionTimeout(), usesSharedLog),
-                sendsFreshSnapshots,
-                oldestApplicationLevel),
-            InternalConfigFactory.toRuntimeConfig(config, snapshots),
-            opened,
-            host.transport(),
-            environment,
-            adapter,
-            events,
-            host.metricsOf(group, environment.guard()),
-            host.tracer(),
-            given,
-            mode,
-            host.rebuilder.isEnabled(),
-            applicationLevel,
-            ReplicaDirectory.neighbourLevel(host.directories, group),
-            host.services.receiveBudget,
-            host.services.requestBudget,
-            host.services.load,
-            host.services.syncLimiter,
-            host.services.sharedResources(config.electionTimeout(), usesSharedLog));
-
-    BlockedCallDetector.Call call = environment.guard().watch("loading the stored state");
-    try {
-      if (!opened.identity().founding().mayHaveLog() && host.rebuilder.isRebuilding(group)) {
-        ReplicatedState.invalidateDurableState(adapter, opened);
-      }
-      NodeRuntime runtime = new NodeRuntime(setup);
-      runtime.damage().requireSnapshotAt(healingIndex);
-      if (stateMachine instanceof QueryableStateMachine<C, R> queryable) {
-        queryable.attachClock(runtime::estimateReplicatedTime);
-      }
-      CommandValidator<C> validator =
-          new CommandValidator<>(
-              new CommandValidator.Rules<>(
-                  adapter.commands(), applicationLevel, new TreeMap<>(legacyCommands), admission),
-              runtime,
-              environment.log(CommandValidator.class));
-      return new RaftNode<>(
-          host, group, config, runtime, adapter, validator, storageName(), factory != null);
-    } catch (StorageException e) {
-      throw HostException.of(e);
-    } finally {
-      call.end();
-    }
   }
 }

@@ -5,7 +5,7 @@ import io.bowline.raft.host.call.ClientRequestBatch;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.StateRecord;
-import io.bowline.raft.runtime.apply.Applier;
+import io.bowline.raft.runtime.state.Applier;
 import io.bowline.raft.watch.WatchProtocol;
 import java.io.IOException;
 import java.io.InputStream;

@@ -16,7 +16,7 @@ import io.bowline.raft.runtime.HostLoad;
 import io.bowline.raft.runtime.HostResources;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.ReceiveBudget;
-import io.bowline.raft.runtime.apply.SyncLimiter;
+import io.bowline.raft.runtime.database.SyncLimiter;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.log.CacheBudget;

@@ -159,9 +159,9 @@ final class HealthMonitor {
       reportedProblem = problem;
       apply.watches().setServing(problem == null);
       if (problem == null) {
-        setup.hostLoad().serving().add(setup.group());
+        setup.host().load().serving().add(setup.group());
       } else {
-        setup.hostLoad().serving().remove(setup.group());
+        setup.host().load().serving().remove(setup.group());
       }
       observer.onHealthChanged(problem);
     }

@@ -1,10 +1,10 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.CoreStatus;
-import io.bowline.raft.runtime.apply.SnapshotPolicy;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.WakeupTimer;
 import io.bowline.raft.runtime.log.LogWriter;
+import io.bowline.raft.runtime.snapshot.SnapshotPolicy;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -73,7 +73,7 @@ final class LogCompactor {
     if (node.lifecycle().isStopping()) {
       return;
     }
-    long othersBytes = setup.hostLoad().retainedLogBytes().addAndGet(-retainedBytes);
+    long othersBytes = setup.host().load().retainedLogBytes().addAndGet(-retainedBytes);
     int percent = setup.config().absentLogPercent();
     long usable = writer.isDiskFull() ? 0 : freeBytes; // a quota may not show in the free space
     long limit =
@@ -101,7 +101,7 @@ final class LogCompactor {
       hasCopyFailed = false;
       peers = List.of();
     }
-    setup.hostLoad().retainedLogBytes().addAndGet(retainedBytes);
+    setup.host().load().retainedLogBytes().addAndGet(retainedBytes);
     if ((wasRetaining || writer.isDiskFull()) && index <= status.durableIndex()) {
       writer.release(index);
     } else {
@@ -111,6 +111,6 @@ final class LogCompactor {
 
   void stop() {
     timer.cancel();
-    setup.hostLoad().retainedLogBytes().addAndGet(-retainedBytes);
+    setup.host().load().retainedLogBytes().addAndGet(-retainedBytes);
   }
 }

@@ -21,12 +21,11 @@ import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.apply.ApplyMonitor;
 import io.bowline.raft.runtime.apply.ApplyPipeline;
-import io.bowline.raft.runtime.apply.CompatibilityLevels;
-import io.bowline.raft.runtime.apply.DatabaseDamage;
 import io.bowline.raft.runtime.apply.ReplicatedState;
-import io.bowline.raft.runtime.apply.SnapshotPurpose;
 import io.bowline.raft.runtime.apply.StateHasher;
 import io.bowline.raft.runtime.compare.ReplicaComparator;
+import io.bowline.raft.runtime.database.DatabaseContext;
+import io.bowline.raft.runtime.database.DatabaseStore;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
@@ -63,6 +62,13 @@ import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.runtime.request.ReadTracker;
 import io.bowline.raft.runtime.request.WatchRegistry;
 import io.bowline.raft.runtime.scrub.ReplicaRepairer;
+import io.bowline.raft.runtime.snapshot.SnapshotDatabase;
+import io.bowline.raft.runtime.snapshot.SnapshotStore;
+import io.bowline.raft.runtime.state.CompatibilityLevels;
+import io.bowline.raft.runtime.state.ReplicaCondition;
+import io.bowline.raft.runtime.state.SnapshotPurpose;
+import io.bowline.raft.runtime.state.StateContext;
+import io.bowline.raft.runtime.state.StateStore;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.transport.DirectoryState;
@@ -146,49 +152,54 @@ public final class NodeRuntime {
     GroupId group = setup.group();
     NodeId self = setup.core().self();
     RuntimeConfig config = setup.config();
-    Transport transport = setup.transport();
+    Transport transport = setup.host().transport();
     Membership initial = initialMembership();
 
     // Create the components that report events and status.
     this.observer = newObserver();
     this.refusals = new RefusalCounters(observer.events(), environment::nanoTime);
-    this.tracer = new ProposalTracer(setup.tracer(), group, self, environment);
+    this.tracer = new ProposalTracer(setup.host().tracer(), group, self, environment);
     this.snapshots =
         new SnapshotProgress(
             environment,
             environment.guard().failures(),
-            setup.events(),
+            setup.application().events(),
             observer.events()::publish);
     this.membershipPublisher = new MembershipPublisher(group, environment.guard());
 
     // Objects that more than one stage uses. Each synchronizes its own state.
     TailCache tail = new TailCache(config.tailCacheBytes());
-    if (setup.hostResources() != null) {
-      tail.setBudget(setup.hostResources().caches());
+    if (setup.host().resources() != null) {
+      tail.setBudget(setup.host().resources().caches());
     }
     PendingProposals pending = new PendingProposals();
-    this.admission = new AdmissionControl(config, setup.requestBudget(), environment::nanoTime);
+    this.admission =
+        new AdmissionControl(config, setup.host().requestBudget(), environment::nanoTime);
     this.mailbox = newMailbox(tail);
     this.levels =
         new CompatibilityLevels(
             setup.core().oldestApplicationLevel(),
-            setup.applicationLevel(),
-            setup.neighbourLevel());
+            setup.application().level(),
+            setup.host().neighbourLevel());
     this.peers =
-        new PeerAddresses(group, self, transport, environment.guard(), initial, setup.hints());
+        new PeerAddresses(
+            group, self, transport, environment.guard(), initial, setup.startup().hints());
     this.snapshotThrottle =
         new SnapshotThrottle(
             environment,
             config.snapshotBytesPerSecond(),
-            () -> setup.hostLoad().servesOtherThan(group));
+            () -> setup.host().load().servesOtherThan(group));
 
     // Create the log stage, which writes to disk.
     this.writer = newLogStage();
     this.compactor = new LogCompactor(this, writer);
 
     // Create the apply stage, which runs the state machine.
-    this.state = newReplicatedState(initial);
-    this.apply = newApplyStage(tail, pending);
+    StateContext context = newStateContext();
+    this.state =
+        new ReplicatedState(
+            context, newStore(context, initial), initial, observer::setSessionCount);
+    this.apply = newApplyStage(context, tail, pending);
     long compactedAtStart = storage.log().before().index();
     this.committedAtStart = state.committedAtStartup(storage);
     this.repairer = newRepairer();
@@ -199,7 +210,7 @@ public final class NodeRuntime {
     CompletionBatch outcomes = new CompletionBatch(admission);
     DeadlineTimer deadlines =
         new DeadlineTimer(environment, mailbox::execute, () -> loop().expireRequests());
-    HostResources host = setup.hostResources();
+    HostResources host = setup.host().resources();
     ProposalBatcher batcher =
         new ProposalBatcher(host == null ? new AtomicInteger() : host.replicatingGroups());
     ProposalTracker proposals =
@@ -244,19 +255,19 @@ public final class NodeRuntime {
   private NodeObserver newObserver() {
     return new NodeObserver(
         setup.group(),
-        setup.transport(),
+        setup.host().transport(),
         storage,
         environment,
-        setup.events(),
+        setup.application().events(),
         metrics,
-        setup.applicationLevel());
+        setup.application().level());
   }
 
   private Mailbox newMailbox(TailCache tail) {
     return new Mailbox(
         setup.config(),
         admission,
-        setup.receiveBudget(),
+        setup.host().receiveBudget(),
         () -> tail.undurableBytes() + transfer.queuedBytes(),
         () -> loop.wake(),
         () -> loop.wakeInline());
@@ -273,44 +284,55 @@ public final class NodeRuntime {
         this::halt);
   }
 
-  private ReplicatedState newReplicatedState(Membership initial) throws StorageException {
-    return new ReplicatedState(
+  private StateContext newStateContext() {
+    return new StateContext(
         environment,
         storage,
-        setup.applier(),
+        setup.application().applier(),
         setup.config(),
-        initial,
         levels,
+        new ReplicaCondition(environment::reportBug),
         snapshotThrottle,
-        setup.syncLimiter(),
         snapshots,
-        new DatabaseDamage(
-            setup.applier().durable() != null,
-            setup.rebuildsFromPeers(),
-            peers::membership,
-            environment.guard(),
-            (damaged, wants) -> mailbox.post(new Input.DatabaseDamaged(damaged, wants))),
         metrics,
-        observer::setSessionCount,
-        this::compactLog);
+        this::compactLog,
+        () -> apply.wake(),
+        (reason, cause) -> {
+          apply.stop();
+          halt(reason, cause);
+        });
   }
 
-  private ApplyPipeline newApplyStage(TailCache tail, PendingProposals pending) {
+  private StateStore newStore(StateContext context, Membership initial) throws StorageException {
+    if (context.applier().durable() == null) {
+      return SnapshotStore.isSupported(context)
+          ? new SnapshotStore(context, SnapshotDatabase.NONE)
+          : StateStore.LOG_ONLY;
+    }
+    DatabaseContext database =
+        new DatabaseContext(
+            setup.host().syncLimiter(),
+            setup.host().rebuildsFromPeers(),
+            setup.startup().healingIndex(),
+            peers::membership,
+            writer::isDiskFull,
+            writer::onDatabaseSpaceChanged,
+            (damaged, wants) -> mailbox.post(new Input.DatabaseDamaged(damaged, wants)));
+    return new DatabaseStore(context, database, initial);
+  }
+
+  private ApplyPipeline newApplyStage(
+      StateContext context, TailCache tail, PendingProposals pending) {
     return new ApplyPipeline(
-        environment,
+        context,
         state,
-        storage,
-        setup.config().maxApplyBytes(),
-        levels,
         tail,
         pending,
         admission,
-        metrics,
-        new ApplyMonitor(metrics, environment, setup.tracer() != null),
+        new ApplyMonitor(metrics, environment, setup.host().tracer() != null),
         this::onApplied,
         this::onStateLost,
-        () -> ReplicatedState.isVoter(peers.membership(), storage),
-        this::halt);
+        () -> ReplicatedState.isVoter(peers.membership(), storage));
   }
 
   private ReplicaRepairer newRepairer() {
@@ -319,7 +341,7 @@ public final class NodeRuntime {
         storage,
         apply,
         writer,
-        state.canRestore(),
+        store().canRestore(),
         () -> removedAt().isPresent(),
         environment,
         metrics,
@@ -329,7 +351,7 @@ public final class NodeRuntime {
   private ReplicaComparator newComparator() {
     return new ReplicaComparator(
         new Peer(setup.core().self(), ownReplica.incarnation()),
-        setup.applicationLevel(),
+        setup.application().level(),
         state.replyHashes(),
         peers::membership,
         lifecycle::bootstrapId,
@@ -398,7 +420,7 @@ public final class NodeRuntime {
   private SnapshotTransfer newSnapshotTransfer() {
     return new SnapshotTransfer(
         setup.core().self(),
-        state.canRestore() ? storage.snapshots() : null,
+        store().canRestore() ? storage.snapshots() : null,
         environment,
         setup.config(),
         snapshotThrottle,
@@ -415,7 +437,7 @@ public final class NodeRuntime {
         new Outbox(
             setup.group(),
             setup.core().self(),
-            setup.transport(),
+            setup.host().transport(),
             storage,
             environment,
             tail,
@@ -424,7 +446,7 @@ public final class NodeRuntime {
         writer,
         tail,
         new LogProgressPublisher(writer, apply, tail, metrics),
-        new CommitLatencyTracker(observer, environment::nanoTime, setup.tracer() != null),
+        new CommitLatencyTracker(observer, environment::nanoTime, setup.host().tracer() != null),
         proposals,
         reads,
         new DeadlineTimer(environment, mailbox::execute, () -> loop.onCoreTimer()),
@@ -488,8 +510,6 @@ public final class NodeRuntime {
   public void start() {
     metrics.initialize();
     writer.watchDiskSpace();
-    state.watchLogSpace(writer::isDiskFull);
-    apply.watchDatabaseSpace(writer::onDatabaseSpaceChanged);
     Founding stored = storage.identity().founding();
     Membership bootstrapped = stored.record();
     if (stored.isComplete() && bootstrapped != null) {
@@ -497,7 +517,7 @@ public final class NodeRuntime {
     } else {
       peers.setMembership(peers.membership());
     }
-    setup.transport().openGroup(setup.group());
+    setup.host().transport().openGroup(setup.group());
     handshake.start();
     // Subscribe to failures of the shared log last. An existing failure halts the node at once,
     // which must not happen before the startup steps above.
@@ -694,15 +714,15 @@ public final class NodeRuntime {
   private void compactLog(long limit, boolean mayRetain) {
     SnapshotFiles files = storage.snapshots();
     if (files != null) {
-      long index = Math.min(limit, transfer.compactableIndex(files, state::logBytesAfter));
+      long index = Math.min(limit, transfer.compactableIndex(files, store()::logBytesAfter));
       files.discardFull(index);
       compactor.compact(index, mayRetain ? snapshots.databaseBytes().orElse(0) : 0);
     }
   }
 
   private void onStateLost(boolean lost) {
-    boolean isDamaged = damage().isDamaged();
-    stateLoss.onStateLost(lost, isDamaged, damage().minSnapshotIndex());
+    boolean isDamaged = store().isDamaged();
+    stateLoss.onStateLost(lost, isDamaged, store().minSnapshotIndex());
     if (lost && isDamaged) {
       mailbox.execute(reads::onHealingStarted);
     }
@@ -852,9 +872,9 @@ public final class NodeRuntime {
     return comparator;
   }
 
-  /** Receives the errors of the state machine's database. */
-  public DatabaseDamage damage() {
-    return state.damage();
+  /** Keeps the state, and receives the errors of its database. */
+  public StateStore store() {
+    return state.store();
   }
 
   StateHasher stateHasher() {
@@ -974,7 +994,9 @@ public final class NodeRuntime {
   private void releaseGroup(NodeLifecycle.StopReason reason) {
     String haltReason = reason.haltReason();
     try {
-      environment.guard().call("the transport", () -> setup.transport().closeGroup(setup.group()));
+      environment
+          .guard()
+          .call("the transport", () -> setup.host().transport().closeGroup(setup.group()));
       observer.onStopped(haltReason, reason.cause(), lastApplied());
       health.stop();
     } finally {
@@ -988,7 +1010,7 @@ public final class NodeRuntime {
       }
     }
     if (haltReason != null) {
-      setup.events().halted(haltReason, reason.cause());
+      setup.application().events().halted(haltReason, reason.cause());
     }
   }
 
@@ -998,6 +1020,6 @@ public final class NodeRuntime {
         .views()
         .cancelAll(
             Objects.requireNonNull(lifecycle.refusal()),
-            () -> state.afterSnapshotWrite(lifecycle::onApplyStopped));
+            () -> state.abandonBackgroundWork(lifecycle::onApplyStopped));
   }
 }

@@ -6,13 +6,13 @@ import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Tracer;
-import io.bowline.raft.runtime.apply.Applier;
-import io.bowline.raft.runtime.apply.SyncLimiter;
+import io.bowline.raft.runtime.database.SyncLimiter;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.observe.NodeEventListener;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.request.PendingRequestBudget;
+import io.bowline.raft.runtime.state.Applier;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.transport.DirectoryState;
@@ -24,34 +24,47 @@ import org.jspecify.annotations.Nullable;
  * The configuration and dependencies of a {@link NodeRuntime}.
  *
  * @param storage open storage, which the node closes when it stops
- * @param tracer null if tracing is disabled
- * @param hints a membership with alternative addresses for the members, or null
- * @param rebuildsFromPeers whether a corrupt database may be replaced without an operator
- * @param applicationLevel the highest application level that the user's code supports
- * @param neighbourLevel gives the lowest feature level of the other groups in the same directory
- * @param hostResources null if quiescence is disabled
  */
 public record NodeSetup(
     GroupId group,
     CoreConfig core,
     RuntimeConfig config,
     RaftStorage storage,
-    Transport transport,
     GuardedEnvironment environment,
-    Applier applier,
-    NodeEventListener events,
     NodeMetrics metrics,
-    @Nullable Tracer tracer,
-    @Nullable Membership hints,
-    BootstrapMode bootstrapMode,
-    boolean rebuildsFromPeers,
-    int applicationLevel,
-    IntSupplier neighbourLevel,
-    ReceiveBudget receiveBudget,
-    PendingRequestBudget requestBudget,
-    HostLoad hostLoad,
-    SyncLimiter syncLimiter,
-    @Nullable HostResources hostResources) {
+    Application application,
+    Startup startup,
+    Host host) {
+
+  /** The user's code, and the highest application level that it supports. */
+  public record Application(Applier applier, NodeEventListener events, int level) {}
+
+  /**
+   * How the replica was opened.
+   *
+   * @param hints a membership with alternative addresses for the members, or null
+   * @param healingIndex the index that a snapshot must reach if the database could not open, or 0
+   */
+  public record Startup(BootstrapMode mode, @Nullable Membership hints, long healingIndex) {}
+
+  /**
+   * What the node shares with the other groups of its host.
+   *
+   * @param tracer null if tracing is disabled
+   * @param rebuildsFromPeers whether a corrupt database may be replaced without an operator
+   * @param neighbourLevel gives the lowest feature level of the other groups in the same directory
+   * @param resources null if quiescence is disabled
+   */
+  public record Host(
+      Transport transport,
+      @Nullable Tracer tracer,
+      boolean rebuildsFromPeers,
+      IntSupplier neighbourLevel,
+      ReceiveBudget receiveBudget,
+      PendingRequestBudget requestBudget,
+      HostLoad load,
+      SyncLimiter syncLimiter,
+      @Nullable HostResources resources) {}
 
   /** The ways in which a replica without a bootstrap record takes part in forming its group. */
   public enum BootstrapMode {
@@ -73,10 +86,10 @@ public record NodeSetup(
   Membership initialMembers() {
     Identity identity = storage.identity();
     Founding founding = identity.founding();
-    if (bootstrapMode != BootstrapMode.ON_REQUEST || founding.mayHaveLog()) {
+    if (startup.mode() != BootstrapMode.ON_REQUEST || founding.mayHaveLog()) {
       return identity.list();
     }
-    Membership list = founding.record() != null ? founding.record() : hints;
+    Membership list = founding.record() != null ? founding.record() : startup.hints();
     return list != null && list.member(core.self()) != null ? list : identity.list();
   }
 
@@ -89,8 +102,8 @@ public record NodeSetup(
     Identity identity = storage.identity();
     Membership members = initialMembers();
     Founding founding = identity.founding();
-    if (bootstrapMode == BootstrapMode.ON_REQUEST && founding.record() == null) {
-      founding = members.equals(hints) ? Founding.FRESH : Founding.JOINING;
+    if (startup.mode() == BootstrapMode.ON_REQUEST && founding.record() == null) {
+      founding = members.equals(startup.hints()) ? Founding.FRESH : Founding.JOINING;
     }
     DirectoryState state =
         new DirectoryState(
@@ -99,17 +112,17 @@ public record NodeSetup(
             founding,
             members.listHash(),
             Membership.FEATURE_LEVEL,
-            applicationLevel,
-            transport.address());
+            application.level(),
+            host.transport().address());
     BootstrapProtocol protocol =
         new BootstrapProtocol(
             core.self(),
             state,
             members,
-            bootstrapMode == BootstrapMode.AFTER_LISTENING,
+            startup.mode() == BootstrapMode.AFTER_LISTENING,
             environment.nanoTime(),
             core.electionTimeoutNanos());
-    if (bootstrapMode == BootstrapMode.ON_REQUEST) {
+    if (startup.mode() == BootstrapMode.ON_REQUEST) {
       protocol.onPermissionEnded();
     }
     return protocol;

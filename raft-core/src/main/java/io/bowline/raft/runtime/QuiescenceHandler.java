@@ -45,7 +45,7 @@ final class QuiescenceHandler {
     peers = effect.with();
     observer.setQuiescencePeriod(++quiescenceCount);
     registration =
-        Objects.requireNonNull(setup.hostResources())
+        Objects.requireNonNull(setup.host().resources())
             .quiescentGroups()
             .register(
                 setup.group(), effect, setup.core(), () -> raftStage.accept(new Input.Unquiesce()));
@@ -71,7 +71,7 @@ final class QuiescenceHandler {
   }
 
   private void setUsesCacheBudget(boolean uses) {
-    HostResources resources = setup.hostResources();
+    HostResources resources = setup.host().resources();
     if (resources != null && uses != usesCacheBudget) {
       usesCacheBudget = uses;
       resources.caches().addActiveGroups(uses ? 1 : -1);

@@ -111,7 +111,7 @@ public final class TickScheduler implements LeaderServices.Service {
       failures.clear(Work.TICK, NEXT_DEADLINE);
       return next.isEmpty() ? NONE : Math.max(0, Math.min(UNREACHABLE, next.getAsLong()));
     } catch (Exception | Error e) {
-      if (!runtime.damage().onReadFailed(e)) {
+      if (!runtime.store().onReadFailed(e)) {
         runtime.guard().reportException("the state machine's nextDeadline", e);
       }
       failures.record(Work.TICK, NEXT_DEADLINE, FailureTracker.describe(e));

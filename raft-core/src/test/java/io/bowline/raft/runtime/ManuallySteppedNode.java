@@ -20,7 +20,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.apply.CountingApplier;
-import io.bowline.raft.runtime.apply.SyncLimiter;
+import io.bowline.raft.runtime.database.SyncLimiter;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
@@ -140,22 +140,20 @@ public final class ManuallySteppedNode {
             core,
             CONFIG,
             storage,
-            new DisconnectedTransport(),
             guarded,
-            machine,
-            new RecordingListener(),
             new NodeMetrics(metrics, guarded.guard()),
-            null,
-            null,
-            NodeSetup.BootstrapMode.AT_ONCE,
-            false,
-            1,
-            () -> Integer.MAX_VALUE,
-            new ReceiveBudget(1 << 20),
-            new PendingRequestBudget(1 << 20),
-            new HostLoad(new HashSet<>(), new AtomicLong()),
-            new SyncLimiter(environment),
-            null);
+            new NodeSetup.Application(machine, new RecordingListener(), 1),
+            new NodeSetup.Startup(NodeSetup.BootstrapMode.AT_ONCE, null, 0),
+            new NodeSetup.Host(
+                new DisconnectedTransport(),
+                null,
+                false,
+                () -> Integer.MAX_VALUE,
+                new ReceiveBudget(1 << 20),
+                new PendingRequestBudget(1 << 20),
+                new HostLoad(new HashSet<>(), new AtomicLong()),
+                new SyncLimiter(environment),
+                null));
     this.runtime = new NodeRuntime(setup);
   }
 

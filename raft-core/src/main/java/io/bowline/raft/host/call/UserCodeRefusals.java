@@ -24,7 +24,7 @@ public final class UserCodeRefusals {
    * is this replica's fault, so the caller should ask another member.
    */
   static Refusal queryFailure(NodeRuntime runtime, Throwable thrown) {
-    if (runtime.damage().onReadFailed(thrown)) {
+    if (runtime.store().onReadFailed(thrown)) {
       return new Refusal.Unconfirmed("this replica cannot read its database: " + thrown);
     }
     return thrown instanceof Rejection

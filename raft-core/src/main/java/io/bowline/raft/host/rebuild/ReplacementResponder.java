@@ -160,7 +160,7 @@ final class ReplacementResponder {
     List<Member> voters =
         core.effective().members().stream().filter(member -> member.role().votes()).toList();
     Set<NodeId> serving = new HashSet<>();
-    if (core.leaderProblem() == null && !leader.runtime().damage().isDamaged()) {
+    if (core.leaderProblem() == null && !leader.runtime().store().isDamaged()) {
       serving.add(core.self());
     }
     core.peers().stream()

@@ -18,9 +18,11 @@ import io.bowline.raft.runtime.request.Proposal;
 import io.bowline.raft.runtime.request.WatchRegistry;
 import io.bowline.raft.runtime.session.SessionHeaderView;
 import io.bowline.raft.runtime.session.SessionTable;
+import io.bowline.raft.runtime.state.Applier;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +41,7 @@ final class ApplyCursor implements Applier.Commands {
   private final SessionTable sessions;
   private final Applier applier;
   private final CompletionBatch outcomes;
-  private final @Nullable DurableStateRecords stored;
+  private final @Nullable Function<EntryBatch, List<StateRecord>> stored;
   private final EntryBatch batch;
   private final ReplyHashes hashes;
 
@@ -78,7 +80,7 @@ final class ApplyCursor implements Applier.Commands {
       Applier applier,
       CompletionBatch outcomes,
       ReplyHashes hashes,
-      @Nullable DurableStateRecords stored) {
+      @Nullable Function<EntryBatch, List<StateRecord>> stored) {
     this.batch = batch;
     this.hashes = hashes;
     this.stored = stored;
@@ -332,7 +334,7 @@ final class ApplyCursor implements Applier.Commands {
       throw new IllegalStateException("call records() only after next() has returned false");
     }
     if (records == null) {
-      records = stored == null ? List.of() : stored.recordsFor(batch);
+      records = stored == null ? List.of() : stored.apply(batch);
     }
     return records;
   }

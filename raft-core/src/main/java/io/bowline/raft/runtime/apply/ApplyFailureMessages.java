@@ -1,9 +1,7 @@
 package io.bowline.raft.runtime.apply;
 
-import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Rejection;
-import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.TimerFailedException;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 
@@ -29,36 +27,6 @@ final class ApplyFailureMessages {
             + " recover --stop-before "
             + command
             + "; see docs/operations/failing-command.md";
-  }
-
-  /** Describes a storage error during a batch, which is no fault of the command. */
-  static String databaseFailure(ApplyCursor cursor, DatabaseDamage damage, Throwable thrown) {
-    return "the database failed while applying the entry at index "
-        + cursor.failedAt()
-        + ": "
-        + FailureTracker.describe(thrown)
-        + databaseRemedy(damage, thrown);
-  }
-
-  static String failingDevice(StorageException error) {
-    return "the database's disk keeps failing reads, although the replica has healed repeatedly: "
-        + error.getMessage()
-        + ". Replace the disk; see "
-        + DatabaseDamage.RUNBOOK;
-  }
-
-  /** Returns the end of a halt reason if the exception is a storage error, and otherwise "". */
-  static String databaseRemedy(DatabaseDamage damage, Throwable thrown) {
-    StorageException error = damage.storageError(thrown);
-    if (error == null) {
-      return "";
-    }
-    return damage.isDataLoss(error)
-        ? ". This replica's database is "
-            + DatabaseDamage.describe(error)
-            + "; see "
-            + DatabaseDamage.RUNBOOK
-        : ". Check the database's disk and restart; see docs/operations/health.md#failed-write";
   }
 
   private static String reasonAndFix(ApplyCursor cursor, Throwable thrown) {

@@ -10,11 +10,13 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.runtime.database.DatabaseScan;
+import io.bowline.raft.runtime.database.DatabaseStore;
 import io.bowline.raft.runtime.exec.Actor;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.HaltHandler;
-import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.log.CommittedEntryReader;
 import io.bowline.raft.runtime.log.TailCache;
@@ -28,6 +30,14 @@ import io.bowline.raft.runtime.request.Proposal;
 import io.bowline.raft.runtime.request.ViewReads;
 import io.bowline.raft.runtime.request.WaitingReads;
 import io.bowline.raft.runtime.request.WatchRegistry;
+import io.bowline.raft.runtime.session.SessionTable;
+import io.bowline.raft.runtime.state.ApplyStage;
+import io.bowline.raft.runtime.state.CompatibilityLevels;
+import io.bowline.raft.runtime.state.ReplicaCondition;
+import io.bowline.raft.runtime.state.RestoreResult;
+import io.bowline.raft.runtime.state.SnapshotPurpose;
+import io.bowline.raft.runtime.state.StateContext;
+import io.bowline.raft.runtime.state.StateStore;
 import io.bowline.raft.storage.RaftStorage;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -40,14 +50,16 @@ import org.jspecify.annotations.Nullable;
  * batches, and answers each read once its index is applied.
  *
  * <p>The Raft stage only advances a target index. This stage fetches the entries itself, so a slow
- * state machine retains no more than its current batch.
+ * state machine retains no more than its current batch. The {@link StateStore} decides how the
+ * state is saved, and what happens when its storage fails.
  *
  * <p>Owned by the apply stage, except where noted.
  */
-public final class ApplyPipeline extends Actor {
+public final class ApplyPipeline extends Actor implements ApplyStage {
   private static final long READ_RETRY_NANOS = 200_000_000L;
 
   private final ReplicatedState state;
+  private final StateStore store;
   private final ReplicaCondition condition;
   private final CompatibilityLevels levels;
   private final TailCache tail;
@@ -68,52 +80,54 @@ public final class ApplyPipeline extends Actor {
   private final Consumer<Boolean> onStateLost;
 
   private final BooleanSupplier isVoter;
-  private final HaltHandler node;
+  private final HaltHandler node; // stops this stage first
   private final WaitingReads reads;
-  private final DatabaseSpaceMonitor space;
-  private final @Nullable DatabaseMetricsSampler sampler;
   private final UnappliedTracker unapplied;
   private final ViewReads views;
   private final WatchRegistry watches;
 
+  /** The index just before the first log entry at startup. */
+  private final long initialCompactedIndex;
+
   private @Nullable Consumer<EntryId> batchListener;
-  private volatile long target;
+  private volatile long target; // written by the Raft stage
   private boolean wakeupPostponed; // owned by the Raft stage
   private boolean isBatching; // owned by the Raft stage
   private volatile long lastApplied;
-  private volatile boolean stopped;
+  private volatile boolean stopped; // set by whichever thread stops or halts the node
 
-  /** Set while applying pauses, because a log file could not be opened for lack of descriptors. */
+  /**
+   * Set while applying pauses, because a log file could not be opened for lack of descriptors.
+   * Cleared by the timer's thread.
+   */
   private volatile boolean awaitsReadRetry;
 
   /** Collects request outcomes for delivery. Confined to the apply stage. */
   private final CompletionBatch outcomes;
 
   public ApplyPipeline(
-      GuardedEnvironment environment,
+      StateContext context,
       ReplicatedState state,
-      RaftStorage storage,
-      long maxApplyBytes,
-      CompatibilityLevels levels,
       TailCache tail,
       PendingProposals pending,
       AdmissionControl admission,
-      NodeMetrics metrics,
       ApplyMonitor monitor,
       Runnable onApplied,
       Consumer<Boolean> onStateLost,
-      BooleanSupplier isVoter,
-      HaltHandler node) {
-    super(state.executor());
+      BooleanSupplier isVoter) {
+    super(task -> executorFor(context).execute(task));
+    RaftStorage storage = context.storage();
     this.state = state;
-    this.condition = state.damage().condition();
-    this.levels = levels;
+    this.store = state.store();
+    this.condition = context.condition();
+    this.levels = context.levels();
     this.tail = tail;
     this.committed = new CommittedEntryReader(tail, storage);
+    this.initialCompactedIndex = storage.log().before().index();
     this.pending = pending;
-    this.maxApplyBytes = maxApplyBytes;
-    this.metrics = metrics;
-    this.environment = environment;
+    this.maxApplyBytes = context.config().maxApplyBytes();
+    this.metrics = context.metrics();
+    this.environment = context.environment();
     this.delayEstimator = admission.delayEstimator();
     this.monitor = monitor;
     this.outcomes = new CompletionBatch(admission);
@@ -121,16 +135,19 @@ public final class ApplyPipeline extends Actor {
         new ViewReads(environment, admission, () -> read(new WaitingReads.Ready(List.of(), 0)));
     this.watches = new WatchRegistry(environment, metrics, admission.hostWatches);
     this.reads = new WaitingReads(environment, delayEstimator, outcomes, views);
-    this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
+    this.callbacks = environment.executor(Stage.CALLBACK);
     this.onApplied = onApplied;
     this.onStateLost = onStateLost;
     this.isVoter = isVoter;
-    this.node = node;
-    Applier.Durable database = state.database();
-    this.space = new DatabaseSpaceMonitor(database, condition, environment, this::wake);
-    this.sampler =
-        database == null ? null : new DatabaseMetricsSampler(database, environment, metrics);
+    this.node = context.halt();
     this.unapplied = new UnappliedTracker(storage, environment.log(ApplyPipeline.class));
+  }
+
+  /** A restore is slow, so the stage moves to another executor for it. */
+  private static Executor executorFor(StateContext context) {
+    return context
+        .environment()
+        .executor(context.condition().mustRestore() ? Stage.RESTORE : Stage.APPLY);
   }
 
   /**
@@ -138,21 +155,12 @@ public final class ApplyPipeline extends Actor {
    */
   public void start(Membership bootstrapMembership) {
     unapplied.start();
-    if (sampler != null) {
-      sampler.sample();
-    }
-    state.initialize(
-        bootstrapMembership,
-        this::wake,
-        (reason, cause) -> {
-          stop();
-          node.halt(reason, cause);
-        });
+    state.initialize(bootstrapMembership);
     if (!checkLevelsOrHalt(new MembershipAt(EntryId.ZERO, bootstrapMembership))) {
       return;
     }
     levels.update(state.settings());
-    SnapshotMeta persisted = state.persistedPrefix();
+    SnapshotMeta persisted = store.persistedPrefix();
     if (persisted != null) {
       onRestored(persisted);
     }
@@ -167,13 +175,6 @@ public final class ApplyPipeline extends Actor {
     batchListener = listener;
   }
 
-  /**
-   * Sets the listener that learns whether the database has space. Call it before {@link #start}.
-   */
-  public void watchDatabaseSpace(Consumer<Boolean> listener) {
-    space.setListener(listener);
-  }
-
   private void wakeIfNeeded() {
     if (hasWork()) {
       wake();
@@ -182,7 +183,8 @@ public final class ApplyPipeline extends Actor {
 
   /** Signals that a leader's snapshot has been received and verified. Thread-safe. */
   public void onSnapshotReceived() {
-    if (condition.onSnapshotReceived()) {
+    boolean isReplacement = store.offerReplacement();
+    if (condition.onSnapshotAvailable() || isReplacement) {
       wake();
     }
   }
@@ -191,27 +193,26 @@ public final class ApplyPipeline extends Actor {
    * Requests a snapshot even if none is due, and passes the outcome to the receiver. Thread-safe.
    */
   public void requestSnapshot(SnapshotPurpose purpose, Consumer<SnapshotOutcome> receiver) {
-    state.requestSnapshot(purpose, receiver);
+    store.requestSnapshot(purpose, receiver);
     wakeIfNeeded();
   }
 
   /** Whether {@link #scanDatabase} is supported. Thread-safe. */
   public boolean isScannable() {
-    return state.isScannable();
+    return store instanceof DatabaseStore database && database.isScannable();
   }
 
   /** Starts a scan of the database, or returns null if it must be skipped. For the scrubber. */
   public @Nullable DatabaseScan scanDatabase(long bytesPerSecond) {
-    DatabaseScan scan = state.requestScan(bytesPerSecond);
+    DatabaseScan scan =
+        store instanceof DatabaseStore database ? database.requestScan(bytesPerSecond) : null;
     wakeIfNeeded();
     return scan;
   }
 
   /** Whether the state is invalid, or older than it has been before. Thread-safe. */
   public boolean isRecovering() {
-    return (!condition.isContentValid() && state.damage().isDamaged())
-        || condition.mustReopen()
-        || lastApplied < condition.replayIndex();
+    return store.isRecovering() || lastApplied < condition.replayIndex();
   }
 
   /**
@@ -276,6 +277,7 @@ public final class ApplyPipeline extends Actor {
     wake();
   }
 
+  @Override
   public long lastApplied() {
     return lastApplied;
   }
@@ -293,10 +295,6 @@ public final class ApplyPipeline extends Actor {
   public void stop() {
     stopped = true;
     state.stop();
-    space.stop();
-    if (sampler != null) {
-      sampler.stop();
-    }
     watches.close();
   }
 
@@ -321,7 +319,7 @@ public final class ApplyPipeline extends Actor {
       return;
     }
     environment
-        .executor(NodeEnvironment.Stage.LOG)
+        .executor(Stage.LOG)
         .execute(
             () -> {
               try {
@@ -349,14 +347,13 @@ public final class ApplyPipeline extends Actor {
 
   /** Whether a restore waits until the view of a snapshot or of a read is closed, or for space. */
   private boolean isRestoreBlocked() {
-    return state.isRestoreBlocked()
-        || views.isDraining()
-        || (condition.isDiskFull() && condition.mustRestore());
+    return views.isDraining()
+        || (condition.mustRestore() && (!state.isIdle() || store.pausesRestoring()));
   }
 
   @Override
   public boolean hasWork() {
-    if (space.isPollDue()) {
+    if (store.isPollDue()) {
       return !stopped;
     }
     return !stopped
@@ -364,36 +361,25 @@ public final class ApplyPipeline extends Actor {
         && !condition.isLost()
         && !isRestoreBlocked()
         && (condition.mustRestore()
-            || condition.mustReopen()
-            || (lastApplied < target && !space.pausesApplying())
+            || (lastApplied < target && !store.pausesApplying())
             || reads.hasWork()
-            || state.isSnapshotRequested()
-            || state.isSyncDue()
-            || state.isScanRequested()
-            || state.mayStartHealing());
+            || store.hasWork());
   }
 
   @Override
   public void runIteration() {
-    if (!stopped && space.isPollDue()) {
-      space.poll();
+    if (!stopped && store.isPollDue()) {
+      store.poll();
       return;
     }
     if (stopped || awaitsReadRetry || isRestoreBlocked()) {
       return;
     }
     UserCodeGuard.clearInterrupt("a task that shares the apply stage's thread");
-    if (state.mayStartHealing() && state.takeHealingDecision(this::logReaches)) {
-      startHealingOrHalt();
+    if (store.startRecovery(this)) {
       return; // the restore runs on its own executor
     }
     boolean restores = condition.mustRestore();
-    if (!restores && condition.mustReopen()) {
-      // The state is not reported as lost, because the log has every write and no peer is needed.
-      state.requestRestore(this::wake);
-      space.backOff();
-      return;
-    }
     if (restores && views.openViews() > 0) {
       views.cancelAll(new Refusal.Unconfirmed("the node is restoring a snapshot"), this::wake);
       return;
@@ -409,7 +395,7 @@ public final class ApplyPipeline extends Actor {
         applyAndServeReads();
       }
       if (!stopped) {
-        space.afterIteration();
+        store.afterIteration();
       }
     } finally {
       call.end();
@@ -418,62 +404,64 @@ public final class ApplyPipeline extends Actor {
     }
   }
 
-  /** A replica that still serves gets here only with a snapshot, so some peer was intact. */
-  private void startHealingOrHalt() {
-    StorageException deviceError = state.damage().persistentDeviceError();
-    if (deviceError == null) {
-      state.invalidate(lastApplied, this::wake);
-      onStateLost.accept(true);
-    } else {
-      stop();
-      node.halt(ApplyFailureMessages.failingDevice(deviceError), deviceError);
-    }
-  }
-
-  /**
-   * Restores the state machine from a snapshot. This can be slow, so it runs on the executor for
-   * restores ({@code RESTORE}), and no entry is applied meanwhile.
-   */
   private void restore() {
-    boolean isLost = false;
-    boolean repeats = false;
-    try {
-      SnapshotMeta restored = state.restore(lastApplied, this::logReaches);
-      if (restored != null) {
-        onRestored(restored);
-      }
-      long needed = Math.max(target, state.initialCompactedIndex());
-      isLost =
-          condition.needsSnapshot(lastApplied)
-              || (lastApplied < needed && isMissingFromLog(lastApplied + 1));
-    } catch (Exception | Error e) {
-      boolean isShort = state.damage().shortage(e) != null;
-      boolean reopens = state.damage().tryReopen(e) || (isShort && condition.mustReopen());
-      repeats = !stopped && (reopens || (isShort && !condition.isContentValid()));
-      if (repeats && reopens) {
-        space.backOff();
-      } else if (repeats) {
-        space.onRestoreFailed(e);
-      } else if (!stopped) {
-        stop();
-        String remedy =
-            condition.isContentValid() && !condition.mustReopen()
-                ? ""
-                : ApplyFailureMessages.databaseRemedy(state.damage(), e);
-        String what = condition.mustReopen() ? "reopened: " : "restored from a snapshot: ";
-        node.halt("the state cannot be " + what + e + remedy, e);
-      }
-    } finally {
-      if (!repeats && state.finishRestore(lastApplied, isLost)) {
-        onStateLost.accept(isLost);
-      }
+    RestoreResult result = store.restore(this);
+    if (result instanceof RestoreResult.Retry || result instanceof RestoreResult.Reopen) {
+      return; // the restore stays due, and the store pauses it for a while
+    }
+    if (result instanceof RestoreResult.Halt halt && !stopped) {
+      node.halt(halt.reason(), halt.cause());
+    }
+    boolean isLost = result instanceof RestoreResult.NeedsPeer;
+    boolean isNews = condition.onRestoreEnded(isLost);
+    if (isLost) {
+      store.onLost(lastApplied);
+    }
+    if (isNews) {
+      onStateLost.accept(isLost);
     }
   }
 
-  /** Whether applying could continue after a snapshot at this index. */
-  private boolean logReaches(long index) {
+  @Override
+  public boolean requestRestore() {
+    if (store.canRestore()) {
+      condition.onRestoreNeeded();
+      state.abandonBackgroundWork(this::wake);
+    }
+    return condition.mustRestore();
+  }
+
+  @Override
+  public void reportStateLost() {
+    onStateLost.accept(true);
+  }
+
+  @Override
+  public void load(SnapshotMeta meta, SessionTable sessions) {
+    state.load(meta, sessions);
+  }
+
+  @Override
+  public RestoreResult resumeFrom(@Nullable SnapshotMeta position) throws StorageException {
+    if (position != null) {
+      onRestored(position);
+    }
+    long needed = Math.max(target, initialCompactedIndex);
+    return condition.needsSnapshot(lastApplied)
+            || (lastApplied < needed && isMissingFromLog(lastApplied + 1))
+        ? new RestoreResult.NeedsPeer()
+        : new RestoreResult.Restored();
+  }
+
+  @Override
+  public boolean isStopped() {
+    return stopped;
+  }
+
+  @Override
+  public boolean logReaches(long index) {
     try {
-      return index >= Math.max(state.initialCompactedIndex(), state.damage().minSnapshotIndex())
+      return index >= Math.max(initialCompactedIndex, store.minSnapshotIndex())
           && (index >= Math.max(target, lastApplied) || !isMissingFromLog(index + 1));
     } catch (StorageException e) {
       return false; // the scrubber repairs the log
@@ -524,16 +512,14 @@ public final class ApplyPipeline extends Actor {
       return;
     }
     long goal = target;
-    if (lastApplied < goal && !space.pausesApplying()) {
+    if (lastApplied < goal && !store.pausesApplying()) {
       EntryBatch batch = fetch(lastApplied + 1, goal);
       if (batch == null || !apply(state.stateHasher().cutAtNoOp(batch))) {
         return; // never query a state machine that has failed
       }
     }
     reads.answer(lastApplied < condition.replayIndex() ? -1 : lastApplied);
-    state.snapshotIfDue(this::logReaches);
-    state.syncIfDue();
-    state.scanIfRequested();
+    store.betweenBatches(this, state.sessions());
   }
 
   private @Nullable EntryBatch fetch(long first, long last) {
@@ -541,7 +527,7 @@ public final class ApplyPipeline extends Actor {
         Math.min(last, first + Math.min(delayEstimator.maxBatchEntries(), last - first + 1) - 1);
     try {
       EntryBatch next = committed.next(first, batchEnd, maxApplyBytes);
-      if (next == null && !state.requestRestore(this::wake)) {
+      if (next == null && !requestRestore()) {
         throw new StorageException("the entry is in neither the log nor a snapshot");
       }
       EntryBatch applicable = next == null ? null : prefixWithoutOldCommands(next);
@@ -551,7 +537,6 @@ public final class ApplyPipeline extends Actor {
         retryReadLater(e);
         return null;
       }
-      stop();
       node.halt(
           "the committed entry at index "
               + first
@@ -588,8 +573,7 @@ public final class ApplyPipeline extends Actor {
   /** A voter halts, because voters that all waited for a snapshot would never elect a leader. */
   private void awaitSnapshotOrHalt(long index) {
     String reason = levels.describeTooOld(state.settings(), "the command at index " + index);
-    if (isVoter.getAsBoolean() || !state.requestRestore(this::wake)) {
-      stop();
+    if (isVoter.getAsBoolean() || !requestRestore()) {
       node.halt(reason + levels.remedyForTooOld(), null);
     } else if (condition.onCommandTooOld(index)) {
       environment
@@ -618,7 +602,6 @@ public final class ApplyPipeline extends Actor {
   private boolean checkLevelsOrHalt(MembershipAt committed) {
     String unsupported = levels.describeUnsupported(committed);
     if (unsupported != null) {
-      stop();
       node.halt(unsupported, null);
     }
     return unsupported == null;
@@ -633,7 +616,6 @@ public final class ApplyPipeline extends Actor {
       if (e.retryable()) {
         retryReadLater(e);
       } else {
-        stop();
         node.halt(e.getMessage() + "; see docs/operations/health.md#failed-write", e);
       }
       return false;
@@ -654,7 +636,9 @@ public final class ApplyPipeline extends Actor {
       state.apply(cursor);
     } catch (Exception | Error e) {
       completeAsUnknown(proposals);
-      healOrHalt(batch, cursor, e);
+      if (!store.onBatchFailed(batch, cursor.failedAt(), e)) {
+        haltAtFailedCommand(cursor, e);
+      }
       return false;
     }
     monitor.onBatchApplied(batch, cursor, proposals, environment.nanoTime());
@@ -675,23 +659,9 @@ public final class ApplyPipeline extends Actor {
     return true;
   }
 
-  /** Handles a failed batch. Skipping an entry could make the replicas diverge permanently. */
-  private void healOrHalt(EntryBatch batch, ApplyCursor cursor, Throwable thrown) {
-    DatabaseDamage damage = state.damage();
-    if (damage.tryReopen(thrown)) {
-      return;
-    }
-    if (state.canRestore()
-        && condition.hasPassedCorruptBatch(lastApplied)
-        && damage.tryHeal(thrown)) {
-      condition.onBatchCorrupt(batch.lastIndex());
-      return;
-    }
+  /** Skipping an entry could make the replicas diverge permanently. */
+  private void haltAtFailedCommand(ApplyCursor cursor, Throwable thrown) {
     stop();
-    if (damage.storageError(thrown) != null) {
-      node.halt(ApplyFailureMessages.databaseFailure(cursor, damage, thrown), thrown);
-      return;
-    }
     EntryId command = cursor.unansweredCommand();
     // A command that is replayed after a healing was applied before, and may be acknowledged.
     if (command != null && command.index() > condition.replayIndex()) {
@@ -728,7 +698,7 @@ public final class ApplyPipeline extends Actor {
 
   @Override
   public void onFailure(Throwable cause) {
-    stop();
+    stop(); // even if describing the cause fails
     node.halt(ApplyFailureMessages.reason(lastApplied, cause), cause);
   }
 }

@@ -11,6 +11,8 @@ import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.SnapshotThrottle;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.state.Applier;
+import io.bowline.raft.runtime.state.StateStore;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -59,7 +61,7 @@ public final class StateHasher {
   private final Applier applier;
   private final GuardedEnvironment environment;
   private final SnapshotThrottle throttle;
-  private final DatabaseDamage damage;
+  private final StateStore store;
 
   /** The latest request, which may have ended. Written under the lock. */
   private volatile @Nullable Request latest;
@@ -82,11 +84,11 @@ public final class StateHasher {
       Applier applier,
       GuardedEnvironment environment,
       SnapshotThrottle throttle,
-      DatabaseDamage damage) {
+      StateStore store) {
     this.applier = applier;
     this.environment = environment;
     this.throttle = throttle;
-    this.damage = damage;
+    this.store = store;
   }
 
   /** Starts to wait for the request's no-op, or returns why it cannot. Thread-safe. */
@@ -183,7 +185,7 @@ public final class StateHasher {
     if (throttle.isStopped()) {
       request.refuse(new Refusal.Closed("the node is closed or has halted"));
     } else if (!request.outcome().isDone()) {
-      if (!damage.onReadFailed(cause)) {
+      if (!store.onReadFailed(cause)) {
         environment.guard().reportException("the state's canonical form", cause);
       }
       request.refuse(new Refusal.Invalid("the state's canonical form threw " + cause));

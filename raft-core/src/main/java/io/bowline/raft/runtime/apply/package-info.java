@@ -1,4 +1,4 @@
-/** Owns the apply stage, which runs the state machine and takes and restores snapshots. */
+/** The apply stage, which fetches committed entries, applies them and answers requests. */
 @NullMarked
 package io.bowline.raft.runtime.apply;
 

@@ -211,6 +211,14 @@ public final class GuardedEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public void reportBug(String description) {
+    log(GuardedEnvironment.class)
+        .error(
+            new IllegalStateException(description), "this is a bug in Bowline; please report it");
+    environment.reportBug(description);
+  }
+
+  @Override
   public BlockedCallDetector blockedCalls() {
     return environment.blockedCalls();
   }

@@ -114,6 +114,14 @@ public interface NodeEnvironment extends AutoCloseable {
     return GuardedLogger.of(owner);
   }
 
+  /**
+   * Reports a state that should be impossible, but that the node can survive. It fails a
+   * simulation, and a test with assertions enabled. In production, the node only logs it.
+   */
+  default void reportBug(String description) {
+    assert false : description;
+  }
+
   /** Returns the detector of blocked user code. The default reports nothing. */
   default BlockedCallDetector blockedCalls() {
     return BlockedCallDetector.DISABLED;

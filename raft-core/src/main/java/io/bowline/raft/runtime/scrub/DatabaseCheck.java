@@ -2,7 +2,7 @@ package io.bowline.raft.runtime.scrub;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.runtime.apply.ApplyPipeline;
-import io.bowline.raft.runtime.apply.DatabaseScan;
+import io.bowline.raft.runtime.database.DatabaseScan;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.StoredFile;
 import java.nio.file.Path;

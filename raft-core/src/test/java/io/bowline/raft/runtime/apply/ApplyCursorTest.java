@@ -19,6 +19,7 @@ import io.bowline.raft.runtime.request.AdmissionControlTest;
 import io.bowline.raft.runtime.request.CompletionBatch;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.runtime.session.SessionTableTest;
+import io.bowline.raft.runtime.state.Applier;
 import java.lang.reflect.Method;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,7 @@ package io.bowline.raft.runtime.apply;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.raft.runtime.state.Applier;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -12,17 +13,17 @@ import java.nio.ByteBuffer;
 /** A state machine that counts commands. Its snapshot is the count plus optional padding. */
 public class CountingApplier implements Applier, Applier.Snapshots {
   public long count;
-  int padding;
-  int restores;
-  int captures;
-  int closedCaptures;
+  public int padding;
+  public int restores;
+  public int captures;
+  public int closedCaptures;
 
   // Hooks that let a test inject behaviour, such as an exception.
   public Runnable inApply = () -> {};
-  Runnable inCapture = () -> {};
-  Runnable inWrite = () -> {};
-  Runnable inClose = () -> {};
-  Runnable inRestore = () -> {};
+  public Runnable inCapture = () -> {};
+  public Runnable inWrite = () -> {};
+  public Runnable inClose = () -> {};
+  public Runnable inRestore = () -> {};
 
   @Override
   public void apply(Commands commands) {

@@ -18,6 +18,13 @@ import io.bowline.raft.runtime.request.AdmissionControl;
 import io.bowline.raft.runtime.request.PendingProposals;
 import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.runtime.request.WaitingReads;
+import io.bowline.raft.runtime.snapshot.SnapshotDatabase;
+import io.bowline.raft.runtime.snapshot.SnapshotStore;
+import io.bowline.raft.runtime.state.CompatibilityLevels;
+import io.bowline.raft.runtime.state.ReplicaCondition;
+import io.bowline.raft.runtime.state.SnapshotPurpose;
+import io.bowline.raft.runtime.state.StateContext;
+import io.bowline.raft.runtime.state.StateStore;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.storage.snapshot.Snapshots;
@@ -53,39 +60,32 @@ class RestoreDuringSnapshotTest {
   private ApplyPipeline startPipeline(ManuallySteppedNode node) throws StorageException {
     NodeSetup setup = node.setup;
     Membership first = StorageFixture.bootstrapRecord(setup.storage());
-    CompatibilityLevels levels = new CompatibilityLevels(1);
-    ReplicatedState state =
-        new ReplicatedState(
+    StateContext context =
+        new StateContext(
             setup.environment(),
             setup.storage(),
             machine,
             setup.config(),
-            first,
-            levels,
+            new CompatibilityLevels(1),
+            new ReplicaCondition(calls::add),
             new SnapshotThrottle(setup.environment(), 1 << 30, () -> true),
-            setup.syncLimiter(),
             node.runtime.snapshots(),
-            new DatabaseDamage(
-                false, false, () -> first, setup.environment().guard(), (damaged, wants) -> {}),
             setup.metrics(),
-            count -> {},
-            (index, mayRetain) -> {});
+            (index, mayRetain) -> {},
+            () -> pipeline.wake(),
+            (reason, cause) -> calls.add(reason));
+    StateStore store = new SnapshotStore(context, SnapshotDatabase.NONE);
     ApplyPipeline started =
         new ApplyPipeline(
-            setup.environment(),
-            state,
-            setup.storage(),
-            1 << 20,
-            levels,
+            context,
+            new ReplicatedState(context, store, first, count -> {}),
             new TailCache(1 << 20),
             new PendingProposals(),
             new AdmissionControl(setup.config(), environment::nanoTime),
-            setup.metrics(),
             new ApplyMonitor(setup.metrics(), setup.environment(), false),
             () -> {},
             lost -> calls.add("lost"),
-            () -> true,
-            (reason, cause) -> calls.add(reason));
+            () -> true);
     started.start(first);
     return started;
   }

@@ -177,7 +177,7 @@ final class NextRelease {
         edit(
             file,
             "final class EffectRunner {",
-            "final class EffectRunner { io.bowline.raft.runtime.apply.CompatibilityLevels levels;"),
+            "final class EffectRunner { io.bowline.raft.runtime.state.CompatibilityLevels levels;"),
         edit("runtime/NodeRuntime", "this.loop =", "runner.levels = levels; this.loop ="));
   }
 

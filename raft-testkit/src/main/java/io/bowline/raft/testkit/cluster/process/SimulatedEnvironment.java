@@ -205,6 +205,11 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public void reportBug(String description) {
+    throw simulation.failure("LEGAL_TRANSITION", description);
+  }
+
+  @Override
   public RandomGenerator random(String purpose) {
     return random.split("for " + purpose);
   }

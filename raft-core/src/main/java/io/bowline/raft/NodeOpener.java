@@ -1,0 +1,529 @@
+package io.bowline.raft;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.host.ReplicaDirectory;
+import io.bowline.raft.host.autopilot.Autopilot;
+import io.bowline.raft.host.autopilot.HostList;
+import io.bowline.raft.host.call.CommandValidator;
+import io.bowline.raft.host.common.HostException;
+import io.bowline.raft.host.config.ConfiguredMembers;
+import io.bowline.raft.host.config.InitialMembersValidator;
+import io.bowline.raft.host.config.RestorePrecheck;
+import io.bowline.raft.host.config.StoragePrecheck;
+import io.bowline.raft.host.rebuild.DirectoryRebuilder;
+import io.bowline.raft.host.rebuild.GroupDirectoryLayout;
+import io.bowline.raft.logging.BlockedCallDetector;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.Reply;
+import io.bowline.raft.runtime.NodeRuntime;
+import io.bowline.raft.runtime.NodeSetup;
+import io.bowline.raft.runtime.NodeSetup.BootstrapMode;
+import io.bowline.raft.runtime.database.DatabaseStore;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.HealingGate;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.common.ServiceDirectory;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.shared.SharedLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens one replica with the settings of a {@link GroupBuilder}, which documents the entry points.
+ *
+ * <ol>
+ *   <li>Validate the settings, before any file is created.
+ *   <li>Inspect the storage, and choose whether to bootstrap, join or resume it.
+ *   <li>Open the factory's state machine, if there is a factory, and then the storage.
+ *   <li>Build, register and start the node.
+ * </ol>
+ *
+ * <p>A rebuild of a corrupt directory repeats steps 2 to 4. Each instance serves one call, on the
+ * caller's thread.
+ */
+final class NodeOpener<C, R> {
+  private final GroupBuilder<C, R> settings;
+  private final RaftHost host;
+  private final GroupId group;
+
+  // The builder's values, which a state machine's command types may complete.
+  private @Nullable Codec<C> commands;
+  private @Nullable Codec<R> replies;
+  private int applicationLevel;
+
+  /** With a factory, null until that has opened the state machine. */
+  private @Nullable StateMachine<C, R> stateMachine;
+
+  /** Whether the host has taken the node, which then closes the factory's state machine. */
+  private boolean nodeRegistered;
+
+  /** The index that a snapshot must reach if the factory's database could not open, or 0. */
+  private long healingIndex;
+
+  /** The directory of the log, derived during validation. */
+  private @Nullable Path directory;
+
+  /** The tick of a {@link TimedStateMachine}, collected during validation. */
+  private @Nullable C tick;
+
+  /** Collected during validation, so that an invalid list is refused before any file is created. */
+  private @Nullable QueryHandlerRegistry typedQueries;
+
+  NodeOpener(GroupBuilder<C, R> settings) {
+    this.settings = settings;
+    this.host = settings.host;
+    this.group = settings.group;
+    this.stateMachine = settings.stateMachine;
+    this.commands = settings.commands;
+    this.replies = settings.replies;
+    this.applicationLevel = settings.applicationLevel;
+  }
+
+  RaftNode<C, R> open() throws RaftException {
+    Autopilot autopilot = host.services.autopilot();
+    check(autopilot == null ? List.of("open() needs RaftHost.Builder.autopilot") : List.of(), null);
+    HostList list = Objects.requireNonNull(autopilot).list();
+    Membership listed = list.initialMembers(list.hosts().keySet());
+    if (settings.home != null) {
+      host.requireParent(settings.home);
+    }
+    return openOrRebuild(
+        listed,
+        () -> {
+          StoragePrecheck found = inspectStorage();
+          StorageOpener creating =
+              listed.member(host.node()) == null ? joining() : bootstrapping(listed);
+          StorageOpener opener = found.isEmpty() ? creating : resuming();
+          return open("open", found, opener, listed, BootstrapMode.ON_REQUEST);
+        });
+  }
+
+  RaftNode<C, R> bootstrap(Membership initial) throws RaftException {
+    check(initial);
+    try {
+      host.nodes.requireOpen();
+      StoragePrecheck found = inspectStorage();
+      found.requireEmptyToBootstrap();
+      return open("bootstrap", found, bootstrapping(initial), initial, BootstrapMode.AT_ONCE);
+    } catch (HostException e) {
+      throw RaftException.of(e);
+    }
+  }
+
+  RaftNode<C, R> bootstrapOrResume(Membership initial) throws RaftException {
+    check(initial);
+    return openOrRebuild(
+        initial,
+        () -> {
+          StoragePrecheck found = inspectStorage();
+          StorageOpener opener = found.isEmpty() ? bootstrapping(initial) : resuming();
+          return open("bootstrapOrResume", found, opener, initial, BootstrapMode.AFTER_LISTENING);
+        });
+  }
+
+  RaftNode<C, R> join() throws RaftException {
+    check(List.of(), null);
+    return openOrRebuild(null, this::joinOrResume);
+  }
+
+  RaftNode<C, R> resume(@Nullable Membership hints) throws RaftException {
+    check(hints == null ? List.of() : InitialMembersValidator.addressProblems(hints), null);
+    return openOrRebuild(
+        hints,
+        () -> {
+          StoragePrecheck found = inspectStorage();
+          found.requireResumable();
+          return open("resume", found, resuming(), hints, BootstrapMode.AT_ONCE);
+        });
+  }
+
+  private RaftNode<C, R> joinOrResume() throws HostException {
+    // A member that moves to another storage by joining again may leave its old files behind.
+    StoragePrecheck found = settings.storage == null ? inspectStorage() : inspect(settings.storage);
+    found.requireJoinable();
+    StorageOpener opener = found.isEmpty() ? joining() : resuming();
+    return open("join", found, opener, null, BootstrapMode.AT_ONCE);
+  }
+
+  private StorageOpener joining() {
+    Membership self = Membership.of(Member.voter(host.node(), host.address()));
+    return provider ->
+        provider.join(
+            host.cluster(), group, host.node(), self, host.environment().random("incarnation"));
+  }
+
+  private RaftNode<C, R> openOrRebuild(
+      @Nullable Membership hints, DirectoryRebuilder.Opener<RaftNode<C, R>> opener)
+      throws RaftException {
+    try {
+      host.nodes.requireOpen();
+      if (directory == null
+          || !(storageProvider(newEnvironment()) instanceof SegmentedStorage files)) {
+        return opener.open();
+      }
+      GroupDirectoryLayout layout =
+          new GroupDirectoryLayout(
+              host.cluster(),
+              host.node(),
+              host::address,
+              host.environment(),
+              group,
+              directory,
+              files);
+      return host.rebuilder.open(
+          new DirectoryRebuilder.Target(directory, group, addresses(hints), layout), opener);
+    } catch (HostException e) {
+      throw RaftException.of(e);
+    }
+  }
+
+  private static Map<NodeId, String> addresses(@Nullable Membership hints) {
+    Map<NodeId, String> peers = new TreeMap<>();
+    if (hints != null) {
+      hints.members().forEach(member -> peers.put(member.id(), member.address()));
+    }
+    return peers;
+  }
+
+  private StoragePrecheck inspectStorage() throws HostException {
+    GuardedEnvironment environment = newEnvironment();
+    StoragePrecheck found = inspect(storageProvider(environment));
+    if (settings.home != null && found.isEmpty()) {
+      for (Path other :
+          List.of(
+              settings.home,
+              ServiceDirectory.log(settings.home),
+              ServiceDirectory.database(settings.home))) {
+        found.requireNotMisplacedIn(filesIn(other, environment), other);
+      }
+    }
+    return found;
+  }
+
+  private StoragePrecheck inspect(StorageProvider provider) throws HostException {
+    return StoragePrecheck.inspect(provider, storageName(), group, host.node());
+  }
+
+  private String storageName() {
+    return String.valueOf(directory == null ? settings.storage : directory);
+  }
+
+  private StorageOpener bootstrapping(Membership initial) {
+    return provider ->
+        provider.bootstrap(
+            host.cluster(), group, host.node(), initial, host.environment().random("incarnation"));
+  }
+
+  private StorageOpener resuming() {
+    return provider ->
+        (provider instanceof SegmentedStorage own
+                ? own.withApplicationLevel(applicationLevel)
+                : SharedLog.withApplicationLevel(provider, applicationLevel))
+            .resume(host.cluster(), group, host.node(), host.environment().random("epoch"));
+  }
+
+  private void check(Membership initial) {
+    Objects.requireNonNull(initial, "initial=null: pass the list of all initial members");
+    check(InitialMembersValidator.problems(initial, host.node()), initial.settings());
+  }
+
+  private void check(List<String> memberProblems, @Nullable GroupSettings initial) {
+    Problems problems = new Problems("group '" + group + "'");
+    problems.given("group", group, "pass a group ID");
+    if (settings.factory == null) {
+      checkStateMachine(problems);
+      directory = settings.home;
+      problems.unless(
+          directory == null ^ settings.storage == null,
+          "directory=%s and storage=%s: set exactly one of them",
+          directory,
+          settings.storage);
+    } else {
+      problems.given("directory", settings.home, "set the directory for this replica's files");
+      directory =
+          settings.home == null || settings.storage != null
+              ? null
+              : ServiceDirectory.log(settings.home);
+    }
+    problems.unless(
+        settings.config.maxBatchBytes() <= host.maxMessageBytes(),
+        "maxBatchBytes=%d exceeds the host's maxMessageBytes=%d",
+        settings.config.maxBatchBytes(),
+        host.maxMessageBytes());
+    memberProblems.forEach(problem -> problems.unless(false, "%s", problem));
+    if (initial != null) {
+      initial.check(problems);
+    }
+    problems.unless(
+        group == null || !host.groups.containsKey(group),
+        "group=%s is open on this host already",
+        group);
+    problems.throwIfAny();
+  }
+
+  // The casts are safe, because only a state machine of Command and Reply lists command types.
+  @SuppressWarnings("unchecked")
+  private void checkStateMachine(Problems problems) {
+    problems.given("stateMachine", stateMachine, "pass the state machine to replicate");
+    problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
+    if (stateMachine instanceof QueryableStateMachine<C, R> typed
+        && !typed.commandTypes().isEmpty()) {
+      List<CommandType<?, ?>> types = typed.commandTypes();
+      commands = commands != null ? commands : (Codec<C>) Command.codec(types);
+      replies = replies != null ? replies : (Codec<R>) Reply.codec(types);
+      types.forEach(type -> applicationLevel = Math.max(applicationLevel, type.level()));
+    }
+    problems.given("commands", commands, "set the command codec");
+    problems.unless(
+        settings.oldestApplicationLevel >= 1
+            && settings.oldestApplicationLevel <= Math.max(1, applicationLevel),
+        "oldestApplicationLevel=%d with applicationLevel=%d: pass a level from 1 to applicationLevel",
+        settings.oldestApplicationLevel,
+        applicationLevel);
+    for (int level : settings.legacyCommands.keySet()) {
+      problems.unless(
+          level >= 1 && level < applicationLevel,
+          "legacyCommands(%d) with applicationLevel=%d: pass a level of at least 1 that is below applicationLevel",
+          level,
+          applicationLevel);
+    }
+    problems.given("replies", replies, "set the reply codec");
+    typedQueries = QueryHandlerRegistry.of(stateMachine, problems);
+    if (stateMachine instanceof TimedStateMachine<C, R> timed) {
+      tick = timed.tick();
+      problems.given("tick()", tick, "return the command that the leader proposes at a deadline");
+    }
+  }
+
+  private GuardedEnvironment newEnvironment() {
+    return new GuardedEnvironment(host.environment(), group, host.node());
+  }
+
+  private StorageProvider storageProvider(GuardedEnvironment environment) {
+    return settings.storage != null
+        ? settings.storage
+        : filesIn(Objects.requireNonNull(directory), environment);
+  }
+
+  private SegmentedStorage filesIn(Path path, GuardedEnvironment environment) {
+    return new SegmentedStorage(
+        host.environment().disk(),
+        path,
+        settings.storageOptions,
+        environment.executor(NodeEnvironment.Stage.MAINTENANCE));
+  }
+
+  /** Opens storage by bootstrapping, joining or resuming. */
+  private interface StorageOpener {
+    RaftStorage open(StorageProvider provider) throws StorageException;
+  }
+
+  /** Opens the factory's state machine, if any, and then the node. */
+  private RaftNode<C, R> open(
+      String call,
+      StoragePrecheck found,
+      StorageOpener opener,
+      @Nullable Membership given,
+      BootstrapMode mode)
+      throws HostException {
+    if (settings.factory == null) {
+      return openNode(call, found, opener, given, mode);
+    }
+    StateMachine<C, R> machine;
+    DirectoryRebuilder.DatabaseGate gate = host.rebuilder.new DatabaseGate(group, addresses(given));
+    // A database next to an empty log is not this replica's.
+    HealingGate.CURRENT.set(host.rebuilder.isEnabled() && !found.isEmpty() ? gate : null);
+    try {
+      machine =
+          settings.factory.open(ServiceDirectory.database(Objects.requireNonNull(settings.home)));
+    } catch (IOException e) {
+      // Wrap the cause, or a corrupt database would be taken for a corrupt log and rebuild it.
+      throw HostException.of(
+          new IOException("cannot open the state machine: " + e.getMessage(), e));
+    } finally {
+      HealingGate.CURRENT.remove();
+    }
+    try {
+      stateMachine = machine;
+      healingIndex = gate.healingIndex();
+      nodeRegistered = false;
+      Problems problems = new Problems("group '" + group + "'");
+      checkStateMachine(problems);
+      problems.throwIfAny();
+      return openNode(call, found, opener, given, mode);
+    } catch (HostException | RuntimeException | Error e) {
+      if (!nodeRegistered) {
+        RaftNode.closeStateMachine(machine, newEnvironment().guard());
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Opens the storage, then builds, registers and starts the node.
+   *
+   * @param given the member list that the application passed, or null if it passed none
+   */
+  private RaftNode<C, R> openNode(
+      String call,
+      StoragePrecheck found,
+      StorageOpener opener,
+      @Nullable Membership given,
+      BootstrapMode mode)
+      throws HostException {
+    GuardedEnvironment environment = newEnvironment();
+    environment.guard().logContext().setQuietStart(settings.quietStart);
+    GuardedLogger log = environment.log(GroupBuilder.class);
+    if (found.isEmpty()) {
+      host.services.requestGuard.recordChange(group);
+    }
+    RaftStorage opened;
+    try {
+      opened = settings.storageDecorator.apply(opener.open(storageProvider(environment)));
+    } catch (StorageException e) {
+      throw HostException.of(e);
+    }
+    RaftNode<C, R> node = null;
+    try {
+      log.routine(found.describeOpened(call, opened.identity()));
+      if (!(stateMachine instanceof Snapshottable)) {
+        RestorePrecheck.requireWholeLog(
+            log, group, Objects.requireNonNull(stateMachine).getClass(), opened);
+      }
+      boolean isRoot = mode == BootstrapMode.ON_REQUEST;
+      ConfiguredMembers list =
+          given == null || isRoot ? null : new ConfiguredMembers(group, host.node(), given);
+      if (list != null && mode == BootstrapMode.AFTER_LISTENING) {
+        list.requireUnchangedDuringBootstrap(opened.identity());
+      }
+      node = buildNode(environment, opened, given, mode);
+      node.addLeaderServices(tick, settings.leaderTasks, environment);
+      String refusal = host.nodes.add(node);
+      if (refusal != null) {
+        node = null;
+        throw new HostException(refusal);
+      }
+      nodeRegistered = true;
+      node.runtime().repairer().attachTo(host.scrubber);
+      host.services.enableComparison(group, node.runtime(), host.compareInterval);
+      host.drainer.onOpening(node.runtime());
+      node.runtime().start();
+      Autopilot autopilot = host.services.autopilot();
+      if (autopilot != null && (isRoot || settings.isPlaced)) {
+        autopilot.manage(group, node.runtime(), isRoot);
+      }
+      if (list != null) {
+        list.logDifferences(node.runtime().membership(), node.runtime().bootstrapId() != null, log);
+      }
+      return node;
+    } catch (RuntimeException | Error e) { // startup failed, so close the node or its storage
+      if (node != null) {
+        var unused = node.beginClose(Duration.ZERO);
+      }
+      throw e;
+    } finally {
+      if (node == null) {
+        opened.close();
+      }
+    }
+  }
+
+  private RaftNode<C, R> buildNode(
+      GuardedEnvironment environment,
+      RaftStorage opened,
+      @Nullable Membership given,
+      BootstrapMode mode)
+      throws HostException {
+    StateMachineAdapter<C, R> adapter =
+        new StateMachineAdapter<>(
+            Objects.requireNonNull(stateMachine),
+            Objects.requireNonNull(commands),
+            Objects.requireNonNull(replies),
+            Objects.requireNonNull(typedQueries));
+    ListenerAdapter events = new ListenerAdapter(settings.listener, environment);
+    boolean usesSharedLog = SharedLog.isShared(settings.storage);
+    boolean sendsFreshSnapshots =
+        opened.snapshots() != null
+            && (stateMachine instanceof DurableState
+                || (stateMachine instanceof Snapshottable && settings.oldestApplicationLevel > 1));
+    NodeSetup setup =
+        new NodeSetup(
+            group,
+            InternalConfigFactory.toCoreConfig(
+                settings.config,
+                opened.identity(),
+                host.services.quiesceAfterNanos(settings.config.electionTimeout(), usesSharedLog),
+                sendsFreshSnapshots,
+                settings.oldestApplicationLevel),
+            InternalConfigFactory.toRuntimeConfig(settings.config, settings.snapshots),
+            opened,
+            environment,
+            host.metricsOf(group, environment.guard()),
+            new NodeSetup.Application(adapter, events, applicationLevel),
+            new NodeSetup.Startup(mode, given, healingIndex),
+            hostSetup(usesSharedLog));
+
+    BlockedCallDetector.Call call = environment.guard().watch("loading the stored state");
+    try {
+      if (!opened.identity().founding().mayHaveLog() && host.rebuilder.isRebuilding(group)) {
+        DatabaseStore.invalidate(adapter, opened);
+      }
+      NodeRuntime runtime = new NodeRuntime(setup);
+      if (stateMachine instanceof QueryableStateMachine<C, R> queryable) {
+        queryable.attachClock(runtime::estimateReplicatedTime);
+      }
+      CommandValidator<C> validator =
+          new CommandValidator<>(
+              new CommandValidator.Rules<>(
+                  adapter.commands(),
+                  applicationLevel,
+                  new TreeMap<>(settings.legacyCommands),
+                  settings.admission),
+              runtime,
+              environment.log(CommandValidator.class));
+      return new RaftNode<>(
+          host,
+          group,
+          settings.config,
+          runtime,
+          adapter,
+          validator,
+          storageName(),
+          settings.factory != null);
+    } catch (StorageException e) {
+      throw HostException.of(e);
+    } finally {
+      call.end();
+    }
+  }
+
+  private NodeSetup.Host hostSetup(boolean usesSharedLog) {
+    return new NodeSetup.Host(
+        host.transport(),
+        host.tracer(),
+        host.rebuilder.isEnabled(),
+        ReplicaDirectory.neighbourLevel(host.directories, group),
+        host.services.receiveBudget,
+        host.services.requestBudget,
+        host.services.load,
+        host.services.syncLimiter,
+        host.services.sharedResources(settings.config.electionTimeout(), usesSharedLog));
+  }
+}

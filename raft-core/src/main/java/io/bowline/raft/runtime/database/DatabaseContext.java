@@ -1,0 +1,30 @@
+package io.bowline.raft.runtime.database;
+
+import io.bowline.raft.model.Membership;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The parts of a node that only a {@link DatabaseStore} uses. All are thread-safe.
+ *
+ * @param rebuildsFromPeers whether a damaged database may be replaced without an operator
+ * @param minSnapshotIndex for a database that could not be opened, the commit index when its
+ *     healing was approved, and otherwise 0. Today's code may apply the commands after an older
+ *     snapshot differently than the other replicas once did (protocol.md rule 43)
+ * @param onSpaceChanged receives false when the node must accept no more entries, and true
+ *     afterwards
+ */
+public record DatabaseContext(
+    SyncLimiter syncLimiter,
+    boolean rebuildsFromPeers,
+    long minSnapshotIndex,
+    Supplier<Membership> membership,
+    BooleanSupplier isLogFull,
+    Consumer<Boolean> onSpaceChanged,
+    DamageListener damageListener) {
+  /** Tells the Raft stage to avoid leading, and to ask for a snapshot. It must not block. */
+  public interface DamageListener {
+    void onChanged(boolean damaged, boolean wantsSnapshot);
+  }
+}

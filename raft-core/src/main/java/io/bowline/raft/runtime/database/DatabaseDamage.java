@@ -1,0 +1,255 @@
+package io.bowline.raft.runtime.database;
+
+import static java.util.Objects.requireNonNull;
+
+import io.bowline.raft.disk.CorruptFileException;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.runtime.database.DatabaseCondition.Event;
+import io.bowline.raft.runtime.database.DatabaseCondition.State;
+import io.bowline.raft.runtime.database.DatabaseContext.DamageListener;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.snapshot.SnapshotPolicy;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Classifies the storage errors of a durable state machine, and records the damage that they reveal
+ * in the {@link DatabaseCondition} (durability.md rule P8). A storage error is a {@link
+ * StorageException} anywhere in the cause chain. It is a fault of this replica, never of the
+ * command or the query.
+ *
+ * <ul>
+ *   <li>After a failed read, the database is <em>damaged</em>. The replica keeps applying, avoids
+ *       leading, and asks for a snapshot if it may heal.
+ *   <li>After corruption or a bad sector has failed a batch or a sync, the database is also
+ *       <em>unusable</em>. The replica stops applying until it has healed, and halts if it may not.
+ * </ul>
+ *
+ * <p>A restore ends both states. Neither is stored, because a restarted node finds the same errors
+ * again. Thread-safe.
+ */
+final class DatabaseDamage {
+  static final String RUNBOOK = "docs/operations/damaged-database.md";
+
+  /** Bounds the search, because a cause chain can be cyclic. */
+  private static final int MAX_CAUSES = 32;
+
+  /** A device that needs more healings than this while the node runs keeps failing. */
+  private static final int MAX_BAD_SECTOR_HEALINGS = 3;
+
+  private final boolean rebuildsFromPeers;
+  private final Supplier<Membership> membership;
+  private final UserCodeGuard guard;
+  private final Predicate<StorageException> needsReopening;
+  private final DamageListener listener;
+  private final DatabaseCondition condition;
+
+  /** The latest read of the current database that the device has failed. Set by any thread. */
+  private volatile @Nullable StorageException badSector;
+
+  /** Confined to the apply stage. */
+  private int badSectorHealings;
+
+  DatabaseDamage(
+      GuardedEnvironment environment,
+      boolean rebuildsFromPeers,
+      Supplier<Membership> membership,
+      Predicate<StorageException> needsReopening,
+      DamageListener listener) {
+    this.rebuildsFromPeers = rebuildsFromPeers;
+    this.membership = membership;
+    this.guard = environment.guard();
+    this.needsReopening = needsReopening;
+    this.listener = listener;
+    this.condition = new DatabaseCondition(environment::reportBug);
+  }
+
+  /** Returns the storage error behind an exception of the state machine, or null. */
+  static @Nullable StorageException storageError(Throwable thrown) {
+    Throwable at = thrown;
+    for (int i = 0; at != null && i < MAX_CAUSES; i++, at = at.getCause()) {
+      if (at instanceof StorageException error) {
+        return error;
+      }
+    }
+    return null;
+  }
+
+  /** Like {@link #storageError}, but only for a shortage of space or file descriptors. */
+  static @Nullable StorageException shortage(Throwable thrown) {
+    StorageException error = storageError(thrown);
+    return error != null && error.retryable() ? error : null;
+  }
+
+  /**
+   * Returns the shortage that failed a sync without losing writes, or null. Only {@link
+   * StorageException#full} has no cause. An I/O error could be a failed fsync.
+   */
+  static @Nullable StorageException syncShortage(Throwable thrown) {
+    StorageException error = shortage(thrown);
+    return error != null && error.getCause() == null ? error : null;
+  }
+
+  /** Returns the end of a halt reason if the exception is a storage error, and otherwise "". */
+  static String remedy(Throwable thrown) {
+    StorageException error = storageError(thrown);
+    if (error == null) {
+      return "";
+    }
+    return isDataLoss(error)
+        ? ". This replica's database is " + describe(error) + "; see " + RUNBOOK
+        : ". Check the database's disk and restart; see docs/operations/health.md#failed-write";
+  }
+
+  /** Whether stored bytes are corrupt or unreadable, which a new database would repair. */
+  static boolean isDataLoss(Throwable thrown) {
+    StorageException error = storageError(thrown);
+    return error != null && (error.isUnreadable() || CorruptFileException.caused(error));
+  }
+
+  /** Names the damage that a storage error reveals. */
+  static String describe(Throwable error) {
+    return CorruptFileException.caused(error) ? "corrupt" : "unreadable";
+  }
+
+  /** Returns the error of a device that healing has not helped, or null if the replica may heal. */
+  @Nullable StorageException persistentDeviceError() {
+    return badSectorHealings < MAX_BAD_SECTOR_HEALINGS ? null : badSector;
+  }
+
+  /**
+   * Handles an exception from a call that only reads the state. A shortage of space or descriptors
+   * passes, so it is no damage.
+   *
+   * @return whether it was a storage error
+   */
+  boolean onReadFailed(Throwable thrown) {
+    StorageException error = storageError(thrown);
+    if (error != null && !error.retryable()) {
+      update(readFailure());
+      report(error);
+    }
+    return error != null;
+  }
+
+  /**
+   * Handles an exception from a call that may have changed the state. Errors other than lost data
+   * would recur in a new database on the same disk.
+   *
+   * @return whether the replica will heal; if not, the caller must halt the node
+   */
+  boolean tryHeal(Throwable thrown) {
+    return mayHeal() && markUnusable(thrown);
+  }
+
+  /**
+   * Like {@link #tryHeal}, for the records that a node loads before it knows its voters. The node
+   * then proceeds as if its database had been lost.
+   */
+  boolean tryHealAtStartup(Throwable thrown) {
+    return rebuildsFromPeers && markUnusable(thrown);
+  }
+
+  /** Marks the database as unusable if the exception reports lost data, and returns whether. */
+  boolean markUnusable(Throwable thrown) {
+    boolean isLost = isDataLoss(thrown);
+    if (isLost) {
+      synchronized (this) {
+        condition.on(Event.CORRUPTED); // the apply stage reports the state as lost instead
+      }
+      report(thrown);
+    }
+    return isLost;
+  }
+
+  /** Asks the apply stage to reopen the database if that cures the error, and returns whether. */
+  boolean tryReopen(Throwable thrown) {
+    StorageException error = storageError(thrown);
+    boolean reopens = error != null && needsReopening.test(error);
+    if (reopens) {
+      condition.onReopeningNeeded();
+      guard.reportFailure("the database has failed, and will be reopened", thrown);
+    }
+    return reopens;
+  }
+
+  /** Starts or stops asking for a snapshot, because the number of voters may have changed. */
+  synchronized void reconsiderHealing() {
+    if (isDamaged() && !isUnusable()) {
+      update(readFailure());
+    }
+  }
+
+  /** Records that a snapshot has replaced the whole database. */
+  void onRecreated() {
+    if (!isDamaged()) {
+      return;
+    }
+    if (badSector != null) {
+      badSector = null;
+      badSectorHealings++;
+    }
+    update(Event.REPLACED);
+    // These read the old database, and no later attempt may come to clear them.
+    List.of(Work.DATABASE_READ, Work.SNAPSHOT, Work.BACKUP, Work.COMPARISON)
+        .forEach(guard.failures()::clear);
+  }
+
+  private boolean mayHeal() {
+    return rebuildsFromPeers && SnapshotPolicy.hasEnoughVoters(membership.get());
+  }
+
+  private Event readFailure() {
+    return mayHeal() ? Event.READ_FAILED_MAY_HEAL : Event.READ_FAILED;
+  }
+
+  private synchronized void update(Event event) {
+    State before = condition.on(event);
+    State after = condition.state();
+    if (after != before) {
+      listener.onChanged(after.isDamaged(), after.wantsSnapshot());
+    }
+  }
+
+  private void report(Throwable error) {
+    StorageException cause = requireNonNull(storageError(error));
+    if (cause.isUnreadable()) {
+      badSector = cause;
+    }
+    String text =
+        "the database is "
+            + describe(cause)
+            + (isUnusable() || wantsSnapshot()
+                ? ", and will be replaced by a snapshot; see "
+                : ", and needs an operator; see ")
+            + RUNBOOK;
+    guard.failures().record(Work.DATABASE_READ, text + ": " + FailureTracker.describe(error));
+    guard.reportFailure(text, error);
+  }
+
+  DatabaseCondition condition() {
+    return condition;
+  }
+
+  boolean isDamaged() {
+    return condition.state().isDamaged();
+  }
+
+  boolean wantsSnapshot() {
+    return condition.state().wantsSnapshot();
+  }
+
+  boolean mustStopApplying() {
+    return isUnusable() || condition.mustReopen();
+  }
+
+  boolean isUnusable() {
+    return condition.state().isUnusable();
+  }
+}

@@ -1,0 +1,539 @@
+package io.bowline.raft.runtime.database;
+
+import static java.util.Objects.requireNonNull;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.HaltHandler;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.session.SessionTable;
+import io.bowline.raft.runtime.snapshot.SnapshotRestorer;
+import io.bowline.raft.runtime.snapshot.SnapshotStore;
+import io.bowline.raft.runtime.state.Applier;
+import io.bowline.raft.runtime.state.ApplyStage;
+import io.bowline.raft.runtime.state.ReplicaCondition;
+import io.bowline.raft.runtime.state.RestoreResult;
+import io.bowline.raft.runtime.state.SnapshotPurpose;
+import io.bowline.raft.runtime.state.StateContext;
+import io.bowline.raft.runtime.state.StateStore;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.InputStream;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Owns the database of a durable state machine: its records, syncs, scans, disk space and damage.
+ * The thread that meets a failure records it in {@link DatabaseDamage}, and the apply stage acts on
+ * it in {@link #startRecovery} and {@link #restore}.
+ *
+ * <ul>
+ *   <li><b>A failed read</b>, by a query, a scan, a hash or a copy, changes no data. The replica
+ *       keeps applying and avoids leading. If it may heal, it asks for a snapshot, and heals once
+ *       that has arrived. Otherwise it waits for an operator. A shortage is no damage.
+ *   <li><b>A full disk</b>, which {@link DatabaseSpaceMonitor} learns from the database, makes the
+ *       node accept no new entries. It answers reads, and applies the entries that it has until the
+ *       database's backlog is full. Syncs and restores that lacked space are repeated.
+ *   <li><b>A failed batch, or any other failed sync,</b> may have lost writes, so applying stops.
+ *       The replica reopens the database if the state machine says that this cures the error. It
+ *       heals if data is corrupt or unreadable, and it may heal. Otherwise it halts, as after a
+ *       failed fsync, or a batch that throws for lack of space.
+ * </ul>
+ *
+ * <p><em>Reopening</em> returns the database to what a restart would find, and needs no peer.
+ * <em>Healing</em> replaces it by a snapshot, and needs {@code rebuildsFromPeers} and three voters.
+ * The old files stay until that snapshot is verified. After either, the replica replays the log,
+ * and answers no read below its {@linkplain ReplicaCondition#replayIndex earlier index}. Both need
+ * a storage with snapshots.
+ *
+ * <p>{@link StateStore} gives each method's thread.
+ */
+public final class DatabaseStore implements StateStore {
+  private final GuardedEnvironment environment;
+  private final Applier applier;
+  private final Applier.Durable database;
+  private final ReplicaCondition replica;
+  private final HaltHandler node;
+  private final long minSnapshotIndex;
+  private final DatabaseDamage damage;
+  private final DatabaseCondition condition;
+  private final DurableStateRecords records;
+  private final DatabaseSyncer syncer;
+  private final DatabaseSpaceMonitor space;
+  private final DatabaseMetricsSampler sampler;
+
+  /** A {@link SnapshotStore}, or {@link #LOG_ONLY} on a custom storage without snapshots. */
+  private final StateStore snapshots;
+
+  /** The latest scan, which may have ended. Written by the scrubber's thread. */
+  private volatile @Nullable DatabaseScan scan;
+
+  /** The end of the last batch that failed on lost data. Confined to the apply stage. */
+  private long corruptBatchEnd;
+
+  /**
+   * Loads the database's records. {@code initial} is the membership before the first entry.
+   *
+   * @throws StorageException if they do not match the log, or are unreadable and cannot be healed
+   */
+  public DatabaseStore(StateContext context, DatabaseContext host, Membership initial)
+      throws StorageException {
+    this.environment = context.environment();
+    this.applier = context.applier();
+    this.database = requireNonNull(applier.durable());
+    this.replica = context.condition();
+    this.node = context.halt();
+    this.minSnapshotIndex = host.minSnapshotIndex();
+    this.damage =
+        new DatabaseDamage(
+            environment,
+            host.rebuildsFromPeers(),
+            host.membership(),
+            error -> canRestore() && database.needsReopening(error),
+            host.damageListener());
+    this.condition = damage.condition();
+    this.syncer =
+        new DatabaseSyncer(
+            applier.syncable(), host.syncLimiter(), environment, damage, context.wake(), node);
+    this.space =
+        new DatabaseSpaceMonitor(database, environment, context.wake(), host.onSpaceChanged());
+    this.sampler = new DatabaseMetricsSampler(database, environment, context.metrics());
+    this.records = loadRecords(context.storage(), initial);
+    if (records.isRestoreIncomplete() || damage.isUnusable()) {
+      replica.onContentInvalidated();
+    }
+    this.snapshots = SnapshotStore.isSupported(context) ? newSnapshots(context, host) : LOG_ONLY;
+  }
+
+  private SnapshotStore newSnapshots(StateContext context, DatabaseContext host) {
+    requireNonNull(context.storage().snapshots())
+        .keepFreeForDatabase(database::diskBytesToKeepFree);
+    BooleanSupplier isAnyDiskFull = () -> host.isLogFull().getAsBoolean() || space.isFull();
+    return new SnapshotStore(
+        context,
+        new DatabaseSnapshots(
+            context, damage, syncer, isAnyDiskFull, () -> restorable().creator()));
+  }
+
+  /** For restores, healings and reopenings, which start only if {@link #canRestore}. */
+  private SnapshotStore restorable() {
+    return (SnapshotStore) snapshots;
+  }
+
+  // ---- startup
+
+  private DurableStateRecords loadRecords(RaftStorage storage, Membership initial)
+      throws StorageException {
+    try {
+      return new DurableStateRecords(database, storage, initial, /* isUnreadable= */ false);
+    } catch (StorageException e) {
+      SnapshotFiles files = storage.snapshots();
+      Throwable thrown = e.getCause();
+      if (files == null || thrown == null || !DatabaseDamage.isDataLoss(thrown)) {
+        throw e;
+      }
+      // With the marker, the records are void anyway, and the replacement was already decided.
+      if (files.isRestoring() ? damage.markUnusable(thrown) : damage.tryHealAtStartup(thrown)) {
+        return new DurableStateRecords(database, storage, initial, /* isUnreadable= */ true);
+      }
+      throw new StorageException(e.getMessage() + DatabaseDamage.remedy(thrown), thrown);
+    }
+  }
+
+  /**
+   * Marks a durable state machine's content as invalid, so that the node restores the leader's
+   * snapshot over it. A rebuilt replica needs this because the content is ahead of its empty log.
+   * Call it before the node is constructed. Idempotent.
+   */
+  public static void invalidate(Applier applier, RaftStorage storage) throws StorageException {
+    Applier.Durable durable = applier.durable();
+    if (durable != null) {
+      // Even a state without records may be partly restored, and the marker that said so is lost
+      // with the old directory. The records are changed too, because older releases read only them.
+      SnapshotFiles files = storage.snapshots();
+      if (files != null) {
+        files.setRestoring(true);
+        if (applier.syncable() != null) {
+          // The database may be the only local copy, so it stays usable with the old directory
+          // until a verified snapshot has arrived.
+          return;
+        }
+      }
+      try {
+        DurableStateRecords.invalidate(durable);
+      } catch (Exception e) {
+        throw new StorageException(
+            "the state machine failed to update its records for a rebuild: " + e, e);
+      } finally {
+        UserCodeGuard.clearInterrupt("the state machine's store()");
+      }
+    }
+  }
+
+  @Override
+  public @Nullable SnapshotMeta persistedPrefix() {
+    return records.persistedPrefix();
+  }
+
+  @Override
+  public SessionTable initialSessions(GroupSettings settings) {
+    return records.sessions();
+  }
+
+  @Override
+  public void start(Membership bootstrap, @Nullable SnapshotMeta persistedPrefix) {
+    sampler.sample();
+    snapshots.start(bootstrap, persistedPrefix);
+  }
+
+  // ---- failures
+
+  @Override
+  public boolean onReadFailed(Throwable thrown) {
+    return damage.onReadFailed(thrown);
+  }
+
+  @Override
+  public boolean onBatchFailed(EntryBatch batch, long index, Throwable thrown) {
+    if (DatabaseDamage.storageError(thrown) == null) {
+      return false;
+    } else if (damage.tryReopen(thrown)) {
+      return true;
+    }
+    // If the same entries fail in a new database, another healing would not help either.
+    if (canRestore() && batch.firstIndex() > corruptBatchEnd && damage.tryHeal(thrown)) {
+      corruptBatchEnd = batch.lastIndex();
+    } else {
+      String error = FailureTracker.describe(thrown) + DatabaseDamage.remedy(thrown);
+      node.halt(
+          "the database failed while applying the entry at index " + index + ": " + error, thrown);
+    }
+    return true;
+  }
+
+  @Override
+  public boolean startRecovery(ApplyStage stage) {
+    if (mayStartHealing() && decidesToHeal(stage)) {
+      startHealingOrHalt(stage);
+      return true;
+    } else if (!replica.mustRestore() && condition.mustReopen()) {
+      // The state is not reported as lost, because the log has every write and no peer is needed.
+      stage.requestRestore();
+      space.backOff();
+      return true;
+    }
+    return false;
+  }
+
+  private boolean mayStartHealing() {
+    return canRestore()
+        && replica.isContentValid()
+        && (condition.hasReplacement() || damage.isUnusable());
+  }
+
+  /** A usable database keeps serving until a snapshot that can replace it is on disk. */
+  private boolean decidesToHeal(ApplyStage stage) {
+    condition.onReplacementTried();
+    return damage.isUnusable()
+        || (damage.isDamaged() && restorable().restorer().hasSnapshot(stage::logReaches));
+  }
+
+  /**
+   * Stops using the database, and changes nothing on disk. A replica that still serves gets here
+   * only with a snapshot, so some peer was intact.
+   */
+  private void startHealingOrHalt(ApplyStage stage) {
+    StorageException deviceError = damage.persistentDeviceError();
+    if (deviceError == null) {
+      replica.onHealingStarted(stage.lastApplied());
+      stage.requestRestore();
+      stage.reportStateLost();
+    } else {
+      node.halt(
+          "the database's disk keeps failing reads, although the replica has healed repeatedly: "
+              + (deviceError.getMessage() + ". Replace the disk; see " + DatabaseDamage.RUNBOOK),
+          deviceError);
+    }
+  }
+
+  @Override
+  public boolean offerReplacement() {
+    return condition.offerReplacement();
+  }
+
+  @Override
+  public boolean isDamaged() {
+    return damage.isDamaged();
+  }
+
+  @Override
+  public boolean isRecovering() {
+    return (!replica.isContentValid() && damage.isDamaged()) || condition.mustReopen();
+  }
+
+  // ---- reopening and restoring
+
+  @Override
+  public RestoreResult restore(ApplyStage stage) {
+    try {
+      SnapshotMeta position = null;
+      if (condition.mustReopen()) {
+        replica.onRewinding(stage.lastApplied());
+        position = damage.isUnusable() ? null : reopen(stage);
+        condition.onReopeningEnded();
+      }
+      return stage.resumeFrom(position != null ? position : restoreSnapshot(stage));
+    } catch (Exception | Error e) {
+      return onRestoreFailed(stage, e);
+    }
+  }
+
+  private RestoreResult onRestoreFailed(ApplyStage stage, Throwable thrown) {
+    boolean isShortage = DatabaseDamage.shortage(thrown) != null;
+    if ((damage.tryReopen(thrown) || (isShortage && condition.mustReopen()))
+        && !stage.isStopped()) {
+      space.backOff();
+      return new RestoreResult.Reopen();
+    } else if (isShortage && !replica.isContentValid() && !stage.isStopped()) {
+      space.onRestoreFailed(thrown);
+      return new RestoreResult.Retry();
+    }
+    // Until the database is touched, the error comes from the snapshot's file or from the log.
+    String remedy =
+        replica.isContentValid() && !condition.mustReopen() ? "" : DatabaseDamage.remedy(thrown);
+    return new RestoreResult.Halt(condition.mustReopen(), thrown, remedy);
+  }
+
+  /**
+   * Reopens the database (durability.md rule D-e). Returns its position, or null if it needs a
+   * snapshot, because it has turned out corrupt or the error had interrupted a restore.
+   */
+  private @Nullable SnapshotMeta reopen(ApplyStage stage) throws Exception {
+    SnapshotRestorer.Restored reloaded;
+    try {
+      database.reopen();
+      if (!replica.isContentValid()) {
+        return null;
+      }
+      reloaded = records.reload();
+    } catch (Exception e) {
+      if (damage.tryHeal(e)) {
+        return null;
+      }
+      throw e;
+    }
+    syncer.onReopened();
+    stage.load(reloaded.meta(), reloaded.sessions());
+    restorable().creator().onRestored(reloaded.meta());
+    return reloaded.meta();
+  }
+
+  /**
+   * Restores the newest intact snapshot beyond the applied index, or returns null if there is none.
+   * A damaged database accepts an older one too, if the log holds the entries after it.
+   */
+  private @Nullable SnapshotMeta restoreSnapshot(ApplyStage stage) throws Exception {
+    condition.onReplacementTried();
+    if (!damage.isDamaged()) {
+      try {
+        return restoreNewest(stage, index -> index > stage.lastApplied());
+      } catch (Exception e) {
+        if (replica.isContentValid() || !damage.markUnusable(e)) {
+          throw e;
+        }
+      }
+    }
+    return restoreNewest(stage, stage::logReaches);
+  }
+
+  /** Takes the steps that {@link DurableStateRecords} lists. */
+  private @Nullable SnapshotMeta restoreNewest(ApplyStage stage, LongPredicate isRecentEnough)
+      throws Exception {
+    SnapshotRestorer restorer = restorable().restorer();
+    SnapshotRestorer.Restored restored = restorer.restore(isRecentEnough, this::overwrite);
+    if (restored == null) {
+      return null;
+    }
+    stage.load(restored.meta(), restored.sessions());
+    try {
+      if (syncer.canSync()) {
+        syncer.syncRestored();
+        records.storeRestored(restored.meta(), restored.sessions());
+      } else {
+        records.markIncomplete();
+        records.onRestored(restored.meta(), restored.sessions());
+      }
+    } finally {
+      UserCodeGuard.clearInterrupt("the state machine's store()");
+    }
+    restorer.setMarker(false);
+    replica.onContentRestored();
+    damage.onRecreated();
+    restorable().creator().onRestored(restored.meta());
+    return restored.meta();
+  }
+
+  private void overwrite(InputStream state) throws Exception {
+    restorable().restorer().setMarker(true);
+    if (damage.isDamaged()) {
+      // Only now is the replacement verified, and certain to be restored after a crash
+      // (durability.md rule P8).
+      database.recreate();
+    }
+    records.markIncomplete();
+    requireNonNull(applier.snapshots()).restore(state);
+  }
+
+  @Override
+  public void onLost(long applied) {
+    if (damage.isDamaged()) {
+      restorable().awaitSnapshot(condition.hasReplacement());
+    } else {
+      snapshots.onLost(applied);
+    }
+  }
+
+  @Override
+  public boolean canRestore() {
+    return snapshots.canRestore();
+  }
+
+  @Override
+  public long minSnapshotIndex() {
+    return minSnapshotIndex;
+  }
+
+  // ---- disk space
+
+  @Override
+  public void afterIteration() {
+    space.afterIteration();
+  }
+
+  @Override
+  public boolean isPollDue() {
+    return space.isPollDue();
+  }
+
+  @Override
+  public void poll() {
+    space.poll();
+  }
+
+  @Override
+  public boolean pausesApplying() {
+    return space.pausesApplying();
+  }
+
+  @Override
+  public boolean pausesRestoring() {
+    return space.isFull();
+  }
+
+  // ---- records, snapshots, syncs and scans
+
+  @Override
+  public Function<EntryBatch, List<StateRecord>> records() {
+    return records::recordsFor;
+  }
+
+  @Override
+  public void onApplied(EntryBatch batch, boolean hasCommands, boolean raisesLevel) {
+    // After a raise, a sync does the job of a snapshot (durability.md rule F9).
+    snapshots.onApplied(batch, hasCommands, raisesLevel && !syncer.canSync());
+    if (syncer.canSync() && hasCommands) { // other entries would make an idle group sync for ever
+      syncer.onCommandsApplied();
+    }
+    if (syncer.canSync() && raisesLevel) {
+      syncer.onLevelRaised();
+    }
+  }
+
+  @Override
+  public boolean hasWork() {
+    DatabaseScan latest = scan;
+    return condition.mustReopen()
+        || snapshots.hasWork()
+        || syncer.isDue()
+        || (latest != null && latest.isWaiting())
+        || mayStartHealing();
+  }
+
+  @Override
+  public void betweenBatches(ApplyStage stage, SessionTable sessions) {
+    snapshots.betweenBatches(stage, sessions);
+    syncer.syncIfDue();
+    DatabaseScan latest = scan;
+    if (latest != null) {
+      latest.begin(applier, database);
+    }
+  }
+
+  /** Whether the database can list its whole content. Thread-safe. */
+  public boolean isScannable() {
+    return applier.isComparable();
+  }
+
+  /**
+   * Prepares a scan, which begins when the apply stage next runs. Returns null if the database
+   * cannot be scanned now. Called by the scrubber.
+   */
+  public @Nullable DatabaseScan requestScan(long bytesPerSecond) {
+    damage.reconsiderHealing();
+    DatabaseScan previous = scan;
+    if (!replica.isContentValid()
+        || damage.isDamaged()
+        || (previous != null && !previous.hasEnded())) {
+      return null;
+    }
+    DatabaseScan next = new DatabaseScan(environment, damage, bytesPerSecond);
+    scan = next;
+    return next;
+  }
+
+  @Override
+  public void requestSnapshot(SnapshotPurpose purpose, Consumer<SnapshotOutcome> receiver) {
+    snapshots.requestSnapshot(purpose, receiver);
+  }
+
+  @Override
+  public long logBytesAfter(long index) {
+    return snapshots.logBytesAfter(index);
+  }
+
+  @Override
+  public boolean isIdle() {
+    DatabaseScan latest = scan;
+    return snapshots.isIdle() && syncer.isIdle() && (latest == null || !latest.hasOpenView());
+  }
+
+  @Override
+  public void abandonSnapshot(Runnable then) {
+    snapshots.abandonSnapshot(then);
+  }
+
+  @Override
+  public void abandonSyncAndScan(Runnable then) {
+    DatabaseScan latest = scan;
+    syncer.abandon(latest == null ? then : () -> latest.abandon(then));
+  }
+
+  @Override
+  public void stop() {
+    syncer.stop();
+    snapshots.stop();
+    space.stop();
+    sampler.stop();
+  }
+}

@@ -1,0 +1,374 @@
+package io.bowline.raft.runtime.snapshot;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.BlockedCallDetector;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.logging.SnapshotCheckReport;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.SnapshotCompression;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.model.SnapshotOutcome.NotTaken;
+import io.bowline.raft.model.SnapshotOutcome.Reason;
+import io.bowline.raft.model.SnapshotWork;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.SnapshotThrottle;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.runtime.observe.SnapshotProgress;
+import io.bowline.raft.runtime.observe.TimedEvent;
+import io.bowline.raft.runtime.session.SessionSnapshot;
+import io.bowline.raft.runtime.snapshot.SnapshotDatabase.SyncFailure;
+import io.bowline.raft.runtime.snapshot.SnapshotPolicy.Kind;
+import io.bowline.raft.runtime.snapshot.SnapshotPolicy.Plan;
+import io.bowline.raft.runtime.state.Applier;
+import io.bowline.raft.runtime.state.StateContext;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.SnapshotPace;
+import io.bowline.raft.storage.snapshot.SnapshotWriter;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns a captured state into a snapshot file, on the {@code STATE} executor. Each {@link Job}:
+ *
+ * <ol>
+ *   <li>syncs the database, if the state machine has one;
+ *   <li>writes, verifies and publishes the file;
+ *   <li>compacts the log as far as its plan allows;
+ *   <li>closes the captured view, and leaves its {@link Result} for the apply stage.
+ * </ol>
+ *
+ * <p>No step waits for the apply stage, which may itself be waiting for disk space. Thread-safe.
+ */
+public final class SnapshotPublisher {
+  /**
+   * The parts of one snapshot, captured between two batches.
+   *
+   * @param sync null if the state machine cannot sync
+   * @param contents null for a metadata snapshot
+   */
+  record Capture(SnapshotMeta meta, @Nullable Callable<?> sync, @Nullable Contents contents) {}
+
+  record Contents(SessionSnapshot sessions, Applier.Captured state) {}
+
+  /**
+   * How a job ended.
+   *
+   * @param bytes the size of the snapshot, or after a failure the best estimate of it
+   */
+  record Result(SnapshotOutcome outcome, long bytes, long startNanos, long endNanos) {}
+
+  private final SnapshotFiles files;
+  private final GuardedEnvironment environment;
+  private final GuardedLogger log;
+  private final SnapshotCompression compression;
+  private final SnapshotThrottle throttle;
+  private final SnapshotProgress progress;
+  private final SnapshotDatabase database;
+  private final BiConsumer<Long, Boolean> compact;
+  private final NodeMetrics metrics;
+
+  SnapshotPublisher(StateContext context, SnapshotFiles files, SnapshotDatabase database) {
+    this.files = files;
+    this.environment = context.environment();
+    this.log = SnapshotCreator.logger(environment);
+    this.compression = context.config().compression();
+    this.throttle = context.throttle();
+    this.progress = context.progress();
+    this.database = database;
+    this.compact = context.compact();
+    this.metrics = context.metrics();
+  }
+
+  /** Shows the newest snapshot in the status and the metrics. */
+  synchronized void reportNewest() {
+    List<EntryId> kept = files.kept();
+    long index = kept.isEmpty() ? 0 : kept.get(0).index();
+    long bytes = kept.isEmpty() ? 0 : files.bytesOf(kept.get(0));
+    boolean changesIndex = index > 0 || progress.newest() != null;
+    progress.setNewest(index, bytes);
+    if (!throttle.isStopped()) { // a stopped node may have closed its metrics sink
+      metrics.setSnapshotBytes(bytes);
+      if (changesIndex) { // the series is absent until the first snapshot
+        metrics.setSnapshotIndex(index);
+      }
+    }
+  }
+
+  /** Deletes the unread full snapshots up to this synced index, and the log that they pinned. */
+  public void release(long index) {
+    compact.accept(index, true);
+    files.discardFull(index + 1);
+    reportNewest();
+  }
+
+  /** Reports a failed capture or write, which leaves the state and the log unchanged. */
+  NotTaken onFailure(Work failed, Throwable e, boolean wasAbandoned) {
+    if (e instanceof SyncFailure) { // the database has reported it
+      return new NotTaken(Reason.FAILED, String.valueOf(e.getMessage()));
+    } else if (throttle.isStopped()) {
+      return new NotTaken(Reason.CLOSED, "the node is stopping");
+    } else if (wasAbandoned) {
+      return new NotTaken(Reason.IN_PROGRESS, "the node is restoring the leader's newer snapshot");
+    }
+    environment.guard().failures().record(failed, e);
+    environment.guard().reportFailure("failed to write a snapshot; will retry later", e);
+    boolean isFull = e instanceof StorageException error && error.retryable();
+    return new NotTaken(isFull ? Reason.DISK_FULL : Reason.FAILED, String.valueOf(e));
+  }
+
+  /** The writing of one snapshot. */
+  final class Job {
+    private final Plan plan;
+
+    /** The name under which a failure appears in the node's status. */
+    private final Work reportedAs;
+
+    /** The write, until a thread takes it. A finished job thus retains no captured state. */
+    private final AtomicReference<@Nullable Runnable> queuedWrite = new AtomicReference<>();
+
+    /** Completes after the captured view is closed. */
+    private final CompletableFuture<Result> result = new CompletableFuture<>();
+
+    private volatile boolean abandoned;
+
+    Job(Plan plan, Work reportedAs) {
+      this.plan = plan;
+      this.reportedAs = reportedAs;
+    }
+
+    Plan plan() {
+      return plan;
+    }
+
+    boolean isDone() {
+      return result.isDone();
+    }
+
+    /** Returns the result of a job that {@link #isDone}. */
+    Result result() {
+      return result.join();
+    }
+
+    /** Queues the write. {@code onDone} runs on its thread, once {@link #isDone} is true. */
+    void start(Capture capture, Consumer<SnapshotOutcome> onDone) {
+      queuedWrite.set(() -> onDone.accept(write(capture)));
+      environment.executor(Stage.STATE).execute(this::runQueuedWrite);
+    }
+
+    private void runQueuedWrite() {
+      Runnable write = queuedWrite.getAndSet(null);
+      if (write != null) {
+        write.run();
+      }
+    }
+
+    /** Makes a queued or running write fail, and runs the action once its view is closed. */
+    void abandon(Runnable then) {
+      abandoned = true;
+      if (queuedWrite.get() != null) {
+        // The write now fails at once, so it need not wait for the snapshots of other groups.
+        environment.executor(Stage.APPLY).execute(this::runQueuedWrite);
+      }
+      var unused = result.thenRun(then);
+    }
+
+    private SnapshotOutcome write(Capture capture) {
+      long index = capture.meta().last().index();
+      Contents contents = capture.contents();
+      long started = environment.nanoTime();
+      TimedEvent event = metrics.begin(TimedEvent.Kind.SNAPSHOT);
+      SnapshotProgress.Operation work = progress.begin(SnapshotWork.Kind.TAKING, null, index, 0);
+      String name = "the state machine's " + (contents == null ? "sync" : "writeTo");
+      BlockedCallDetector.Call call = environment.guard().watchSnapshotCall(name);
+      SnapshotCheckReport check = SnapshotCheckReport.begin();
+      SnapshotOutcome outcome = new NotTaken(Reason.FAILED, "the failure could not be reported");
+      long bytes = 0;
+      try {
+        sync(capture);
+        bytes =
+            contents == null
+                ? writeMetadata(capture.meta())
+                : writeFile(capture.meta(), contents, work);
+        event.end(index, bytes);
+        onTaken(capture.meta().last(), bytes, environment.nanoTime() - started);
+        outcome = new SnapshotOutcome.Taken(index, bytes);
+      } catch (SyncFailure e) {
+        outcome = onFailure(reportedAs, e, abandoned);
+      } catch (Throwable e) {
+        bytes = Math.max(work.size(), files.newestBytes());
+        outcome = onFailure(reportedAs, e, abandoned);
+      } finally {
+        if (contents != null) {
+          closeQuietly(contents.state());
+        }
+        call.end();
+        FailureTracker failures = environment.guard().failures();
+        check.end(
+            () -> failures.clear(Work.SNAPSHOT_CHECK),
+            problem -> failures.record(Work.SNAPSHOT_CHECK, problem));
+        UserCodeGuard.clearInterrupt("the state machine's snapshot");
+        work.end();
+        result.complete(new Result(outcome, bytes, started, environment.nanoTime()));
+      }
+      return outcome;
+    }
+
+    private void sync(Capture capture) throws Exception {
+      Callable<?> task = capture.sync();
+      if (task != null) {
+        requireWanted();
+        task.call();
+      }
+    }
+
+    /** Publishes a metadata snapshot, and returns its size. */
+    private long writeMetadata(SnapshotMeta meta) throws IOException {
+      requireWanted();
+      boolean expires = plan.kind() == Kind.EXPIRING_METADATA;
+      files.publishMetadata(meta, expires);
+      if (expires) {
+        files.discardFull(meta.last().index());
+      }
+      return files.bytesOf(meta.last());
+    }
+
+    /** Writes, verifies and publishes a full snapshot, and returns its size. */
+    private long writeFile(SnapshotMeta meta, Contents contents, SnapshotProgress.Operation work)
+        throws Exception {
+      requireWanted();
+      SnapshotPace pace =
+          bytes -> {
+            requireWanted();
+            throttle.moved(bytes);
+          };
+      try (SnapshotWriter writer = files.create(meta, expectedBytes(), work.tracking(pace))) {
+        contents.sessions().writeTo(writer.sessions());
+        try (OutputStream out = compression.compress(writer.state(compression.code()))) {
+          writeState(contents.state(), new AbandonableStream(out));
+        }
+        work.restart(writer.bytes());
+        writer.publish(plan.needsReadBack());
+        return writer.bytes();
+      }
+    }
+
+    private void writeState(Applier.Captured state, AbandonableStream out) throws Exception {
+      try {
+        state.writeTo(out);
+      } catch (Exception e) {
+        // A storage error of the snapshot's own file passes through the state machine too.
+        if (!out.hasFailed) {
+          database.onCopyFailed(e);
+        }
+        throw e;
+      }
+    }
+
+    private void requireWanted() throws IOException {
+      throttle.requireRunning();
+      if (abandoned) {
+        throw new IOException("the snapshot was abandoned for the leader's newer one");
+      }
+    }
+
+    private void onTaken(EntryId at, long bytes, long nanos) {
+      environment.guard().failures().clear(Work.SNAPSHOT);
+      if (plan.kind().isFull()) {
+        environment.guard().failures().clear(Work.PEER_SNAPSHOT);
+      }
+      progress.onTaken(at.index(), bytes, nanos);
+      metrics.recordSnapshot(nanos);
+      String what =
+          plan.kind().isFull() ? "snapshot taken" : "database synced and metadata snapshot taken";
+      log.info(what, "index", at, "bytes", bytes, "millis", nanos / 1_000_000);
+      compact.accept(plan.compactTo(), plan.mayRetainLog());
+    }
+
+    /** Fails the first write after the snapshot is abandoned, even if no chunk is full yet. */
+    private final class AbandonableStream extends FilterOutputStream {
+      boolean hasFailed;
+
+      AbandonableStream(OutputStream out) {
+        super(out);
+      }
+
+      @Override
+      public void write(int value) throws IOException {
+        try {
+          requireWanted();
+          out.write(value);
+        } catch (IOException e) {
+          throw noteFailure(e);
+        }
+      }
+
+      @Override
+      public void write(byte[] bytes, int offset, int length) throws IOException {
+        try {
+          requireWanted();
+          out.write(bytes, offset, length);
+        } catch (IOException e) {
+          throw noteFailure(e);
+        }
+      }
+
+      @Override
+      public void flush() throws IOException {
+        try {
+          out.flush();
+        } catch (IOException e) {
+          throw noteFailure(e);
+        }
+      }
+
+      @Override
+      public void close() throws IOException {
+        try {
+          super.close();
+        } catch (IOException e) {
+          throw noteFailure(e);
+        }
+      }
+
+      private IOException noteFailure(IOException e) {
+        hasFailed = true;
+        return e;
+      }
+    }
+  }
+
+  /**
+   * The free space that a full snapshot needs before it starts. A database estimates its size
+   * before compression, which says nothing about the size after. The {@link SnapshotWriter} checks
+   * the space again while it writes.
+   */
+  private long expectedBytes() {
+    OptionalLong estimate = progress.databaseBytes();
+    if (estimate.isEmpty()) {
+      return files.newestBytes();
+    }
+    return compression.code() == SnapshotCompression.NONE.code() ? estimate.getAsLong() : 0;
+  }
+
+  private void closeQuietly(Applier.Captured state) {
+    try {
+      state.close();
+    } catch (Throwable e) { // does not affect the written snapshot
+      environment.guard().reportFailure("failed to close the captured state after a snapshot", e);
+    }
+  }
+}

@@ -1,0 +1,156 @@
+package io.bowline.raft.runtime.state;
+
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.model.SnapshotOutcome.NotTaken;
+import io.bowline.raft.model.SnapshotOutcome.Reason;
+import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.runtime.session.SessionTable;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a replica's state across restarts, and recovers it after a failure. There are three kinds:
+ *
+ * <ul>
+ *   <li>{@link #LOG_ONLY} replays the whole log, and never compacts it. The default methods are its
+ *       behaviour.
+ *   <li>{@code SnapshotStore} saves a state in memory as snapshots.
+ *   <li>{@code DatabaseStore} serves a state machine that persists its own state. It wraps one of
+ *       the other two, because a custom storage need not support snapshots.
+ * </ul>
+ */
+public interface StateStore {
+  StateStore LOG_ONLY = new StateStore() {};
+
+  // ---- called before the apply stage runs
+
+  /** Describes the last entry that the state machine itself had persisted at startup, if any. */
+  default @Nullable SnapshotMeta persistedPrefix() {
+    return null;
+  }
+
+  default SessionTable initialSessions(GroupSettings settings) {
+    return new SessionTable(settings);
+  }
+
+  /** Schedules a restore, unless applying can continue after the {@link #persistedPrefix}. */
+  default void start(Membership bootstrap, @Nullable SnapshotMeta persistedPrefix) {}
+
+  // ---- called by the apply stage
+
+  /** Gives the records that the state machine must store with a batch; null if it stores none. */
+  default @Nullable Function<EntryBatch, List<StateRecord>> records() {
+    return null;
+  }
+
+  default void onApplied(EntryBatch batch, boolean hasCommands, boolean raisesLevel) {}
+
+  /** Handles a batch that threw at this index. Returns false if the storage was not the cause. */
+  default boolean onBatchFailed(EntryBatch batch, long index, Throwable thrown) {
+    return false;
+  }
+
+  /** Starts the snapshots, syncs and scans that are due. The state is valid. */
+  default void betweenBatches(ApplyStage stage, SessionTable sessions) {}
+
+  default void afterIteration() {}
+
+  /** Checks whether a pause can end. Called if {@link #isPollDue}, even while nothing else runs. */
+  default void poll() {}
+
+  /** Acts on a failure that any thread has recorded. Returns whether the iteration must end. */
+  default boolean startRecovery(ApplyStage stage) {
+    return false;
+  }
+
+  /** Makes one attempt, on the {@code RESTORE} executor, while no view is open. */
+  default RestoreResult restore(ApplyStage stage) {
+    throw new IllegalStateException("a restore was started without snapshots");
+  }
+
+  /** Called after a restore has left the replica {@linkplain ReplicaCondition#isLost lost}. */
+  default void onLost(long applied) {}
+
+  /** Fails any snapshot write, and runs the action once it has ended. Also called after a stop. */
+  default void abandonSnapshot(Runnable then) {
+    then.run();
+  }
+
+  /** Like {@link #abandonSnapshot}, for the database's own work. */
+  default void abandonSyncAndScan(Runnable then) {
+    then.run();
+  }
+
+  // ---- thread-safe
+
+  default boolean canRestore() {
+    return false;
+  }
+
+  /** Whether {@link #betweenBatches} or {@link #startRecovery} has something to do. */
+  default boolean hasWork() {
+    return false;
+  }
+
+  default boolean isPollDue() {
+    return false;
+  }
+
+  default boolean pausesApplying() {
+    return false;
+  }
+
+  default boolean pausesRestoring() {
+    return false;
+  }
+
+  /** Whether no view of the state is open, and no sync is pending. */
+  default boolean isIdle() {
+    return true;
+  }
+
+  /** Handles an exception from a call that only reads. Returns whether it was a storage error. */
+  default boolean onReadFailed(Throwable thrown) {
+    return false;
+  }
+
+  default boolean isDamaged() {
+    return false;
+  }
+
+  /** Whether a failed database is being replaced or reopened. */
+  default boolean isRecovering() {
+    return false;
+  }
+
+  /** The lowest index of a snapshot that may replace the state. */
+  default long minSnapshotIndex() {
+    return 0;
+  }
+
+  /** Notes a verified snapshot from the leader. Returns whether it may replace a damaged state. */
+  default boolean offerReplacement() {
+    return false;
+  }
+
+  /** Requests a snapshot. The caller must then wake the apply stage. */
+  default void requestSnapshot(SnapshotPurpose purpose, Consumer<SnapshotOutcome> receiver) {
+    receiver.accept(
+        new NotTaken(
+            Reason.NOT_SUPPORTED, "the state machine or the storage does not support snapshots"));
+  }
+
+  /** The bytes of entries between the snapshot at this index and the one that compacts the log. */
+  default long logBytesAfter(long index) {
+    return 0;
+  }
+
+  /** Cancels the timers, and fails pending and future snapshot requests. */
+  default void stop() {}
+}

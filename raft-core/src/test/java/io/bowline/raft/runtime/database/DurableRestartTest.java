@@ -1,0 +1,183 @@
+package io.bowline.raft.runtime.database;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.runtime.ManuallySteppedNode;
+import io.bowline.raft.runtime.apply.CountingApplier;
+import io.bowline.raft.runtime.exec.ManualEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.state.Applier;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** Tests what a node with a durable state machine trusts, repeats and counts after a restart. */
+class DurableRestartTest {
+  private final ManualEnvironment environment = new ManualEnvironment();
+
+  /** A counter that outlives its node, with the library's records. */
+  private static final class Database extends CountingApplier implements Applier.Durable {
+    final Map<byte[], StateRecord> records = new TreeMap<>(Arrays::compare);
+
+    /** The records that a snapshot of the whole database brings with it. */
+    List<StateRecord> inSnapshot = List.of();
+
+    @Override
+    public Durable durable() {
+      return this;
+    }
+
+    @Override
+    public void apply(Commands commands) {
+      super.apply(commands);
+      store(commands.records());
+    }
+
+    @Override
+    public void restore(InputStream state) throws IOException {
+      records.clear();
+      store(inSnapshot);
+      super.restore(state);
+    }
+
+    @Override
+    public List<StateRecord> stored() {
+      return List.copyOf(records.values());
+    }
+
+    @Override
+    public void store(List<StateRecord> changes) {
+      changes.forEach(change -> records.put(change.key(), change));
+      records.values().removeIf(record -> record.value() == null);
+    }
+  }
+
+  private ManuallySteppedNode start(Database database) throws StorageException {
+    ManuallySteppedNode node = new ManuallySteppedNode(environment, database);
+    node.runtime.start();
+    environment.advance(ManualEnvironment.MILLI);
+    return node;
+  }
+
+  private static SnapshotFiles files(ManuallySteppedNode node) {
+    return Objects.requireNonNull(node.setup.storage().snapshots());
+  }
+
+  /** Leaves a snapshot of two commands on disk, and returns the database that it was taken of. */
+  private Database snapshotTwoCommands() throws StorageException {
+    Database database = new Database();
+    ManuallySteppedNode node = start(database);
+    node.propose(1);
+    node.propose(1);
+    node.snapshot();
+    node.close();
+    return database;
+  }
+
+  private void interruptRestore(Database database) throws StorageException {
+    database.inRestore =
+        () -> {
+          throw new IllegalStateException("interrupted");
+        };
+    ManuallySteppedNode node = start(database);
+    assertThat(node.runtime.haltedBecause()).contains("interrupted");
+    node.close();
+    database.inRestore = () -> {};
+  }
+
+  @Test
+  void interruptedRestoreIsRepeatedAlthoughItBroughtValidRecords() throws StorageException {
+    Database database = new Database();
+    database.inSnapshot = snapshotTwoCommands().stored();
+    interruptRestore(database);
+
+    ManuallySteppedNode node = start(database);
+
+    assertThat(database.count).isEqualTo(2);
+    assertThat(files(node).isRestoring()).isFalse();
+    node.close();
+    start(database);
+    assertThat(database.restores).as("a confirmed restore is not repeated").isOne();
+  }
+
+  @Test
+  void recordsBroughtBySnapshotAreNeitherReadNorKept() throws StorageException {
+    snapshotTwoCommands();
+    Database database = new Database();
+    StateRecord foreign = StateRecord.put(new byte[] {3}, new byte[1]);
+    database.inSnapshot = List.of(foreign);
+    interruptRestore(database);
+
+    start(database);
+
+    assertThat(database.count).isEqualTo(2);
+    assertThat(database.stored()).doesNotContain(foreign);
+  }
+
+  @Test
+  void restoreIsRepeatedIfOnlyTheWritesOfStoreSurvive() throws StorageException {
+    snapshotTwoCommands();
+    Database database = new Database();
+    ManuallySteppedNode node = new ManuallySteppedNode(environment, database);
+    environment.paused.add(Stage.LOG); // no entry follows the restore
+    node.runtime.start();
+    environment.run();
+    assertThat(database.restores).isOne();
+    Database afterCrash = new Database();
+    afterCrash.store(database.stored());
+    environment.paused.clear();
+    node.close();
+
+    start(afterCrash);
+
+    assertThat(afterCrash.count).isEqualTo(2);
+  }
+
+  @Test
+  void rebuildDistrustsStateWithoutRecords() throws StorageException {
+    ManuallySteppedNode node = start(new Database());
+    node.propose(1);
+    Database partlyRestored = new Database();
+    partlyRestored.count = -1;
+    DatabaseStore.invalidate(partlyRestored, node.setup.storage());
+    node.close();
+
+    start(partlyRestored);
+
+    assertThat(partlyRestored.count).as("the log is not replayed onto it").isEqualTo(-1);
+  }
+
+  @Test
+  void entriesAppliedBeforeRestartsCountTowardsTheNextSnapshot() throws StorageException {
+    Database database = new Database();
+    for (int restart = 0; restart < 12; restart++) {
+      ManuallySteppedNode node = start(database);
+      node.propose(30_000);
+      node.close();
+    }
+
+    assertThat(database.captures).isBetween(3, 4);
+    assertThat(start(database).setup.storage().beginsBehind()).isPositive();
+  }
+
+  @Test
+  void restartWithoutRestoreReportsTheNewestSnapshot() throws StorageException {
+    Database database = snapshotTwoCommands();
+
+    ManuallySteppedNode node = start(database);
+
+    assertThat(database.restores).isZero();
+    assertThat(node.runtime.snapshots().newest())
+        .extracting("index", "bytes")
+        .containsExactly(3L, files(node).newestBytes());
+    assertThat(node.metrics.values).containsEntry("bowline.snapshot.index", 3L);
+  }
+}
