@@ -129,7 +129,7 @@ public final class HostDirectory {
    * only as fast as they find leaders, or about 20 per second if none does.
    *
    * <p>Under autopilot, first open all host directories of the host. After this call, autopilot
-   * replaces the replicas that no open directory stores.
+   * replaces the replicas that no open directory stores, and retries each open that failed.
    *
    * @param progress receives the number of groups processed so far, on a host thread
    * @return the groups that failed to open; all others are running

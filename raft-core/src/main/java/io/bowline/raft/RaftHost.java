@@ -45,7 +45,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -434,13 +436,16 @@ public final class RaftHost implements AutoCloseable {
                 Optional.ofNullable(directory.openError(group))));
       }
     }
+    List<GroupId> duplicates = storedReplicas().duplicateGroups();
     Autopilot autopilot = services.autopilot();
     if (autopilot == null) {
-      return new HostInventory(closed, List.of(), Map.of());
+      return new HostInventory(closed, List.of(), Map.of(), duplicates, Set.of());
     }
     Map<NodeId, String> zones = new TreeMap<>();
     autopilot.list().hosts().forEach((id, host) -> zones.put(id, host.zone()));
-    return new HostInventory(closed, autopilot.rootGroups(), zones);
+    Set<NodeId> heard = new TreeSet<>(autopilot.reportingHosts().keySet());
+    heard.add(node());
+    return new HostInventory(closed, autopilot.rootGroups(), zones, duplicates, heard);
   }
 
   /**

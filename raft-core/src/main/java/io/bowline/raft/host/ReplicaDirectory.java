@@ -33,8 +33,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.IntConsumer;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -88,12 +90,13 @@ public final class ReplicaDirectory {
   /** The groups with an operation in progress, each with a description of its current step. */
   private final Map<GroupId, Supplier<String>> operations = new ConcurrentHashMap<>();
 
-  /** Why the latest attempt to open a stored replica failed, until one succeeds. */
-  private final Map<GroupId, String> openErrors = new ConcurrentHashMap<>();
+  private final OpenAttempts attempts;
 
   private final Set<PacedGroupOpener> openers = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
-  private volatile boolean isResumed;
+
+  /** The opens of the first {@link #resumeAll} that have not ended, or null before that call. */
+  private volatile @Nullable Set<GroupId> resuming;
 
   /**
    * Reads the directory's journal of destroyed replicas. {@code directories} is the host's live
@@ -122,6 +125,7 @@ public final class ReplicaDirectory {
     this.openGroups = openGroups;
     this.directories = directories;
     this.requestGuard = requestGuard;
+    this.attempts = new OpenAttempts(environment::nanoTime);
     this.ampleFreeBytes = (double) AMPLE_FREE_SEGMENTS * options.segmentBytes();
     this.journal = new DestroyJournal(environment.disk(), path);
     this.scrubTarget = new SharedLogScrubTarget(log, openGroups);
@@ -139,15 +143,29 @@ public final class ReplicaDirectory {
   public Map<GroupId, CompletableFuture<HostResult>> resumeAll(IntConsumer progress) {
     Map<GroupId, CompletableFuture<HostResult>> all =
         openPaced(groups(), application::resume, progress);
-    var unused =
-        CompletableFuture.allOf(all.values().toArray(new CompletableFuture<?>[0]))
-            .thenRun(() -> isResumed = true);
+    if (resuming == null) {
+      Set<GroupId> pending = new ConcurrentSkipListSet<>(all.keySet());
+      all.forEach(
+          (group, open) -> {
+            var unused = open.thenRun(() -> pending.remove(group));
+          });
+      resuming = pending;
+    }
     return all;
   }
 
-  /** Whether a call of {@link #resumeAll} has finished. */
+  /** Whether each open of {@link #resumeAll} has ended, or is too slow to wait for. */
   boolean isResumed() {
-    return isResumed;
+    Set<GroupId> pending = resuming;
+    return pending != null
+        && pending.stream()
+            .allMatch(group -> directories.stream().anyMatch(one -> one.attempts.isSlow(group)));
+  }
+
+  /** Whether {@link #resumeAll} has not finished, or has not been called. */
+  boolean isOpening() {
+    Set<GroupId> pending = resuming;
+    return pending == null || !pending.isEmpty();
   }
 
   /**
@@ -173,7 +191,7 @@ public final class ReplicaDirectory {
   private Map<GroupId, CompletableFuture<HostResult>> openPaced(
       Set<GroupId> wanted, GroupOpener opening, IntConsumer progress) {
     Set<GroupId> all = new TreeSet<>(wanted);
-    all.removeIf(this::isOpen);
+    all.removeIf(group -> isOpen(group) || isEmptyDuplicate(group));
     Set<GroupId> fullyLogged = new TreeSet<>(all.stream().limit(MAX_FULLY_LOGGED_STARTS).toList());
     if (all.size() > fullyLogged.size()) {
       long stored = groups().stream().filter(all::contains).count();
@@ -197,15 +215,7 @@ public final class ReplicaDirectory {
             transport,
             openGroups,
             all,
-            group ->
-                run(
-                    group,
-                    recordingError(
-                        group,
-                        () -> {
-                          opening.open(group, !fullyLogged.contains(group));
-                          return HostResult.DONE;
-                        })),
+            group -> open(group, opening, !fullyLogged.contains(group)),
             progress);
     openers.add(opener);
     if (closed) {
@@ -216,6 +226,66 @@ public final class ReplicaDirectory {
         CompletableFuture.allOf(results.values().toArray(new CompletableFuture<?>[0]))
             .thenRun(() -> openers.remove(opener));
     return results;
+  }
+
+  /** Opens a replica in the background, after any running attempt on its group has ended. */
+  private CompletableFuture<HostResult> open(GroupId group, GroupOpener opening, boolean quiet) {
+    synchronized (requestGuard.startLock) {
+      for (ReplicaDirectory directory : directories) {
+        CompletableFuture<?> earlier = directory.attempts.running(group);
+        if (earlier != null) {
+          return earlier.thenCompose(
+              ended ->
+                  closed
+                      ? CompletableFuture.completedFuture(HostResult.failed("the host was closed"))
+                      : open(group, opening, quiet));
+        }
+      }
+      ReplicaOperation work =
+          () -> {
+            if (!isOpen(group)) {
+              opening.open(group, quiet);
+            }
+            return HostResult.DONE;
+          };
+      CompletableFuture<HostResult> result = run(group, recordingError(group, work));
+      attempts.onStarted(group, result);
+      return result;
+    }
+  }
+
+  /** Opens the selected replicas again if their latest open failed, and its backoff has ended. */
+  void retryFailedOpens(Predicate<GroupId> selection) {
+    for (GroupId group : attempts.dueRetries()) {
+      synchronized (requestGuard.startLock) {
+        if (isOpen(group)) {
+          attempts.forgetFailure(group);
+        } else if (selection.test(group) && mayRetry(group)) {
+          logger.withContext(self, group).info("retrying a failed open", "error", openError(group));
+          var unused = open(group, application::resume, false);
+        }
+      }
+    }
+  }
+
+  private boolean mayRetry(GroupId group) {
+    return attempts.mayStartRetry()
+        && directories.stream().allMatch(one -> one.describeOperation(group) == null)
+        && openError(group) != null
+        && !requestGuard.wasJustDestroyed(group)
+        && !isEmptyDuplicate(group);
+  }
+
+  /** Ends the retries of a replica that the application is about to open by itself. */
+  public void cancelRetries(GroupId group) {
+    attempts.forgetFailure(group);
+  }
+
+  /** Whether this replica never joined its group, and another directory has one that did. */
+  private boolean isEmptyDuplicate(GroupId group) {
+    return holds(group)
+        && bootstrapId(group) == null
+        && directories.stream().anyMatch(other -> other.bootstrapId(group) != null);
   }
 
   /** Runs the operation in the background. */
@@ -250,13 +320,13 @@ public final class ReplicaDirectory {
     return () -> {
       try {
         HostResult result = opening.run();
-        if (isOpen(group)) {
-          openErrors.remove(group);
+        if (result.isDone()) {
+          directories.forEach(directory -> directory.attempts.forgetFailure(group));
         }
         return result;
       } catch (Exception | Error e) {
         if (holds(group) && !isOpen(group)) {
-          openErrors.put(group, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+          attempts.onFailed(group, Objects.requireNonNullElse(e.getMessage(), e.toString()));
         }
         throw e;
       }
@@ -268,9 +338,15 @@ public final class ReplicaDirectory {
     return groups().stream().filter(group -> !isOpen(group)).toList();
   }
 
-  /** Returns why the latest attempt to open a closed replica failed, or null if none has. */
+  /** Describes a closed replica's failed or slow open, or returns null if there is neither. */
   public @Nullable String openError(GroupId group) {
-    return openErrors.get(group);
+    return attempts.problem(group);
+  }
+
+  /** Whether the host runs this directory's replica of the group, and not a duplicate. */
+  boolean runs(GroupId group) {
+    Replica node = openGroups.replica(group);
+    return node != null && node.runtime().observer().incarnation().equals(incarnation(group));
   }
 
   private boolean isOpen(GroupId group) {
@@ -439,7 +515,7 @@ public final class ReplicaDirectory {
     String other = reasonNotToDestroy(group, bootstrapId);
     return closeAndRun(
         group,
-        other == null ? openGroups.replica(group) : null,
+        other == null && runs(group) ? openGroups.replica(group) : null,
         () -> {
           // Check again, because the replica may have joined a group before it closed.
           String reason = other != null ? other : reasonNotToDestroy(group, bootstrapId);
@@ -453,8 +529,13 @@ public final class ReplicaDirectory {
             log.runWithReserve(() -> journal.begin(group, incarnation));
             requestGuard.recordChange(group);
             log.destroy(group);
-            openErrors.remove(group);
+            attempts.forgetFailure(group);
             journal.confirm(group);
+            for (ReplicaDirectory duplicate : directories) {
+              if (duplicate.holds(group)) {
+                duplicate.attempts.onFailed(group, "another directory held the same group");
+              }
+            }
           }
           finishDestroy(group);
           return HostResult.DONE;

@@ -118,6 +118,12 @@ public final class ReplicaRequestGuard {
     return at != null && clock.getAsLong() - at < DESTROY_SILENCE_NANOS;
   }
 
+  /** Whether the group {@link #wasJustDestroyed}, and after the given time. */
+  synchronized boolean wasDestroyedSince(GroupId group, long nanos) {
+    Long at = destroyedAt.get(group);
+    return at != null && at - nanos > 0 && wasJustDestroyed(group);
+  }
+
   private void record(GroupId group, long instant) {
     changedAt.remove(group);
     changedAt.put(group, instant);

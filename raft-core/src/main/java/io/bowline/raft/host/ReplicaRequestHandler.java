@@ -13,7 +13,9 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.NodeRuntime;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -171,12 +173,20 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
       }
     }
     if (request instanceof HostMessage.DestroyReplica destroy) {
+
       if (directory.reasonNotToDestroy(group, destroy.bootstrapId()) == null) {
         guard.recordDestroy(group);
       }
-      return directory
-          .destroy(group, destroy.bootstrapId(), current)
-          .thenApply(result -> answer(request, result));
+      CompletableFuture<HostResult> all = directory.destroy(group, destroy.bootstrapId(), current);
+      for (var copy : duplicates(destroy, directory).entrySet()) {
+        all =
+            all.thenCompose(
+                result ->
+                    result.isDone()
+                        ? copy.getKey().destroy(group, destroy.bootstrapId(), copy.getValue())
+                        : CompletableFuture.completedFuture(result));
+      }
+      return all.thenApply(result -> answer(request, result));
     }
     HostMessage.Created created = new HostMessage.Created(directory.bootstrapId(group));
     return directory
@@ -186,6 +196,21 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
                 result.isDone() && guarded != null
                     ? new HostMessage.Reply(request.requestId(), result, created)
                     : answer(request, result));
+  }
+
+  /** Returns the replicas that the request covers in the host's other directories. */
+  private Map<ReplicaDirectory, Incarnation> duplicates(
+      HostMessage.DestroyReplica request, ReplicaDirectory first) {
+    Map<ReplicaDirectory, Incarnation> found = new LinkedHashMap<>();
+    for (ReplicaDirectory other : directories) {
+      Incarnation copy = other.incarnation(request.group());
+      if (copy != null
+          && !other.equals(first)
+          && other.reasonNotToDestroy(request.group(), request.bootstrapId()) == null) {
+        found.put(other, copy);
+      }
+    }
+    return found;
   }
 
   /**
@@ -198,9 +223,16 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
     return directories.stream()
         .min(
             Comparator.comparing((ReplicaDirectory one) -> one.describeOperation(group) == null)
-                .thenComparing(one -> !one.holds(group))
+                .thenComparing(holdersFirst(group))
                 .thenComparing(one -> !one.awaitsCleanup(group)))
         .orElse(null);
+  }
+
+  /** If several directories hold the group, prefers the open replica, and then one with data. */
+  static Comparator<ReplicaDirectory> holdersFirst(GroupId group) {
+    return Comparator.comparing((ReplicaDirectory one) -> !one.holds(group))
+        .thenComparing(one -> !one.runs(group))
+        .thenComparing(one -> one.bootstrapId(group) == null);
   }
 
   private static boolean isNoOp(HostMessage.Request request, @Nullable Incarnation current) {

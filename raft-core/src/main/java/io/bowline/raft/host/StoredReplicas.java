@@ -8,10 +8,10 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Finds, creates and destroys a host's replicas, for replacements and autopilot. Thread-safe. */
@@ -25,14 +25,12 @@ public record StoredReplicas(
       return node.runtime().observer().incarnation();
     }
     return directories.stream()
+        .min(ReplicaRequestHandler.holdersFirst(group))
         .map(directory -> directory.incarnation(group))
-        .filter(Objects::nonNull)
-        .findFirst()
         .orElse(null);
   }
 
-  @Override
-  public CompletableFuture<HostResult> join(GroupId group) {
+  private CompletableFuture<HostResult> join(GroupId group) {
     ReplicaDirectory directory = ReplicaRequestHandler.directoryFor(directories, group);
     if (directory == null) {
       return CompletableFuture.completedFuture(
@@ -46,9 +44,9 @@ public record StoredReplicas(
   }
 
   @Override
-  public CompletableFuture<HostResult> joinUnlessDestroyed(GroupId group) {
+  public CompletableFuture<HostResult> joinUnlessDestroyed(GroupId group, long sinceNanos) {
     synchronized (guard.startLock) {
-      return wasJustDestroyed(group)
+      return guard.wasDestroyedSince(group, sinceNanos)
           ? CompletableFuture.completedFuture(HostResult.stale("the group has just been destroyed"))
           : join(group);
     }
@@ -96,6 +94,23 @@ public record StoredReplicas(
   @Override
   public boolean isResumed() {
     return exists() && directories.stream().allMatch(ReplicaDirectory::isResumed);
+  }
+
+  @Override
+  public boolean isOpening() {
+    return directories.stream().anyMatch(ReplicaDirectory::isOpening);
+  }
+
+  @Override
+  public void retryFailedOpens(Predicate<GroupId> selection) {
+    directories.forEach(directory -> directory.retryFailedOpens(selection));
+  }
+
+  /** Returns the groups that more than one directory stores, sorted. */
+  public List<GroupId> duplicateGroups() {
+    return groups().stream()
+        .filter(group -> directories.stream().filter(one -> one.holds(group)).count() > 1)
+        .toList();
   }
 
   @Override

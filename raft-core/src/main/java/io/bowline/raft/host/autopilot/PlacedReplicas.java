@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *       replica that it created itself and that never joined, because that one holds no data.
  *   <li>It repeats either action if a failure, such as a full disk, leaves the replica stored but
  *       closed. Nothing else would notice that replica before the next restart.
+ *   <li>It retries the failed open of any other stored replica, with or without a leader.
  * </ul>
  *
  * <p>Owned by {@link Autopilot}.
@@ -70,7 +71,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
 
   @Override
   public boolean isOpeningGroups() {
-    return store.exists() && !store.isResumed();
+    return store.isOpening();
   }
 
   @Override
@@ -109,7 +110,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
     if (!host.isPaused() && beingCreated.add(group)) {
       var unused =
           store
-              .joinUnlessDestroyed(group)
+              .joinUnlessDestroyed(group, host.now() - ReplicaStore.DESTROY_SILENCE_NANOS)
               .thenAccept(result -> host.execute(() -> onCreated(group, isNew, result, onFailure)));
     }
   }
@@ -158,6 +159,19 @@ final class PlacedReplicas implements ReplacementService.Placement {
     if (!store.isResumed()) {
       return;
     }
+    if (!store.isOpening()) {
+      adoptRebuiltReplicas();
+    }
+    incoming.entrySet().removeIf(one -> hasArrivedOrIsAbandoned(one.getKey(), one.getValue()));
+    polls.entrySet().removeIf(one -> checkPoll(one.getKey(), one.getValue()));
+    startPolls();
+    retries.entrySet().removeIf(one -> retryIfDue(one.getKey(), one.getValue()));
+    if (!host.isPaused()) {
+      store.retryFailedOpens(group -> !retries.containsKey(group) && !beingCreated.contains(group));
+    }
+  }
+
+  private void adoptRebuiltReplicas() {
     for (GroupId group : List.copyOf(rebuilt)) {
       // A group that moved away before or during the rebuild has left an empty successor here.
       Incarnation successor = store.incarnation(group);
@@ -169,10 +183,6 @@ final class PlacedReplicas implements ReplacementService.Placement {
       }
       rebuilt.remove(group);
     }
-    incoming.entrySet().removeIf(one -> hasArrivedOrIsAbandoned(one.getKey(), one.getValue()));
-    polls.entrySet().removeIf(one -> checkPoll(one.getKey(), one.getValue()));
-    startPolls();
-    retries.entrySet().removeIf(one -> retryIfDue(one.getKey(), one.getValue()));
   }
 
   /** Returns whether the retry is over. A replica that is open again follows the usual rules. */

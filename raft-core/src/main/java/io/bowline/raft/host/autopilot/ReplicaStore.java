@@ -7,6 +7,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The host directories in which autopilot creates and destroys replicas. Thread-safe. */
@@ -19,8 +20,14 @@ public interface ReplicaStore extends ReplicaReplacer.LocalReplicas {
   /** Whether the host has a host directory. */
   boolean exists();
 
-  /** Whether it has one, and each has finished opening its stored groups. */
+  /** Whether it has one, and each has opened its stored groups, apart from failed or slow opens. */
   boolean isResumed();
+
+  /** Whether a host directory has yet to finish opening its stored groups, however slowly. */
+  boolean isOpening();
+
+  /** Opens the selected replicas again if their latest open failed, and its backoff has ended. */
+  void retryFailedOpens(Predicate<GroupId> selection);
 
   /** Returns the groups that the host directories store. */
   Set<GroupId> groups();
@@ -28,7 +35,7 @@ public interface ReplicaStore extends ReplicaReplacer.LocalReplicas {
   /** Returns the stored groups whose replicas are not open, or have halted. */
   Set<GroupId> closedGroups();
 
-  /** Returns why the latest attempt to open a closed replica failed, or null if none has. */
+  /** Describes a closed replica's failed or slow open, or returns null if there is neither. */
   @Nullable String openError(GroupId group);
 
   /** Whether this or an earlier process has destroyed any replica in an open host directory. */
@@ -36,9 +43,6 @@ public interface ReplicaStore extends ReplicaReplacer.LocalReplicas {
 
   /** Whether the host has lately accepted a request to destroy the group, even if it had none. */
   boolean wasJustDestroyed(GroupId group);
-
-  /** Like {@link #join}, but fails if the group {@link #wasJustDestroyed}. */
-  CompletableFuture<HostResult> joinUnlessDestroyed(GroupId group);
 
   /** Makes the host refuse requests to create the group that have already started. */
   void refuseEarlierRequests(GroupId group);

@@ -47,8 +47,11 @@ public final class ReplicaReplacer {
     /** Returns the incarnation of the group's replica, or null if there is none. */
     @Nullable Incarnation incarnation(GroupId group);
 
-    /** Opens a joining replica. */
-    CompletableFuture<HostResult> join(GroupId group);
+    /**
+     * Opens a joining replica. Fails while a destroy that the host accepted after {@code
+     * sinceNanos} silences the group.
+     */
+    CompletableFuture<HostResult> joinUnlessDestroyed(GroupId group, long sinceNanos);
   }
 
   /** The state of one group that still lists a lost replica. */
@@ -232,7 +235,9 @@ public final class ReplicaReplacer {
   private void join(GroupId group, Attempt attempt, long now) {
     CompletableFuture<HostResult> joining = attempt.joining;
     if (joining == null) {
-      attempt.joining = local.join(group);
+      // A destroy before this call does not count, because a caller replaces a broken replica by
+      // destroying it first. Every report of this poll is newer than such a destroy.
+      attempt.joining = local.joinUnlessDestroyed(group, startNanos);
     } else if (joining.isDone()) {
       attempt.joining = null;
       if (!joining.join().isDone()) {

@@ -77,6 +77,11 @@ final class MultiGroupFaultInjector {
    * recovery read but did not sync.
    */
   private void crashAndRestart(SimulatedHost host, long nanos) {
+    if (cluster.placement != null && random.nextInt(4) == 0) { // only autopilot retries an open
+      host.failsOpens = true;
+      cluster.after(
+          nanos + random.nextLong(2 * SECOND), "opens succeed", () -> host.failsOpens = false);
+    }
     if (random.nextBoolean()) {
       host.powerCut(random.nextBoolean() ? 0 : random.nextDouble());
       cluster.after(nanos, "starts", host::start);

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.groups;
 
 import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.GroupsOutcome;
+import io.bowline.raft.HostInventory;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Member;
@@ -33,7 +34,9 @@ final class PlacementScenarios {
     FAILING_OPENS,
     RETIRING_HOSTS_LOST,
     REFUSED_CONNECTIONS,
-    EMPTY_TWIN
+    EMPTY_TWIN,
+    HUNG_RELEASE,
+    ONE_SIDED_PARTITION
   }
 
   private static final long SECOND = 1_000_000_000L;
@@ -68,6 +71,8 @@ final class PlacementScenarios {
       case RETIRING_HOSTS_LOST -> loseRetiringHosts();
       case REFUSED_CONNECTIONS -> refuseConnections();
       case EMPTY_TWIN -> startTwin();
+      case HUNG_RELEASE -> hangRelease();
+      case ONE_SIDED_PARTITION -> restartDuringPartition();
     }
   }
 
@@ -204,14 +209,67 @@ final class PlacementScenarios {
     host.crash();
     host.failsOpens = true;
     host.start();
-    for (int i = 0; i < 250; i++) {
+    requireUnready(host);
+    host.failsOpens = false;
+    awaitAllReady();
+  }
+
+  /**
+   * A release whose opens all hang must stop there too, although its host stops waiting for them.
+   */
+  private void hangRelease() {
+    SimulatedHost host = pick(listed);
+    host.crash();
+    host.start();
+    var opens = Objects.requireNonNull(host.running()).environment.stage(Stage.LIFECYCLE);
+    opens.eachStands(3_600 * SECOND);
+    requireUnready(host);
+    cluster.require(
+        inventory(host).closed().stream().anyMatch(one -> one.lastError().isPresent()),
+        "BAD_RELEASE_STOPS",
+        host.id + " does not report its hung opens");
+    opens.release();
+  }
+
+  /**
+   * All hosts restart and fail their first opens, while one host's messages to another are lost.
+   */
+  private void restartDuringPartition() {
+    SimulatedHost sender = pick(listed);
+    SimulatedHost receiver = listed.get((sender.slot + 1) % listed.size());
+    cluster.network.block(sender.slot, receiver.slot, true);
+    for (SimulatedHost host : cluster.hosts) {
+      host.crash();
+      host.failsOpens = true;
+      host.start();
+      cluster.after(
+          random.logUniform(SECOND, 20 * SECOND), "opens succeed", () -> host.failsOpens = false);
+    }
+    simulation.run(Duration.ofSeconds(25));
+    cluster.require(
+        !inventory(receiver).heardHosts().contains(sender.id),
+        "BROKEN_LINK_SHOWS",
+        receiver.id + " claims to hear " + sender.id);
+    cluster.network.block(sender.slot, receiver.slot, false);
+    cluster.await(
+        "HOSTS_BECOME_READY",
+        REPAIR_NANOS,
+        () ->
+            listed.stream().allMatch(host -> inventory(host).closed().isEmpty())
+                ? null
+                : "a replica is still closed");
+  }
+
+  private static HostInventory inventory(SimulatedHost host) {
+    return Objects.requireNonNull(Objects.requireNonNull(host.running()).host).inventory();
+  }
+
+  private void requireUnready(SimulatedHost host) {
+    for (int i = 0; i < 400; i++) {
       simulation.run(Duration.ofMillis(100));
       cluster.require(
           !host.isReady(), "BAD_RELEASE_STOPS", host.id + " is ready with closed replicas");
     }
-    host.crash();
-    host.failsOpens = false;
-    host.start();
   }
 
   /** The old hosts go silent after the root group has left them, but before the others have. */

@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedHost {
 
   private static final Path DIRECTORY = Path.of("/data/host");
+  private static final String OPEN_FAILURE = "a setting is missing";
   private static final long SECOND = 1_000_000_000L;
 
   /** The state of one host process. */
@@ -156,7 +157,7 @@ final class SimulatedHost {
               SimulatedMachine.STORAGE,
               (on, group) -> {
                 if (failsOpens) {
-                  throw new IllegalStateException("a setting is missing");
+                  throw new IllegalStateException(OPEN_FAILURE);
                 }
                 return describe(fresh, on, group);
               });
@@ -237,7 +238,9 @@ final class SimulatedHost {
         .forEach(
             (id, problem) -> {
               boolean isDestroyed = cluster.placement != null && identity(id) == null;
-              if (!cluster.group(id).isBeingRecreated && !isDestroyed && !failsOpens) {
+              if (!cluster.group(id).isBeingRecreated
+                  && !isDestroyed
+                  && !problem.contains(OPEN_FAILURE)) {
                 onOpenFailed(life, problem);
               }
             });

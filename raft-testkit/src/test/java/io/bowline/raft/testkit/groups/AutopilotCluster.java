@@ -41,6 +41,9 @@ final class AutopilotCluster {
   /** The groups whose data a host has asked its application to delete. */
   final List<GroupId> destroyed = new ArrayList<>();
 
+  /** The host directory that was opened last. */
+  HostDirectory lastDirectory;
+
   UnaryOperator<AutopilotConfig> settings = config -> config;
 
   AutopilotCluster(Layout layout, int groups) {
@@ -111,6 +114,7 @@ final class AutopilotCluster {
             HostDirectory data =
                 machine.host().directory(hosts.directory(GROUP), DamageCluster.OPTIONS, factory);
             machine.describe(machine.host(), GROUP).storage(data.place(GROUP)).open();
+            lastDirectory = data;
             var unused = data.resumeAll(opened -> {});
           }
         });

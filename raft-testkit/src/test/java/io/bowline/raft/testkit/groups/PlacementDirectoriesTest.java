@@ -4,12 +4,17 @@ import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.HostDirectory;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
+import io.bowline.raft.testkit.simulation.Names;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -73,5 +78,80 @@ class PlacementDirectoriesTest {
     cluster.run(60);
 
     assertThat(cluster.members()).isEqualTo("n1 n2 (n3) n4");
+  }
+
+  /** Runs n3 without its first directory, so that the second gets a replica, and then with both. */
+  private List<HostDirectory> storeTwice(String... order) {
+    cluster.start(3);
+    resume(3, "second");
+    cluster.run(15);
+    cluster.start(3);
+    Machine machine = cluster.host(3);
+    List<HostDirectory> both = new ArrayList<>();
+    machine.attempt(
+        () -> {
+          for (String name : order) {
+            both.add(
+                machine
+                    .host()
+                    .directory(Path.of("/data", name), DamageCluster.OPTIONS, machine::describe));
+          }
+          var unused = both.stream().map(one -> one.resumeAll(opened -> {})).toList();
+        });
+    assertThat(both).hasSize(2).allMatch(one -> one.groups().contains(PLACED));
+    return both;
+  }
+
+  @Test
+  void groupThatIsStoredTwiceIsReportedAndOneDestroyErasesBoth() {
+    form();
+    List<HostDirectory> both = storeTwice("second", "first");
+    cluster.awaitReady(3);
+    var reported = cluster.host(3).host().inventory();
+    FoundingId id = cluster.leaderStatus(PLACED).founding().founding();
+    GroupAdmin admin = GroupAdmin.of(cluster.host(1).host(), Duration.ofSeconds(10));
+
+    assertThat(cluster.hosts.get(() -> admin.destroy(PLACED, id, List.of(Names.id(2)))).problems())
+        .isEmpty();
+
+    assertThat(both).allMatch(one -> one.groups().isEmpty());
+    assertThat(reported.duplicateGroups()).containsExactly(PLACED);
+    cluster.run(40);
+    assertThat(cluster.leaderStatus(PLACED).mayFail()).hasValue(1);
+    assertThat(cluster.host(3).host().inventory().duplicateGroups()).isEmpty();
+  }
+
+  @Test
+  void currentReplicaOpensAfterItsRemovedDuplicateIsDestroyed() {
+    form();
+    List<HostDirectory> both = storeTwice("first", "second");
+
+    cluster.awaitReady(3);
+
+    assertThat(both.get(0).groups()).isEmpty();
+    assertThat(cluster.leaderStatus(PLACED).mayFail()).hasValue(1);
+  }
+
+  @Test
+  void replicaWithDataOpensInsteadOfAnEmptyDuplicate() {
+    form();
+    cluster.host(1).host().setAutopilotPaused(true);
+    Membership before = cluster.leaderStatus(PLACED).membership();
+    Machine machine = cluster.host(3);
+    cluster.start(3);
+    machine.attempt(
+        () -> {
+          HostDirectory second =
+              machine
+                  .host()
+                  .directory(Path.of("/data/second"), DamageCluster.OPTIONS, machine::describe);
+          machine.describe(machine.host(), PLACED).storage(second.place(PLACED)).join();
+        });
+
+    storeTwice("second", "first");
+    cluster.awaitReady(3);
+
+    assertThat(cluster.leaderStatus(PLACED).membership()).isEqualTo(before);
+    assertThat(cluster.leaderStatus(PLACED).mayFail()).hasValue(1);
   }
 }

@@ -360,4 +360,78 @@ class PlacementReadinessTest {
     assertThat(placed)
         .allMatch(group -> cluster.host(3).runs(group) || cluster.destroyed.contains(group));
   }
+
+  @Test
+  void failedOpensAreRetriedWithABackoffAndWithoutALeader() {
+    form(1);
+    List<Integer> attempts = new ArrayList<>();
+    failsToOpen = (host, group) -> attempts.add(host);
+    cluster.start(1, 2, 3);
+    cluster.run(70);
+    assertThat(attempts).filteredOn(host -> host == 1).hasSizeBetween(5, 7);
+
+    failsToOpen = (host, group) -> false;
+    cluster.run(35);
+
+    assertVotesInAllGroups(3);
+    assertThat(List.of(1, 2, 3)).allMatch(host -> isReady(host) && failures(host).isEmpty());
+  }
+
+  private GroupId failFirstOpenOnN3() {
+    failsToOpen = (host, group) -> true;
+    cluster.start(3);
+    cluster.run(5);
+    failsToOpen = (host, group) -> false;
+    return placed.get(0);
+  }
+
+  @Test
+  void retryWaitsForAPauseToEndAndLeavesAClosedReplicaClosed() {
+    form(1);
+    cluster.host(1).host().setAutopilotPaused(true);
+    GroupId group = failFirstOpenOnN3();
+    cluster.run(15);
+    assertThat(cluster.host(3).runs(group)).isFalse();
+
+    cluster.host(1).host().setAutopilotPaused(false);
+    cluster.hosts.await("the replica opens", () -> cluster.host(3).runs(group));
+    cluster.hosts.get(cluster.host(3).node(group)::closeAsync);
+    cluster.run(35);
+
+    assertThat(cluster.host(3).runs(group)).isFalse();
+  }
+
+
+
+  @Test
+  void blockedOpenIsReportedAndDelaysOnlyResumeAll() {
+    form(1);
+    List<Integer> attempts = new ArrayList<>();
+    failsToOpen =
+        (host, group) -> {
+          if (host == 3 && attempts.add(host) && attempts.size() == 1) {
+            cluster.run(40);
+          }
+          return host != 3;
+        };
+    List<Object> whileBlocked = new ArrayList<>();
+    cluster.start(1, 2, 3);
+    cluster.hosts.simulation.world(
+        cluster.hosts.simulation.now() + Duration.ofSeconds(25).toNanos(),
+        -1,
+        "inspect",
+        () -> {
+          var second = cluster.lastDirectory.resumeAll(opened -> {});
+          cluster.run(1);
+          whileBlocked.addAll(
+              List.of(isReady(3), failures(3).toString().contains("over 10 s"), !second.isDone()));
+        });
+    cluster.run(45);
+
+    assertThat(whileBlocked)
+        .as("ready, reported, still resuming")
+        .containsExactly(true, true, true);
+    assertThat(attempts).hasSize(1);
+    assertThat(failures(3)).isEmpty();
+  }
 }

@@ -9,6 +9,7 @@ import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftAdmin;
 import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.model.ConfigException;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.Member;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -203,5 +205,46 @@ class ReplaceHostTest {
     cluster.get(() -> admin.replace(wiped.id, wiped.id, address));
     cluster.await("the successor serves", () -> status.get().service().trouble().isEmpty());
     assertThat(status.get().membership().members()).hasSize(3);
+  }
+
+  @Test
+  void doesNotReviveGroupsThatAreDestroyedMeanwhile() {
+    DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, 12);
+    Machine wiped = wipeFirstHost(cluster);
+    Machine peer = cluster.machines.get(1);
+    cluster.simulation.run(Duration.ofSeconds(5));
+    Map<GroupId, FoundingId> ids = new TreeMap<>();
+    cluster
+        .groups
+        .keySet()
+        .forEach(id -> ids.put(id, cluster.get(peer.node(id)::status).founding().founding()));
+    var call = wiped.host().replaceLostReplicas(ONE_PEER, Duration.ofSeconds(45), now -> {});
+    cluster.await("some replicas exist", () -> !wiped.host().groups().isEmpty());
+
+    cluster.machines.forEach(
+        machine -> ids.forEach((group, id) -> destroy(cluster, machine, group, id)));
+    cluster.get(() -> call);
+
+    assertThat(wiped.host().groups()).isEmpty();
+  }
+
+  @Test
+  void replacesAReplicaAtOnceThatWasDestroyedBeforeTheCall() {
+    DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, 1);
+    cluster.machines.forEach(Machine::start);
+    cluster.awaitHealthy();
+    Machine machine = cluster.machines.get(0);
+    destroy(
+        cluster, machine, GROUP, cluster.get(machine.node(GROUP)::status).founding().founding());
+
+    assertThat(replace(cluster, machine).isDone()).isTrue();
+  }
+
+  private static void destroy(
+      DamageCluster cluster, Machine machine, GroupId group, FoundingId id) {
+    GroupAdmin admin = GroupAdmin.of(machine.host(), TIMEOUT);
+    assertThat(
+            cluster.get(() -> admin.destroy(group, id, List.of(machine.host().node()))).problems())
+        .isEmpty();
   }
 }

@@ -196,6 +196,10 @@ final class StatusCodec {
     inventory.rootGroups().stream()
         .filter(isSelected)
         .forEach(group -> view.addRootGroups(group.value()));
+    inventory.duplicateGroups().stream()
+        .filter(isSelected)
+        .forEach(group -> view.addDuplicateGroups(group.value()));
+    inventory.heardHosts().stream().map(NodeId::value).sorted().forEach(view::addHeardHosts);
     inventory.zones().forEach((node, zone) -> view.putZones(node.value(), zone));
     return view;
   }

@@ -1,0 +1,100 @@
+package io.bowline.raft.host;
+
+import io.bowline.raft.model.GroupId;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the running and the failed attempts to open the replicas of one host directory, and
+ * decides when to retry.
+ *
+ * <p>A failure is forgotten once its replica opens. A replica that later halts, or that the
+ * application closes, is therefore never retried.
+ *
+ * <p>Thread-safe.
+ */
+final class OpenAttempts {
+  private static final long SLOW_SECONDS = 10;
+  private static final long MIN_BACKOFF_NANOS = 2_000_000_000L;
+  private static final long MAX_BACKOFF_NANOS = 30_000_000_000L;
+
+  /** A retry may hold a thread for a minute, while a damaged database waits for a leader. */
+  private static final int MAX_RUNNING_RETRIES = 8;
+
+  private record Running(long startNanos, CompletableFuture<?> end) {}
+
+  private record Failure(String error, long backoffNanos, long retryNanos) {}
+
+  private final LongSupplier clock;
+  private final Map<GroupId, Running> running = new TreeMap<>();
+  private final Map<GroupId, Failure> failures = new TreeMap<>();
+
+  OpenAttempts(LongSupplier clock) {
+    this.clock = clock;
+  }
+
+  synchronized void onStarted(GroupId group, CompletableFuture<?> end) {
+    running.values().removeIf(attempt -> attempt.end().isDone());
+    running.put(group, new Running(clock.getAsLong(), end));
+  }
+
+  synchronized void onFailed(GroupId group, String error) {
+    Failure last = failures.get(group);
+    long backoff =
+        last == null ? MIN_BACKOFF_NANOS : Math.min(2 * last.backoffNanos(), MAX_BACKOFF_NANOS);
+    failures.put(group, new Failure(error, backoff, clock.getAsLong() + backoff));
+  }
+
+  synchronized void forgetFailure(GroupId group) {
+    failures.remove(group);
+  }
+
+  /** Returns the end of the running attempt, or null if none runs. */
+  synchronized @Nullable CompletableFuture<?> running(GroupId group) {
+    Running attempt = running.get(group);
+    return attempt == null || attempt.end().isDone() ? null : attempt.end();
+  }
+
+  /** Whether an attempt has been running for so long that it may be hung. */
+  synchronized boolean isSlow(GroupId group) {
+    Running attempt = running.get(group);
+    return attempt != null
+        && !attempt.end().isDone()
+        && clock.getAsLong() - attempt.startNanos() >= TimeUnit.SECONDS.toNanos(SLOW_SECONDS);
+  }
+
+  /** Describes a slow or failed attempt, or returns null if there is neither. */
+  synchronized @Nullable String problem(GroupId group) {
+    Failure last = failures.get(group);
+    if (!isSlow(group)) {
+      return last == null ? null : last.error();
+    }
+    String slow = "has been running for over " + SLOW_SECONDS + " s";
+    return last == null
+        ? "the open " + slow + ". If this lasts, take a thread dump"
+        : last.error() + " (a retry " + slow + ")";
+  }
+
+  /** Returns the groups whose backoff has ended, the longest waiting first. */
+  synchronized List<GroupId> dueRetries() {
+    long now = clock.getAsLong();
+    return failures.entrySet().stream()
+        .filter(one -> now - one.getValue().retryNanos() >= 0)
+        .sorted(Comparator.comparingLong(one -> one.getValue().retryNanos() - now))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  synchronized boolean mayStartRetry() {
+    return running.keySet().stream()
+            .filter(group -> running(group) != null && failures.containsKey(group))
+            .count()
+        < MAX_RUNNING_RETRIES;
+  }
+}
