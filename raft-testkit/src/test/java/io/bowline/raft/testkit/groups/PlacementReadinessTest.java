@@ -401,8 +401,6 @@ class PlacementReadinessTest {
     assertThat(cluster.host(3).runs(group)).isFalse();
   }
 
-
-
   @Test
   void blockedOpenIsReportedAndDelaysOnlyResumeAll() {
     form(1);

@@ -21,6 +21,8 @@ public record Finding(Kind kind, String text) {
   public enum Kind {
     HALTED(Rank.HALT),
     CANNOT_OPEN(Rank.CAUSE),
+    STORED_TWICE(Rank.CAUSE),
+    LINK_BROKEN(Rank.CAUSE),
     ROOT_MISSING(Rank.CAUSE),
     CORRUPT_FILE(Rank.CAUSE),
     WORK_FAILING(Rank.CAUSE),

@@ -200,22 +200,66 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
             .formatted(lost.getId(), lost.getAddress(), best().getGroup());
   }
 
-  /** Returns whether another node leads, and a majority of the voters serves without this node. */
+  /**
+   * Returns whether the node's replica may be destroyed. That cannot be undone, so unlike a stop it
+   * also needs another leader, a settled membership, and voters whose hosts are ready.
+   */
   public boolean servesWithout(String node) {
-    List<MemberView> voters = voters();
-    List<Survey.Seen> healthy =
-        reports.stream()
-            .filter(seen -> !seen.host().getNode().equals(node))
-            .filter(seen -> seen.group().getTrouble().isEmpty() && !isDamaged(seen.group()))
-            .toList();
-    long serving =
-        voters.stream()
-            .filter(voter -> healthy.stream().anyMatch(seen -> matches(voter, seen)))
-            .count();
+    Predicate<MemberView> isReady =
+        voter -> reportOf(voter).filter(seen -> seen.group().getTrouble().isEmpty()).isPresent();
     return hasLeader()
         && !reports.get(0).host().getNode().equals(node)
-        && voters.stream().allMatch(voter -> voter.getRole().equals("VOTER")) // not joint
-        && serving > voters.size() / 2;
+        && voters().stream().allMatch(voter -> voter.getRole().equals("VOTER")) // not joint
+        && hasConnectedMajority(isReady.and(voter -> !voter.getId().equals(node)));
+  }
+
+  /**
+   * Returns whether the group could go on with only the remaining voters: one healthy voter must be
+   * connected to enough others for a majority, in both halves of a joint membership.
+   */
+  boolean hasConnectedMajority(Predicate<MemberView> remains) {
+    List<MemberView> healthy =
+        voters().stream().filter(remains).filter(voter -> problemOf(voter).isEmpty()).toList();
+    for (MemberView candidate : healthy) {
+      Predicate<MemberView> follows =
+          voter ->
+              healthy.contains(voter) && !isCutOff(voter, candidate) && !isCutOff(candidate, voter);
+      if (isMajority(Member.Role::votesIncoming, follows)
+          && isMajority(Member.Role::votesOutgoing, follows)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isMajority(Predicate<Member.Role> votes, Predicate<MemberView> counts) {
+    List<MemberView> voters = voters(votes);
+    return voters.stream().filter(counts).count() > voters.size() / 2;
+  }
+
+  /**
+   * Returns whether one follower is known not to hear another. {@link #problemOf} covers the links
+   * to the leader.
+   */
+  boolean isCutOff(MemberView receiver, MemberView sender) {
+    Optional<HostView> to = hostOfFollower(receiver);
+    Optional<HostView> from = hostOfFollower(sender);
+    return to.isPresent() && from.isPresent() && missesReports(to.get(), from.get());
+  }
+
+  private Optional<HostView> hostOfFollower(MemberView member) {
+    return reportOf(member).filter(seen -> !isLeading(seen.group())).map(Survey.Seen::host);
+  }
+
+  /**
+   * Returns whether the sender's autopilot is known not to reach the receiver. Nothing is known if
+   * either runs without autopilot, or if the receiver's release does not say whom it hears.
+   */
+  static boolean missesReports(HostView receiver, HostView sender) {
+    List<String> heard = receiver.getInventory().getHeardHostsList();
+    return sender.getInventory().getZonesCount() > 0
+        && !heard.isEmpty()
+        && !heard.contains(sender.getNode());
   }
 
   /** A replica with a corrupt database keeps serving, but it lacks some of the state. */
@@ -275,7 +319,7 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
                         && !StatusCodes.isUntrusted(answer));
   }
 
-  private boolean hostAnswers(MemberView member) {
+  boolean hostAnswers(MemberView member) {
     return survey.hosts().stream().anyMatch(host -> host.getNode().equals(member.getId()));
   }
 

@@ -32,6 +32,8 @@ final class PlacementDiagnosis {
     this.survey = survey;
     survey.hosts().forEach(host -> zones.putAll(host.getInventory().getZonesMap()));
     survey.hosts().forEach(this::checkClosedReplicas);
+    survey.hosts().forEach(this::checkDuplicates);
+    survey.hosts().forEach(this::checkLinks);
     Set<String> roots = GroupCondition.rootGroups(survey);
     groups.stream().filter(group -> roots.contains(group.id())).forEach(this::checkRoot);
     checkZones(groups);
@@ -44,6 +46,11 @@ final class PlacementDiagnosis {
     for (ClosedReplicaView replica : host.getInventory().getClosedList()) {
       add(groupsByError, replica.getLastError(), replica.getGroup());
     }
+    // The releases that retry are those that report whom their autopilot hears.
+    String nextStep =
+        host.getInventory().getHeardHostsCount() > 0
+            ? ". Autopilot retries a failed open"
+            : ", then restart the host";
     groupsByError.forEach(
         (error, ids) -> {
           if (error.isEmpty()) {
@@ -51,10 +58,38 @@ final class PlacementDiagnosis {
           } else {
             report(
                 Kind.CANNOT_OPEN,
-                "%s cannot open %s: %s. The data is still stored: fix the cause or roll back the release, then restart the host"
-                    .formatted(host.getNode(), name(ids), error));
+                "%s cannot open %s: %s. The data is still stored: fix the cause or roll back the release%s"
+                    .formatted(host.getNode(), name(ids), error, nextStep));
           }
         });
+  }
+
+  private void checkDuplicates(HostView host) {
+    List<String> groups = host.getInventory().getDuplicateGroupsList();
+    if (!groups.isEmpty()) {
+      report(
+          Kind.STORED_TWICE,
+          ("%1$s stores %2$s in several host directories: run bowline admin destroy %1$s --group"
+                  + " %3$s, and see docs/operations/members.md#a-group-is-stored-twice")
+              .formatted(host.getNode(), name(groups), groups.get(0)));
+    }
+  }
+
+  /** Followers exchange no Raft messages, so only autopilot notices a broken link between them. */
+  private void checkLinks(HostView host) {
+    String unheard =
+        survey.hosts().stream()
+            .filter(other -> GroupCondition.missesReports(host, other))
+            .map(HostView::getNode)
+            .distinct()
+            .sorted()
+            .collect(Collectors.joining(", "));
+    if (!unheard.isEmpty()) {
+      report(
+          Kind.LINK_BROKEN,
+          "%s does not hear from %s: check the network and the addresses between them"
+              .formatted(host.getNode(), unheard));
+    }
   }
 
   /** Only a host's application opens the root group, so autopilot cannot bring it back. */

@@ -5,13 +5,11 @@ import io.bowline.raft.grpc.proto.ClosedReplicaView;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
-import io.bowline.raft.model.Member;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -123,22 +121,26 @@ public final class StopCheck {
     if (!group.hasLeader()) {
       return Optional.of("group " + group.id() + " has no leader among the hosts that answer");
     }
-    Predicate<MemberView> remains = voter -> !isHost(voter) && group.problemOf(voter).isEmpty();
-    if (isMajority(group.voters(Member.Role::votesIncoming), remains)
-        && isMajority(group.voters(Member.Role::votesOutgoing), remains)) {
+    if (group.hasConnectedMajority(voter -> !isHost(voter))) {
       return Optional.empty();
     }
     StringBuilder text = new StringBuilder("group " + group.id() + " needs " + node);
     text.append(" for a majority of its ").append(group.voters().size()).append(" voters");
     for (MemberView voter : group.voters()) {
       if (!isHost(voter)) {
-        group.problemOf(voter).ifPresent(why -> text.append("; " + voter.getId() + ": " + why));
+        group
+            .problemOf(voter)
+            .or(() -> describeBrokenLink(group, voter))
+            .ifPresent(why -> text.append("; " + voter.getId() + ": " + why));
       }
     }
     return Optional.of(text.toString());
   }
 
-  private static boolean isMajority(List<MemberView> voters, Predicate<MemberView> counts) {
-    return voters.stream().filter(counts).count() > voters.size() / 2;
+  private Optional<String> describeBrokenLink(GroupCondition group, MemberView voter) {
+    return group.voters().stream()
+        .filter(other -> !isHost(other) && group.isCutOff(voter, other))
+        .findFirst()
+        .map(other -> "it does not hear from " + other.getId());
   }
 }

@@ -2,6 +2,7 @@ package io.bowline.raft.cli.remote;
 
 import com.google.gson.Gson;
 import com.google.gson.JsonObject;
+import io.bowline.raft.cli.diagnosis.GroupChurnTracker;
 import io.bowline.raft.cli.diagnosis.StopCheck;
 import io.bowline.raft.cli.output.EscapingPrinter;
 import io.bowline.raft.grpc.GrpcAdmin;
@@ -33,6 +34,8 @@ final class CanStopCommand {
       paramLabel = "GROUP",
       description = "Do not check this group, for example because it is down already.")
   Set<String> ignored = new TreeSet<>();
+
+  private final GroupChurnTracker churn = new GroupChurnTracker();
 
   int run(ConnectionOptions remote, Duration timeout) throws InterruptedException {
     if (!remote.group.isEmpty()) {
@@ -66,10 +69,11 @@ final class CanStopCommand {
     if (survey.hosts().isEmpty()) {
       return List.of("no node answers");
     }
-    StopCheck check = new StopCheck(survey, node, ignored);
-    List<String> blockers = new ArrayList<>(check.blockers());
+    Set<String> skipped = new TreeSet<>(ignored);
+    skipped.addAll(churn.update(survey));
+    List<String> blockers = new ArrayList<>(new StopCheck(survey, node, skipped).blockers());
     if (retires) {
-      blockers.addAll(check.remainders());
+      blockers.addAll(new StopCheck(survey, node, ignored).remainders());
     }
     return blockers;
   }

@@ -23,7 +23,14 @@ class GroupConditionTest {
   private static Survey.Answer answer(String id, BiConsumer<String, GroupView.Builder> change) {
     GroupView.Builder group =
         GroupView.newBuilder().setGroup("g").setFounding("f").setSnapshotIndex(90).setApplied(95);
-    NODES.forEach(member -> group.addMembersBuilder().setId(member).setRole("VOTER"));
+    NODES.forEach(
+        member ->
+            group
+                .addMembersBuilder()
+                .setId(member)
+                .setRole("VOTER")
+                .getReplicationBuilder()
+                .setAlive(true));
     change.accept(id, group);
     return new Survey.Answer(
         id + ":1", HostView.newBuilder().setNode(id).addGroups(group).build(), "", 0);

@@ -126,4 +126,11 @@ class PlacementDiagnosisTest {
 
     assertThat(notes()).singleElement().asString().contains("voters of group g is even");
   }
+
+  @Test
+  void groupThatIsStoredTwiceIsReportedWithItsRemedy() {
+    cluster.host("n3").getInventoryBuilder().addDuplicateGroups("g");
+
+    assertThat(findings()).contains("several host directories", "admin destroy n3 --group g");
+  }
 }

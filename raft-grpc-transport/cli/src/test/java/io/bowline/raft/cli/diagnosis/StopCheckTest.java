@@ -115,4 +115,61 @@ class StopCheckTest {
     cluster.host("n4").addGroupsBuilder().setGroup("placed");
     assertThat(check("n4").remainders()).contains("group placed is still stored on n4");
   }
+
+  private boolean mayDestroy(String node) {
+    return GroupCondition.all(cluster.survey()).get(0).servesWithout(node);
+  }
+
+  @ParameterizedTest
+  @MethodSource("faultsOfN2")
+  void replicaThatMustNotStopMustNotBeDestroyed(Consumer<SurveyFixture> fault) {
+    assertThat(mayDestroy("n3")).isTrue();
+    fault.accept(cluster);
+    assertThat(mayDestroy("n3")).isFalse();
+  }
+
+  @Test
+  void voterOnAnUnreadyHostCountsForAStopButNotForADestroy() {
+    cluster.replica("n2").setTrouble("the host is starting").setTroubleCode("placed_groups");
+
+    assertThat(blockers("n3")).isEmpty();
+    assertThat(mayDestroy("n3")).isFalse();
+  }
+
+  private void hears(String node, String... heard) {
+    cluster
+        .host(node)
+        .getInventoryBuilder()
+        .putZones(node, "")
+        .clearHeardHosts()
+        .addHeardHosts(node)
+        .addAllHeardHosts(List.of(heard));
+  }
+
+  @Test
+  void leaderMustNotStopIfOneFollowerDoesNotHearTheOther() {
+    hears("n2", "n1");
+    assertThat(blockers("n1")).as("n3 runs without autopilot").isEmpty();
+
+    hears("n3", "n1", "n2");
+    assertThat(blockers("n1")).singleElement().asString().contains("n2: it does not hear from n3");
+    assertThat(blockers("n2")).isEmpty();
+    assertThat(mayDestroy("n3")).isTrue();
+
+    cluster.host("n2").getInventoryBuilder().clearHeardHosts();
+    assertThat(blockers("n1")).as("n2 runs an older release").isEmpty();
+  }
+
+  @Test
+  void oneRemainingVoterThatReachesAMajorityIsEnough() {
+    cluster = new SurveyFixture("VOTER", "VOTER", "VOTER", "VOTER", "VOTER");
+    hears("n2", "n3", "n4");
+    hears("n3", "n2");
+    hears("n4", "n5");
+    hears("n5", "n4");
+    assertThat(blockers("n1")).hasSize(1);
+
+    hears("n4", "n2");
+    assertThat(blockers("n1")).isEmpty();
+  }
 }
