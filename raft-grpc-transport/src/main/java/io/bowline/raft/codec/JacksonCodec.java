@@ -208,6 +208,43 @@ public final class JacksonCodec<T> implements Codec<T> {
         mapper, readingMapper, reader.getValueType(), writer, new SnapshotChecker(true));
   }
 
+  /**
+   * Returns a codec with which a caller skips the unknown properties of a reply, so that it
+   * survives a field that a newer service has added. As the codec of a request or a table, the
+   * result still rejects them, so a table and a reply may share it. Encoding does not change.
+   *
+   * <p><b>A caller that sends such a value back erases the fields that it skipped.</b> An unknown
+   * enum constant or subtype still fails. A new field in a command's reply still needs a guard,
+   * because all replicas must reply alike.
+   *
+   * @return a new codec, which takes no further options
+   */
+  public Codec<T> withLenientReplies() {
+    return new Codec<>() {
+      @Override
+      public byte[] encode(T value) {
+        return JacksonCodec.this.encode(value);
+      }
+
+      @Override
+      public T decode(ByteBuffer bytes) {
+        return JacksonCodec.this.decode(bytes);
+      }
+
+      @Override
+      public Codec<T> forStorage() {
+        return JacksonCodec.this.forStorage();
+      }
+
+      @Override
+      public Codec<T> forReplies() {
+        ObjectReader skipping =
+            lenientReader().without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        return Codec.of(this::encode, bytes -> decodeWith(skipping, bytes));
+      }
+    };
+  }
+
   @Override
   public byte[] encode(T value) {
     try {
@@ -238,12 +275,12 @@ public final class JacksonCodec<T> implements Codec<T> {
    */
   @Override
   public Codec<T> forStorage() {
-    return Codec.of(this::encode, this::decodeStored);
+    return Codec.of(this::encode, bytes -> decodeWith(lenientReader(), bytes));
   }
 
-  private T decodeStored(ByteBuffer bytes) {
+  private T decodeWith(ObjectReader variant, ByteBuffer bytes) {
     try {
-      return requireValue(lenientReader().readValue(new ByteBufferBackedInputStream(bytes)));
+      return requireValue(variant.readValue(new ByteBufferBackedInputStream(bytes)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
