@@ -6,19 +6,35 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
+import java.io.BufferedWriter;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.OutputStreamWriter;
 import java.io.PrintStream;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command that prints a stopped database's last entry, or turns the database into a backup.
- * Runbooks name this class. It is not in the {@code bowline} CLI, because it must run with the
- * service's own version of RocksDB.
+ * The command that prints a stopped database's last entry, turns the database into a backup, or
+ * prints the tables and rows of either. Runbooks name this class. It is not in the {@code bowline}
+ * CLI, because it must run with the service's own version of RocksDB.
  */
 final class DatabaseTool {
   private static final int PROGRESS_SHIFT = 28; // reports every 256 MiB
+  private static final String USAGE =
+      """
+      Usage: DatabaseTool DATABASE [BACKUP [FEATURE_LEVEL APPLICATION_LEVEL]]
+             DatabaseTool --tables SOURCE
+             DatabaseTool --rows TABLE [--hex] SOURCE
+      SOURCE is a backup file or a stopped database, and is not changed.""";
   private static final String LEVELS =
       """
       Give the levels with which the group was bootstrapped:
@@ -30,26 +46,62 @@ final class DatabaseTool {
   private DatabaseTool() {}
 
   public static void main(String[] args) {
+    if (Stream.of(args).anyMatch(arg -> arg.startsWith("--"))) {
+      // Unlike System.out, this stream reports a full disk or a closed pipe.
+      System.exit(print(new FileOutputStream(FileDescriptor.out), System.err, args));
+    }
     System.exit(run(System.out, args));
+  }
+
+  /**
+   * Prints tables or rows, in UTF-8 whatever the locale. Returns an exit code like {@link #run}.
+   */
+  static int print(OutputStream json, PrintStream messages, String... args) {
+    List<String> words = new ArrayList<>(List.of(args));
+    int rowsAt = words.indexOf("--rows");
+    String table = rowsAt >= 0 && rowsAt + 1 < words.size() ? words.remove(rowsAt + 1) : null;
+    boolean hexOnly = table != null && words.remove("--hex");
+    if (!words.remove(table == null ? "--tables" : "--rows") || words.size() != 1) {
+      messages.println(USAGE);
+      return 2;
+    }
+    Path source = Path.of(words.get(0));
+    try (Writer out = new BufferedWriter(new OutputStreamWriter(json, StandardCharsets.UTF_8))) {
+      TablePrinter printer = new TablePrinter(out, messages, table, hexOnly);
+      if (Files.isRegularFile(source)) {
+        printer.printBackup(source);
+      } else {
+        printer.printDatabase(requireDatabase(source));
+      }
+      return 0;
+    } catch (Exception e) {
+      messages.println(e instanceof IOException ? e.getMessage() : e);
+      return 1;
+    }
+  }
+
+  /** Checks the path, because opening would create a database. */
+  private static Path requireDatabase(Path directory) throws IOException {
+    if (!Files.exists(directory.resolve("CURRENT"))) {
+      Path inner = directory.resolve("database"); // where a RocksService keeps it
+      String remedy = Files.exists(inner) ? "specify " + inner : "check the path";
+      throw new IOException(directory + " holds no RocksDB database: " + remedy);
+    }
+    return directory;
   }
 
   /** Returns the exit code: 0 done, 1 refused or failed, 2 wrong usage. */
   static int run(PrintStream out, String... args) {
     boolean hasLevels = args.length == 4 && (args[2] + " " + args[3]).matches("\\d{1,9} \\d{1,9}");
     if (args.length != 1 && args.length != 2 && !hasLevels) {
-      out.println("Usage: DatabaseTool DATABASE [BACKUP [FEATURE_LEVEL APPLICATION_LEVEL]]");
+      out.println(USAGE);
       out.println(LEVELS);
       return 2;
     }
     Path directory = Path.of(args[0]);
-    // Opening would create a database.
-    if (!Files.exists(directory.resolve("CURRENT"))) {
-      Path inner = directory.resolve("database"); // where a RocksService keeps it
-      String remedy = Files.exists(inner) ? "specify " + inner : "check the path";
-      out.println(directory + " holds no RocksDB database: " + remedy);
-      return 1;
-    }
-    try (var state = RocksStateMachine.<Object, Object>open(directory, (command, tx) -> command)) {
+    try (var state =
+        RocksStateMachine.<Object, Object>open(
+            requireDatabase(directory), (command, tx) -> command)) {
       EntryId last = DurableState.lastApplied(state);
       out.println("The database has applied index " + last.index() + ", term " + last.term() + ".");
       if (args.length > 1) {

@@ -10,6 +10,7 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -19,6 +20,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.snapshot.BackupFormat;
@@ -43,16 +45,20 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Turns the database of a stopped sole voter into a backup, with real files. */
+/** Turns the database of a stopped sole voter into a backup and prints both, with real files. */
 @Tag("slow")
 @Timeout(120)
 class DatabaseToolTest {
   private static final Table<String, Long> TOTALS =
       Table.of("totals", KeyCodec.utf8(), Codec.int64());
+  private static final Table<byte[], String> NOTES =
+      Table.of("total", KeyCodec.bytes(), Codec.utf8());
   private static final RocksApplication<Long, Long> ADDER =
       (amount, tx) -> {
         long total = tx.get(TOTALS, "total").orElse(0L) + amount;
         tx.put(TOTALS, "total", total);
+        tx.put(NOTES, "ff".getBytes(UTF_8), "é \"\\n\n\033");
+        tx.put(NOTES, new byte[] {(byte) 0xff}, "");
         return total;
       };
   private static final ClusterId CLUSTER = ClusterId.of("shop");
@@ -66,7 +72,7 @@ class DatabaseToolTest {
   private long lastIndex;
 
   private interface NodeAction {
-    void run(RaftNode<Long, Long> node);
+    void run(RaftNode<Long, Long> node) throws IOException, InterruptedException;
   }
 
   @BeforeEach
@@ -135,6 +141,7 @@ class DatabaseToolTest {
 
     assertThat(run(1, root.resolve("empty"), backup, 3, 1)).contains("applied no entry");
     assertThat(run(1, database, backup, 3, 1)).contains("incomplete restore");
+    assertThat(print(1, "--tables", database)).contains("incomplete restore");
     assertThat(backup).doesNotExist();
   }
 
@@ -179,6 +186,117 @@ class DatabaseToolTest {
     assertThat(root.resolve("out")).isEmptyDirectory();
   }
 
+  @Test
+  void printsTheSameRowsFromADatabaseAndItsBackupsAndChangesNoFile() throws Exception {
+    Path compressed = root.resolve("compressed.backup");
+    withNode(
+        "old",
+        node -> {
+          add(node, 0);
+          try (var out = Files.newOutputStream(compressed)) {
+            node.admin().backup(out).join();
+          }
+        });
+    run(0, database, backup, 3, 1);
+    List<String> before = describeFiles();
+
+    for (Path source : List.of(database, backup, compressed)) {
+      assertThat(print(0, "--rows", "total", source))
+          .isEqualTo(
+              """
+              {"table":"total","key":"ff","value":"é \\"\\\\n\\n\\u001b"}
+              {"table":"total","keyHex":"ff","value":""}
+              """);
+      assertThat(print(0, source, "--rows", "totals", "--hex"))
+          .contains("\"valueHex\":\"000000000000002a\"")
+          .hasLineCount(1);
+      assertThat(print(0, "--tables", source))
+          .startsWith("{\"table\":\"total\",\"rows\":2,\"bytes\":11,")
+          .isEqualTo(print(0, "--tables", database));
+      assertThat(print(1, "--rows", "tot", source)).contains("'tot' has no rows");
+    }
+    assertThat(describeFiles()).isEqualTo(before);
+  }
+
+  @Test
+  void summaryDiffersOnlyForTheTableWhoseValueChanged() throws Exception {
+    List<String> before = print(0, "--tables", database).lines().toList();
+    withNode("old", node -> add(node, 1));
+
+    assertThat(print(0, "--tables", database).lines())
+        .hasSize(2)
+        .contains(before.get(0))
+        .doesNotContain(before.get(1));
+  }
+
+  @Test
+  void printingRefusesWrongUsageAndCorruptSources() throws IOException {
+    run(0, database, backup, 3, 1);
+    flipAByte(backup);
+    // RocksDB flushes the records first, so the newest file holds the rows.
+    flipAByte(
+        database.resolve(
+            new FileDisk()
+                .list(database).stream()
+                    .filter(name -> name.endsWith(".sst"))
+                    .max(String::compareTo)
+                    .orElseThrow()));
+
+    assertThat(print(2, "--rows", database)).contains("Usage");
+    assertThat(print(2, "--tabels", database)).contains("Usage");
+    assertThat(print(1, "--tables", database.getParent())).contains("specify " + database);
+    assertThat(print(1, "--tables", backup)).contains("checksum");
+    assertThat(print(1, "--tables", database)).contains("checksum");
+  }
+
+  @Test
+  void printingRefusesTheDatabaseOfARunningNode() throws Exception {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    var command =
+        new ProcessBuilder(
+            java,
+            "-cp",
+            System.getProperty("java.class.path"),
+            DatabaseTool.class.getName(),
+            "--tables",
+            database.toString());
+
+    withNode(
+        "old",
+        node -> {
+          Process tool = command.start();
+          assertThat(tool.getErrorStream()).asString(UTF_8).contains("is in use");
+          assertThat(tool.waitFor()).isEqualTo(1);
+        });
+  }
+
+  private static void flipAByte(Path file) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[30] ^= 1;
+    Files.write(file, bytes);
+  }
+
+  private List<String> describeFiles() throws IOException {
+    try (Stream<Path> files = Files.walk(root)) {
+      return files
+          .sorted()
+          .map(Path::toFile)
+          .map(file -> file + " " + file.length() + " " + file.lastModified())
+          .toList();
+    }
+  }
+
+  /** Returns the JSON after a success, and otherwise the messages. */
+  private static String print(int exitCode, Object... args) {
+    ByteArrayOutputStream json = new ByteArrayOutputStream();
+    ByteArrayOutputStream messages = new ByteArrayOutputStream();
+    String[] words = Stream.of(args).map(String::valueOf).toArray(String[]::new);
+    assertThat(DatabaseTool.print(json, new PrintStream(messages, true, UTF_8), words))
+        .as(messages.toString(UTF_8))
+        .isEqualTo(exitCode);
+    return (exitCode == 0 ? json : messages).toString(UTF_8);
+  }
+
   private static String run(int exitCode, Object... args) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     String[] words = Stream.of(args).map(String::valueOf).toArray(String[]::new);
@@ -202,6 +320,7 @@ class DatabaseToolTest {
           host.group(GROUP, state)
               .commands(Codec.int64())
               .replies(Codec.int64())
+              .snapshots(SnapshotConfig.defaults().withCompression(SnapshotCompression.deflate(1)))
               .directory(root.resolve(name + "/raft"))
               .listener(
                   new RaftListener() {

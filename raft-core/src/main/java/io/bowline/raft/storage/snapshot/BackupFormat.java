@@ -138,24 +138,34 @@ public final class BackupFormat {
   public static SnapshotMeta verify(Disk disk, Path backup) throws IOException {
     try (DiskFile file = disk.open(backup)) {
       unpack(streamOf(file), (bytes, offset) -> {});
-      DiskFile snapshot =
-          new ForwardingDiskFile(file) {
-            @Override
-            public long size() throws IOException {
-              return file.size() - HEADER_BYTES - Integer.BYTES;
-            }
-
-            @Override
-            public int read(ByteBuffer target, long position) throws IOException {
-              return file.read(target, HEADER_BYTES + position);
-            }
-          };
-      SnapshotReader reader =
-          new SnapshotReader("the backup", snapshot, SnapshotPace.FREE, () -> {});
-      reader.requireFull();
+      SnapshotReader reader = snapshotIn(file);
       reader.verify();
       return reader.meta();
     }
+  }
+
+  /**
+   * Returns a reader of the snapshot inside a backup file, which the caller keeps open and closes.
+   * Call {@link #verify} first, because the reader checks only the chunks that it reads.
+   *
+   * @throws IOException if the snapshot's metadata is unreadable or corrupt
+   */
+  public static SnapshotReader snapshotIn(DiskFile file) throws IOException {
+    DiskFile snapshot =
+        new ForwardingDiskFile(file) {
+          @Override
+          public long size() throws IOException {
+            return file.size() - HEADER_BYTES - Integer.BYTES;
+          }
+
+          @Override
+          public int read(ByteBuffer target, long position) throws IOException {
+            return file.read(target, HEADER_BYTES + position);
+          }
+        };
+    SnapshotReader reader = new SnapshotReader("the backup", snapshot, SnapshotPace.FREE, () -> {});
+    reader.requireFull();
+    return reader;
   }
 
   private static InputStream streamOf(DiskFile file) {

@@ -7,6 +7,8 @@ import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
@@ -102,6 +104,27 @@ class LogCommandTest {
   }
 
   @Test
+  void textIsTheRequestWithoutHeadersAndOnlyIfItIsUtf8() throws IOException {
+    Codec<byte[]> requests = CommandType.of("put", Codec.bytes(), Codec.none()).requests();
+    byte[] text = requests.encode("{\"id\":7}\n".getBytes(StandardCharsets.UTF_8));
+    byte[] binary = requests.encode(new byte[] {(byte) 0x80});
+    try (RaftStorage storage = openStorage()) {
+      EntryBatch.Builder batch =
+          EntryBatch.builder(new EntryId(4, 3), 2, text.length + binary.length, 7);
+      storage.append(
+          List.of(batch.add(EntryType.COMMAND, text).add(EntryType.COMMAND, binary).build()),
+          1,
+          DURABLE);
+    }
+
+    assertThat(
+            CommandOutput.of("log", "dump", "--payload", "--from=4", temp.toString()).out().lines())
+        .satisfiesExactly(
+            line -> assertThat(line).endsWith("  text {\"id\":7}\\n"),
+            line -> assertThat(line).contains("payload").doesNotContain("text"));
+  }
+
+  @Test
   void printsJson() throws IOException {
     openStorage().close();
 
@@ -112,7 +135,7 @@ class LogCommandTest {
     assertThat(one.out().strip())
         .isEqualTo(
             "{\"index\":2,\"term\":3,\"type\":\"COMMAND\",\"time\":5,\"bytes\":11,"
-                + "\"payload\":\"YnV5IDIgcGx1bXM\\u003d\"}");
+                + "\"payload\":\"YnV5IDIgcGx1bXM\\u003d\",\"text\":\"buy 2 plums\"}");
     assertThat(CommandOutput.of("log", "info", "--json", temp.toString()).out())
         .startsWith("{\"node\":\"n1\"");
   }

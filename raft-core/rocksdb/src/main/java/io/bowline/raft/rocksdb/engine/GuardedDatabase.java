@@ -29,8 +29,8 @@ import org.rocksdb.RocksDBException;
 final class GuardedDatabase {
   // The names include the format version. RocksDB refuses to open a database that has a column
   // family that the caller does not list, so a release cannot misread a later format.
-  private static final byte[] TABLES = "bowline.tables.1".getBytes(US_ASCII);
-  private static final byte[] RECORDS = "bowline.records.1".getBytes(US_ASCII);
+  static final byte[] TABLES = "bowline.tables.1".getBytes(US_ASCII);
+  static final byte[] RECORDS = "bowline.records.1".getBytes(US_ASCII);
 
   interface NativeCall<T extends @Nullable Object> {
     T run() throws RocksDBException, IOException;

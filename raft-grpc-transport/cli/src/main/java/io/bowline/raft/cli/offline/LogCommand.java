@@ -21,9 +21,12 @@ import io.bowline.raft.storage.directory.HostLogInspector;
 import io.bowline.raft.storage.directory.LogInspector;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -129,7 +132,10 @@ public final class LogCommand {
               defaultValue = "9223372036854775807",
               description = "Last index to print. Default: the end of the log.")
           long to,
-      @Option(names = "--payload", description = "Include each payload in Base64.")
+      @Option(
+              names = "--payload",
+              description =
+                  "Include each payload in Base64, and a command's request as text if it is valid UTF-8.")
           boolean payload) {
     if (isArchive(directory)) {
       return dumpArchive(directory, from, to, payload);
@@ -265,19 +271,36 @@ public final class LogCommand {
             .add("type", entry.type())
             .add("time", entry.time())
             .add("bytes", payload.remaining());
+    ByteBuffer command = null;
     if (entry.type() == EntryType.MEMBERSHIP) {
       facts.add("members", Membership.decode(payload.slice()).members());
     } else if (entry.type() == EntryType.COMMAND || entry.type() == EntryType.SESSION_COMMAND) {
       int header = entry.type() == EntryType.COMMAND ? 0 : SessionHeader.BYTES;
-      CommandType.nameOf(payload.slice().position(header))
+      command = payload.slice().position(header);
+      CommandType.nameOf(command)
           .ifPresent(name -> facts.add("command", name.isEmpty() ? "(timers)" : name));
     }
     if (withPayload) {
       byte[] bytes = new byte[payload.remaining()];
       payload.slice().get(bytes);
       facts.add("payload", Base64.getEncoder().encodeToString(bytes));
+      Optional.ofNullable(command)
+          .flatMap(LogCommand::requestText)
+          .ifPresent(text -> facts.add("text", text));
     }
     return facts;
+  }
+
+  private static Optional<String> requestText(ByteBuffer command) {
+    // A typed command starts with a magic number, the length of its name, and the name.
+    int header =
+        CommandType.nameOf(command).map(name -> Integer.BYTES + 1 + name.length()).orElse(0);
+    try {
+      return Optional.of(
+          StandardCharsets.UTF_8.newDecoder().decode(command.slice().position(header)).toString());
+    } catch (CharacterCodingException binary) {
+      return Optional.empty();
+    }
   }
 
   /** An action on a log that has passed verification. */
