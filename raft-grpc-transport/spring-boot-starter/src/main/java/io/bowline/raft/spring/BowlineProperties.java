@@ -1,5 +1,6 @@
 package io.bowline.raft.spring;
 
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
@@ -92,7 +93,7 @@ public record BowlineProperties(
       return Stream.of(certificate, key, authorities).filter(file -> !file.isEmpty());
     }
 
-    private void check(Problems problems, boolean plaintext) {
+    void check(Problems problems, boolean plaintext) {
       long files = locations().count();
       problems.unless(
           files % 3 == 0,
@@ -165,10 +166,18 @@ public record BowlineProperties(
         "bowline.directory is not set: specify a directory for the log and snapshots");
     problems.unless(
         members.containsKey(node) || (start == Start.AUTO && !node.isEmpty()),
-        "bowline.node='%s' is not in bowline.members=%s: set "
-            + "bowline.members.ID=host:port for every node, including this one",
+        "bowline.node='%s' is not in bowline.members=%s: %s",
         node,
-        new TreeMap<>(members));
+        new TreeMap<>(members),
+        node.isEmpty()
+            ? "set bowline.node to this node's ID"
+            : "set bowline.start=auto to use autopilot and its list of hosts, or else"
+                + " bowline.members.ID=host:port for every node, including this one");
+    try {
+      var unused = GroupId.of(group);
+    } catch (IllegalArgumentException e) {
+      problems.unless(false, "bowline.group: %s", e.getMessage());
+    }
     tls.check(problems, plaintext);
     problems.throwIfAny();
   }

@@ -30,12 +30,7 @@ final class SettingsBinder {
   private SettingsBinder() {}
 
   static RaftSettings bind(Environment environment, BowlineProperties bound) {
-    Properties values = new Properties();
-    unknownKeys(environment).forEach(key -> values.setProperty(key, ""));
-    Binder binder = Binder.get(environment);
-    for (String key : RaftSettings.keys()) {
-      binder.bind(key, String.class).ifBound(value -> values.setProperty(key, value));
-    }
+    Properties values = read(environment);
     if (bound.start() == BowlineProperties.Start.AUTO
         && !values.containsKey("bowline.autopilot.hosts-file")) {
       values.putIfAbsent(
@@ -51,11 +46,32 @@ final class SettingsBinder {
     return RaftSettings.from(values, starterKeys());
   }
 
+  /** Reads the one setting that a client shares with the nodes, and warns of unknown keys. */
+  static int maxCommandBytes(Environment environment) {
+    Properties values = read(environment);
+    RaftSettings.keys().stream()
+        .filter(key -> !key.equals("bowline.max-command-bytes"))
+        .forEach(values::remove);
+    return RaftSettings.from(values, starterKeys()).config().maxCommandBytes();
+  }
+
+  private static Properties read(Environment environment) {
+    Properties values = new Properties();
+    unknownKeys(environment).forEach(key -> values.setProperty(key, ""));
+    Binder binder = Binder.get(environment);
+    for (String key : RaftSettings.keys()) {
+      binder.bind(key, String.class).ifBound(value -> values.setProperty(key, value));
+    }
+    return values;
+  }
+
   /** Lists the keys that the starter reads itself. */
   static List<String> starterKeys() {
-    return Stream.concat(
+    return Stream.of(
             keysOf("bowline", BowlineProperties.class),
+            keysOf("bowline.client", ClientProperties.Routes.class),
             Stream.of(UNIT_NEUTRAL_NAMES, ADVERTISE, DEFER_EVENTS))
+        .flatMap(keys -> keys)
         .toList();
   }
 
