@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code doctor} and {@code status} against three hosts that diverge and then halt. */
+/**
+ * Tests {@code doctor}, {@code status} and the raise against three hosts that diverge and then
+ * halt.
+ */
 @Tag("slow")
 @Timeout(120)
 class DoctorDivergenceTest {
@@ -81,6 +84,10 @@ class DoctorDivergenceTest {
       hosts.add(host);
       grpc.serveAdmin(host);
     }
+    openGroups(1);
+  }
+
+  private void openGroups(int level) throws Exception {
     Membership members =
         Membership.of(
             hosts.stream()
@@ -94,8 +101,19 @@ class DoctorDivergenceTest {
               .commands(Codec.utf8())
               .replies(Codec.utf8())
               .directory(directory.resolve(host.node().value()))
-              .bootstrap(members));
+              .applicationLevel(level)
+              .bootstrapOrResume(members));
     }
+  }
+
+  /** Forms the group at application level 1, and reopens every member with support for level 2. */
+  private void startAndUpgrade() throws Exception {
+    start();
+    awaitOutput("findings: none", "doctor");
+    nodes.forEach(RaftNode::close);
+    nodes.clear();
+    states.clear();
+    openGroups(2);
   }
 
   @AfterEach
@@ -140,7 +158,7 @@ class DoctorDivergenceTest {
     states.get(1).value = 1;
     states.get(1).version = 2;
     awaitOutput(
-        "is equal on n1, n3\\R.*not compared: n2: it hashed version 2",
+        "is equal on n1, n3 \\[states_equal]\\R.*not compared: n2: it hashed version 2",
         "doctor",
         "--compare-state");
     assertThat(run("doctor").out()).doesNotContain("diverged");
@@ -159,5 +177,32 @@ class DoctorDivergenceTest {
               assertThat(run("status").out())
                   .containsPattern("g +n\\d +halted .*the node has halted");
             });
+  }
+
+  @Test
+  void raiseRefusesDivergedReplicasUnlessTheComparisonIsSkipped() throws Exception {
+    startAndUpgrade();
+    states.get(1).value = 1;
+
+    // The group has no leader yet, which must not let the raise through.
+    CommandOutput refused = run("admin", "raise-application-level", "2", "--force");
+
+    assertThat(refused.out()).contains("refused DIVERGED", "n2", "--skip-comparison");
+    assertThat(refused.exit()).isEqualTo(1);
+    assertThat(nodes).allMatch(node -> node.applicationLevel() == 1);
+    assertThat(run("admin", "raise-application-level", "2", "--skip-comparison").exit()).isZero();
+    assertThat(run("admin", "raise-application-level", "2").exit()).as("a repeated raise").isZero();
+  }
+
+  @Test
+  void raiseNamesAReplicaThatItCannotCompareAndGoesOn() throws Exception {
+    startAndUpgrade();
+    states.get(1).value = 1;
+    states.get(1).version = 2;
+
+    CommandOutput raised = run("admin", "raise-application-level", "2");
+
+    assertThat(raised.err()).contains("not compared", "n2: it hashed version 2");
+    assertThat(raised.exit()).as(raised.out()).isZero();
   }
 }

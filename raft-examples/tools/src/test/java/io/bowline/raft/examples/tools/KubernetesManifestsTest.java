@@ -151,7 +151,10 @@ class KubernetesManifestsTest {
     assertThat(((StatefulSet) all.get(4)).getSpec().getUpdateStrategy().getType())
         .isEqualTo("OnDelete");
     assertThat(text(VISITS.replace("visits.yaml", "rollout.sh")))
-        .contains("deployment/" + admin.getMetadata().getName() + " ", "admin can-stop");
+        .contains(
+            "app=${APP:-visits}",
+            "deployment/" + admin.getMetadata().getName().replace("visits", "$app") + " ",
+            "admin can-stop");
   }
 
   @Test

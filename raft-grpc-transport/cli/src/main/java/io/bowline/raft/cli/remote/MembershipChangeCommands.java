@@ -316,14 +316,25 @@ public abstract class MembershipChangeCommands {
       name = "raise-application-level",
       description =
           "Raises the group's application level, which allows the application to use "
-              + "newer commands. Cannot be undone.")
+              + "newer commands. Cannot be undone, so it first compares the replicas' states,"
+              + " however long that takes, and refuses if they differ.")
   public int raiseApplicationLevel(
       @Parameters(
               paramLabel = "LEVEL",
               description = "The new level, which every member must support.")
           int level,
+      @Option(names = "--skip-comparison", description = "Do not compare the replicas first.")
+          boolean skipsComparison,
       @Mixin ChangeOptions options)
       throws InterruptedException {
+    if (!skipsComparison) {
+      try (GrpcAdmin admin = remote.connect()) {
+        Optional<AdminOutcome> refusal = new RaiseCheck(remote, admin).refusal(level, timeout);
+        if (refusal.isPresent()) {
+          return remote.printOutcome(refusal.get());
+        }
+      }
+    }
     return change(options, step(WishStep.Kind.RAISE_APPLICATION_LEVEL, "").setLevel(level));
   }
 
