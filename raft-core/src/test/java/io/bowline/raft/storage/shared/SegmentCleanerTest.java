@@ -1,5 +1,7 @@
 package io.bowline.raft.storage.shared;
 
+import java.util.concurrent.Executor;
+import io.bowline.raft.storage.directory.Entries;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -34,6 +36,8 @@ class SegmentCleanerTest extends SharedLogTestBase {
   private long writes;
   private boolean entryReadsFail;
   private boolean opensFail;
+  private boolean isFull;
+  private Executor flushes = Runnable::run;
   private boolean failedReadsReturnZeros;
 
   @BeforeEach
@@ -53,6 +57,9 @@ class SegmentCleanerTest extends SharedLogTestBase {
             return new ForwardingDiskFile(file) {
               @Override
               public void write(ByteBuffer source, long position) throws IOException {
+                if (isFull && position + source.remaining() > size()) {
+                  throw new IOException("No space left on device");
+                }
                 writes++;
                 super.write(source, position);
               }
@@ -76,7 +83,7 @@ class SegmentCleanerTest extends SharedLogTestBase {
             StorageFixture.CLUSTER,
             StorageFixture.NODE,
             StorageFixture.SMALL,
-            new SharedLog.Dependencies(disk, Runnable::run, background::add, random));
+            new SharedLog.Dependencies(disk, task -> flushes.execute(task), background::add, random));
     storage = createReplica(log, A);
   }
 
@@ -180,5 +187,23 @@ class SegmentCleanerTest extends SharedLogTestBase {
 
     assertThatThrownBy(() -> check.verify(0)).isInstanceOf(CorruptFileException.class);
     assertThat(check.repair()).containsOnlyKeys(A);
+  }
+
+  /** A closed log fails each write at once, and every finished write restarts the cleaner. */
+  @Test
+  void stopsWritingWhenTheLogClosesOnAFullDisk() {
+    for (int i = 0; i < 60; i++) {
+      appendEntry(1);
+    }
+    isFull = true;
+    flushes = background::add;
+    storage.append(List.of(Entries.batch(last + 1, 1, 1, 60_000)), 0, error -> {});
+    background.removeLast().run();
+    assertThat(log.commitWriter.spaceShortage()).isNotNull();
+
+    log.close();
+
+    assertThat(background).isNotEmpty();
+    runCleaner();
   }
 }
