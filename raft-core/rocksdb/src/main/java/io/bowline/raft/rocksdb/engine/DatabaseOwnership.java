@@ -28,6 +28,11 @@ public final class DatabaseOwnership {
 
   private static final String MARKER = "bowline.creating";
 
+  /** The signature of {@link RocksDB#listColumnFamilies}. */
+  interface FamilyLister {
+    List<byte[]> list(Options options, String path) throws RocksDBException;
+  }
+
   private DatabaseOwnership() {}
 
   /**
@@ -44,17 +49,43 @@ public final class DatabaseOwnership {
         .noneMatch(name -> name.equals("CURRENT") || name.endsWith(".sst"))) {
       Files.write(directory.resolve(MARKER), new byte[0]);
       disk.syncDirectory(directory);
-    } else if (!disk.exists(directory.resolve(MARKER)) && !hasBowlineFamily(directory)) {
-      if (disk.exists(directory.resolve("CURRENT")) && optionsNameBowlineFamily(disk, directory)) {
-        throw manifestError(directory);
-      }
-      throw new StorageException(
-          "cannot open the database in "
-              + directory
-              + ": it has none of Bowline's column families, so it belongs to another program, or"
-              + " its CURRENT file is missing. Nothing was changed. Check the path,"
-              + " and see docs/guide/database.md");
+    } else if (disk.exists(directory.resolve(MARKER))) {
+      ManifestVerifier.verifyBeforeOpen(disk, directory);
+    } else {
+      requireBowlineDatabase(directory, RocksDB::listColumnFamilies);
     }
+  }
+
+  /** Never calls another program's database corrupt, because a healing would delete it. */
+  static void requireBowlineDatabase(Path directory, FamilyLister lister) throws IOException {
+    FileDisk disk = new FileDisk();
+    String what = "cannot open the database in " + directory + ": ";
+    if (disk.exists(directory.resolve("CURRENT"))) {
+      String damage = "it lists none of Bowline's column families";
+      try {
+        ManifestVerifier.verifyBeforeOpen(disk, directory);
+        if (hasBowlineFamily(directory, lister)) {
+          return;
+        }
+      } catch (StorageException e) {
+        if (e.retryable() || (!e.isCorrupt() && optionsNameBowlineFamily(disk, directory))) {
+          throw e;
+        }
+        damage = e.getMessage();
+      }
+      if (optionsNameBowlineFamily(disk, directory)) {
+        throw StorageException.corrupt(
+            what
+                + "its CURRENT or MANIFEST file is corrupt ("
+                + damage
+                + "). Nothing was changed; see docs/operations/damaged-database.md");
+      }
+    }
+    throw new StorageException(
+        what
+            + "it has none of Bowline's column families, so it belongs to another program, or its"
+            + " CURRENT file is missing. Nothing was changed. Check the path, and see"
+            + " docs/guide/database.md");
   }
 
   /** Removes the marker. Call it after RocksDB has created the column families, which it syncs. */
@@ -93,28 +124,24 @@ public final class DatabaseOwnership {
   }
 
   /**
-   * Finds out why the manifest lists no column family, because {@code listColumnFamilies} hides its
-   * errors. An ordinary open could take a corrupt manifest for a short one, and delete the tables.
+   * After an error, RocksDB's Java binding lists no column family at all, and throws nothing. A
+   * read-only open reveals that error, unless it has passed. An ordinary open could take a corrupt
+   * manifest for a short one, and delete the tables.
    */
-  private static StorageException manifestError(Path directory) {
-    String what = "cannot open the database in " + directory + ": ";
-    String advice = ". Nothing was changed; see docs/operations/damaged-database.md";
+  private static boolean hasBowlineFamily(Path directory, FamilyLister lister) throws IOException {
     try (Options options = new Options()) {
-      RocksDB.openReadOnly(options, directory.toString()).close();
-    } catch (RocksDBException e) {
-      StorageException error = RocksErrors.translate(what + e.getMessage() + advice, e);
-      // CURRENT has no checksum, so after a flipped bit it names a file that does not exist.
-      if (!error.isCorrupt() && !String.valueOf(e.getMessage()).contains("No such file")) {
-        return error;
+      for (int attempt = 0; attempt < 2; attempt++) {
+        List<byte[]> names = lister.list(options, directory.toString());
+        if (!names.isEmpty()) {
+          return names.stream()
+              .anyMatch(name -> new String(name, US_ASCII).startsWith(FAMILY_PREFIX));
+        }
+        RocksDB.openReadOnly(options, directory.toString()).close();
       }
-    }
-    return StorageException.corrupt(what + "its CURRENT or MANIFEST file is corrupt" + advice);
-  }
-
-  private static boolean hasBowlineFamily(Path directory) throws IOException {
-    try (Options options = new Options()) {
-      return RocksDB.listColumnFamilies(options, directory.toString()).stream()
-          .anyMatch(name -> new String(name, US_ASCII).startsWith(FAMILY_PREFIX));
+      throw StorageException.full(
+          "reads of the manifest in "
+              + directory
+              + " fail intermittently. Check the limit on open files, and try again");
     } catch (RocksDBException e) {
       throw RocksErrors.translate(
           "cannot read the database in " + directory + ": " + e.getMessage(), e);

@@ -1,6 +1,6 @@
 package io.bowline.raft.rocksdb.engine;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
+import static io.bowline.raft.rocksdb.engine.ManifestVerifier.CURRENT;
 
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.Disk;
@@ -8,10 +8,7 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
-import java.util.zip.CRC32C;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Options;
@@ -28,18 +25,9 @@ import org.rocksdb.SstFileReader;
  * pause. It holds no file, lock or snapshot meanwhile, so merges may delete the remaining files.
  */
 final class FileVerifier implements StateSnapshot {
-  private static final String CURRENT = "CURRENT";
   private static final String MANIFEST = "MANIFEST-";
 
-  /** {@link DiskFile} uses the page cache for shorter reads. A multiple of the manifest's block. */
-  private static final int READ_BYTES = 64 << 10;
-
-  // The manifest's format, from RocksDB's db/log_format.h and util/crc32c.h. A record has a masked
-  // CRC (4 bytes), a length (2), a type (1) and its payload, and never crosses a block's end.
-  private static final int BLOCK_BYTES = 32 << 10;
-  private static final int HEADER_BYTES = 7;
-  private static final int CRC_ROTATION = 15;
-  private static final int CRC_DELTA = 0xa282ead8;
+  private static final int ZERO_BYTES = 64 << 10;
 
   private final GuardedDatabase db;
   private final Disk disk;
@@ -52,7 +40,7 @@ final class FileVerifier implements StateSnapshot {
   @Override
   public void writeTo(OutputStream out) throws IOException {
     boolean wasPaused = db.areMergesPaused();
-    byte[] zeros = new byte[READ_BYTES];
+    byte[] zeros = new byte[ZERO_BYTES];
     LiveFiles live = db.call(this::liveFiles);
     for (String file : live.files) {
       for (long left = verifyIfLive(file, live.manifestFileSize); left > 0; left -= zeros.length) {
@@ -93,9 +81,9 @@ final class FileVerifier implements StateSnapshot {
       if (name.endsWith(".sst")) {
         verifyTable(path);
       } else if (name.startsWith(MANIFEST)) {
-        verifyManifest(path, manifestBytes);
+        ManifestVerifier.verify(disk, path, manifestBytes, /* mayBeTorn= */ false);
       } else if (name.equals(CURRENT)) {
-        verifyCurrent(path);
+        ManifestVerifier.readCurrent(disk, db.directory);
       } else {
         return 0; // an OPTIONS file, which RocksDB never reads
       }
@@ -106,7 +94,7 @@ final class FileVerifier implements StateSnapshot {
   }
 
   /** New options have an empty block cache. Without a filter policy, filters would not be read. */
-  private void verifyTable(Path path) throws RocksDBException, IOException {
+  void verifyTable(Path path) throws RocksDBException, IOException {
     try (BloomFilter filter = new BloomFilter();
         Options options = new Options()) {
       options.setTableFormatConfig(new BlockBasedTableConfig().setFilterPolicy(filter));
@@ -120,61 +108,6 @@ final class FileVerifier implements StateSnapshot {
   private boolean hasDirectIo() throws IOException {
     try (DiskFile file = disk.open(db.directory.resolve(CURRENT))) {
       return file.writeUnit() > 1;
-    }
-  }
-
-  /** Verifies the records that were complete when the pass began. RocksDB keeps appending more. */
-  private void verifyManifest(Path path, long bytes) throws IOException {
-    try (DiskFile file = disk.open(path)) {
-      ByteBuffer blocks = ByteBuffer.allocate(READ_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-      for (long at = 0; at < bytes; ) {
-        int start = (int) (at % READ_BYTES);
-        if (start == 0) {
-          read(file, path, blocks, at);
-        }
-        int room = BLOCK_BYTES - start % BLOCK_BYTES;
-        int length = room < HEADER_BYTES ? room : intactRecordBytes(blocks, start); // or padding
-        if (length == 0) {
-          throw StorageException.corrupt(path + " has a corrupt record at offset " + at);
-        }
-        at += length;
-      }
-    }
-  }
-
-  /** Returns the record's size, or 0 if it is corrupt. The CRC covers the type and the payload. */
-  private static int intactRecordBytes(ByteBuffer blocks, int start) {
-    int left = blocks.limit() - start;
-    int bytes = left < HEADER_BYTES ? 0 : HEADER_BYTES + blocks.getChar(start + Integer.BYTES);
-    if (bytes == 0 || bytes > left) {
-      return 0;
-    }
-    CRC32C crc = new CRC32C();
-    crc.update(blocks.slice(start + HEADER_BYTES - 1, bytes - HEADER_BYTES + 1));
-    int masked = Integer.rotateRight((int) crc.getValue(), CRC_ROTATION) + CRC_DELTA;
-    return masked == blocks.getInt(start) ? bytes : 0;
-  }
-
-  /** The file has no checksum, and may name a newer manifest than the pass has listed. */
-  private void verifyCurrent(Path path) throws IOException {
-    ByteBuffer content = ByteBuffer.allocate(READ_BYTES);
-    try (DiskFile file = disk.open(path)) {
-      read(file, path, content, 0);
-    }
-    String text = US_ASCII.decode(content).toString();
-    if (disk.list(db.directory).stream().noneMatch(name -> text.equals(name + "\n"))) {
-      throw StorageException.corrupt(path + " names no manifest");
-    }
-  }
-
-  private static void read(DiskFile file, Path path, ByteBuffer buffer, long offset)
-      throws StorageException {
-    try {
-      file.read(buffer.clear(), offset);
-      buffer.flip();
-    } catch (IOException e) {
-      throw StorageException.unreadable(
-          "cannot read " + path + " at offset " + offset + ": " + e, e);
     }
   }
 }

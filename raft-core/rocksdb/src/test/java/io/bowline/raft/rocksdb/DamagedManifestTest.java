@@ -1,0 +1,71 @@
+package io.bowline.raft.rocksdb;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Codec;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests which manifests open. An open that spins in native code ignores interrupts. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class DamagedManifestTest {
+  private static final Table<Long, Long> ROWS = Table.of("rows", KeyCodec.int64(), Codec.int64());
+  private static final int LENGTH_OFFSET = 4;
+  private static final int TYPE_OFFSET = 6;
+  private static final int HEADER_BYTES = 7;
+
+  @TempDir private Path directory;
+  private Path manifest;
+  private byte[] intact;
+
+  @BeforeEach
+  void createDatabase() throws Exception {
+    try (var state = Scripts.open(directory)) {
+      Scripts.apply(state, tx -> tx.put(ROWS, 1L, 2L));
+    }
+    manifest = directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
+    intact = Files.readAllBytes(manifest);
+  }
+
+  @Test
+  void refusesEveryFlipInARecordsTypeAndChangesNoFile() throws Exception {
+    String[] files = directory.toFile().list();
+    ByteBuffer records = ByteBuffer.wrap(intact).order(ByteOrder.LITTLE_ENDIAN);
+    for (int at = 0; at < intact.length; at += HEADER_BYTES + records.getChar(at + LENGTH_OFFSET)) {
+      for (int bit = 0; bit < Byte.SIZE; bit++) {
+        byte[] damaged = intact.clone();
+        damaged[at + TYPE_OFFSET] ^= (byte) (1 << bit);
+        Files.write(manifest, damaged);
+
+        assertThatThrownBy(() -> Scripts.open(directory).close(), "bit %d at %d", bit, at)
+            .isInstanceOfSatisfying(
+                StorageException.class, e -> assertThat(e.isCorrupt()).isTrue());
+      }
+    }
+    assertThat(directory.toFile().list()).containsExactlyInAnyOrder(files);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 0", "7, 0", "9, 0", "0, 5", "0, 4096", "0, 100000", "4, 4096"})
+  void opensWithATornTail(int bytesOfARecord, int zeros) throws Exception {
+    Files.write(manifest, Arrays.copyOf(intact, bytesOfARecord), APPEND);
+    Files.write(manifest, new byte[zeros], APPEND);
+
+    try (var state = Scripts.open(directory)) {
+      long value = state.inspect(view -> view.get(ROWS, 1L).orElseThrow());
+      assertThat(value).isEqualTo(2);
+    }
+  }
+}
