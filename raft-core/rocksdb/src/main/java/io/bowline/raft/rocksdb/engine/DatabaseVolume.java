@@ -66,7 +66,7 @@ final class DatabaseVolume {
   synchronized Space measure() {
     writtenBytes = 0;
     measuredAt = System.nanoTime();
-    long free = freeBytes();
+    long free = freeBytes(0);
     if (free < MIN_FREE_BYTES) {
       space = Space.EXHAUSTED;
     } else if (free < MARGIN_BYTES + unflushedBytes) {
@@ -79,14 +79,19 @@ final class DatabaseVolume {
 
   /** Returns false during a shortage of descriptors, which hides the free space. */
   boolean hasLessFreeThan(long bytes) {
-    long free = freeBytes();
+    long free = freeBytes(0);
     return free > 0 && free < bytes;
   }
 
+  /** Returns whether optional work may use this much, beyond the database's other needs. */
+  synchronized boolean hasRoomFor(long bytes, int descriptors) {
+    return freeBytes(descriptors) >= MARGIN_BYTES + unflushedBytes + mergeBytes + bytes;
+  }
+
   /** Returns 0 if descriptors are short. Other errors are left for RocksDB to report. */
-  private long freeBytes() {
+  private long freeBytes(int descriptors) {
     try {
-      openAtOnce(SPARE_DESCRIPTORS);
+      openAtOnce(SPARE_DESCRIPTORS + descriptors);
       return disk.usableBytes(directory);
     } catch (IOException e) {
       return StorageException.isRetryable(e) ? 0 : Long.MAX_VALUE;

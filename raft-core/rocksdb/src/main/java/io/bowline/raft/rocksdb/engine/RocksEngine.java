@@ -60,6 +60,7 @@ public final class RocksEngine implements Engine {
   private final DatabaseWriter writer;
   private final ReaderRegistry readers;
   private final FileVerifier verifier;
+  private final SmallFileCompactor compactor;
 
   /**
    * Agrees with the latest state of the tables. Guarded by its own monitor, which is held across
@@ -90,6 +91,8 @@ public final class RocksEngine implements Engine {
     writer = new DatabaseWriter(db, volume, cache, own(new WriteOptions()));
     readers = new ReaderRegistry(db, writer::deferred, cache, own(new ReadOptions()));
     verifier = new FileVerifier(db, disk);
+    compactor =
+        new SmallFileCompactor(db, volume, verifier, engineOptions.tables.targetFileSizeBase());
     try {
       openOrAwaitHealing();
     } catch (IOException | RuntimeException | Error e) {
@@ -190,7 +193,10 @@ public final class RocksEngine implements Engine {
 
   @Override
   public Runnable beginSync() {
-    return () -> db.run(writer::flush);
+    return () -> {
+      db.run(writer::flush);
+      compactor.compact();
+    };
   }
 
   @Override
