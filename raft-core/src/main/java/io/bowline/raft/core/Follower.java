@@ -272,7 +272,8 @@ final class Follower implements Role {
             state.term(),
             beat.replication(),
             beat.round(),
-            state.applied(),
+            // No leader, of any release, promotes a learner that reports nothing as applied.
+            isGroupLevelTooOld() ? 0 : state.applied(),
             !state.disk.hasSpace(),
             state.leaseGrant.grant(beat.leaseNanos()),
             state.willingness.reportInHeartbeatReply()));
@@ -281,20 +282,26 @@ final class Follower implements Role {
     }
   }
 
+  /** Whether the state machine could not apply the group's next command (protocol.md rule 44). */
+  private boolean isGroupLevelTooOld() {
+    return !state.config.canReplayHistory()
+        && !state.members.isCommittedMembershipLost()
+        && state.members.committed().membership().settings().applicationLevel()
+            < state.config.oldestApplicationLevel();
+  }
+
   /**
    * Asks for a snapshot that the local log reaches. A state machine that has dropped old
    * application levels also needs one from after their end, and none exists before the group has
    * been raised (protocol.md rule 44).
    */
   private void requestSnapshot(Peer sender, int replication) {
+    if (isGroupLevelTooOld()) {
+      return;
+    }
     long atLeast = state.minSnapshotIndex();
     if (!state.config.canReplayHistory() && !state.members.isCommittedMembershipLost()) {
-      EntryBatch.MembershipAt latest = state.members.committed();
-      if (latest.membership().settings().applicationLevel()
-          < state.config.oldestApplicationLevel()) {
-        return;
-      }
-      atLeast = Math.max(atLeast, latest.id().index());
+      atLeast = Math.max(atLeast, state.members.committed().id().index());
     }
     state.sendAfterTermAndVote(
         sender, new Message.StateLostReply(state.self(), state.term(), replication, atLeast));

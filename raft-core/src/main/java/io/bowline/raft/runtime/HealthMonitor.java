@@ -88,6 +88,8 @@ final class HealthMonitor {
    */
   void onMembershipCommitted(Peer self, Membership membership) {
     health.setReplacing(membership.members().stream().anyMatch(member -> precedes(member, self)));
+    health.setLevelTooOld(
+        membership.settings().applicationLevel() < setup.core().oldestApplicationLevel());
   }
 
   private static boolean precedes(Member member, Peer self) {
@@ -169,12 +171,13 @@ final class HealthMonitor {
 
   /**
    * Whether the last check found no problem that affects reads. A node that replaces a lost
-   * replica, or waits for its host's placed groups, is up to date. It is unready only so that an
-   * orchestrator stops no other node. Thread-safe.
+   * replica, or waits for a raise or for its host's placed groups, is up to date. It is unready
+   * only so that an orchestrator stops no other node. Thread-safe.
    */
   boolean answersReads() {
     HealthState.Problem problem = reportedProblem;
     return problem == null
+        || problem == HealthState.Problem.LEVEL_TOO_OLD
         || problem == HealthState.Problem.REPLACING
         || problem == HealthState.Problem.PLACED_GROUPS;
   }

@@ -809,6 +809,11 @@ public final class NodeRuntime {
     return levels.application();
   }
 
+  /** The lowest application level at which this node can apply a command. */
+  public int oldestApplicationLevel() {
+    return setup.core().oldestApplicationLevel();
+  }
+
   /** Estimates the current replicated time, in nanoseconds. */
   public long estimateReplicatedTime() {
     return state.estimateTime();

@@ -114,14 +114,24 @@ public final class CommandValidator<C> {
   }
 
   /**
-   * Returns why a member at the applied application level could not decode the command, or null.
-   * That level can lag, so pass a caller's command to {@link #proposeIfLevelAllows} instead of
-   * refusing it.
+   * Returns why a member could not decode or apply the command at the applied application level, or
+   * null. That level can lag, so pass a caller's command to {@link #proposeIfLevelAllows} instead
+   * of refusing it.
    */
   public @Nullable Refusal checkLevel(Payload command) {
     int level = runtime.applicationLevel();
     if (level >= rules.supportedLevel()) {
       return null;
+    }
+    int oldest = runtime.oldestApplicationLevel();
+    if (level < oldest) { // this node would halt on the command (protocol.md rule 44)
+      return new Refusal.Invalid(
+          "the group is at application level "
+              + level
+              + ", but oldestApplicationLevel="
+              + oldest
+              + ": run bowline admin raise-application-level "
+              + oldest);
     }
     Refusal tooNew = null;
     try {

@@ -23,6 +23,9 @@ public final class HealthState {
     APPLY_STUCK("a call of the state machine has not returned within an election timeout"),
     COMMIT_STALLED("the leader cannot replicate its entries to a quorum"),
     BEHIND("the node has not yet applied the entries that were committed when it started"),
+    LEVEL_TOO_OLD(
+        "the group's application level is below this node's oldestApplicationLevel: run bowline"
+            + " admin raise-application-level"),
     REPLACING("a lost replica of this node is still a voter"),
     PLACED_GROUPS(
         "the host is starting, which needs resumeAll, or a placed group misses its replica on this"
@@ -72,6 +75,7 @@ public final class HealthState {
   private boolean full;
   private boolean commitStalled;
   private boolean caughtUp;
+  private boolean levelTooOld;
   private boolean replacing;
   private boolean hostUnready;
 
@@ -137,6 +141,11 @@ public final class HealthState {
     caughtUp = applied;
   }
 
+  /** Records whether the state machine can no longer apply commands at the group's level. */
+  public void setLevelTooOld(boolean active) {
+    levelTooOld = active;
+  }
+
   /** Records whether an earlier replica with this node's ID still counts toward the quorum. */
   public void setReplacing(boolean active) {
     replacing = active;
@@ -185,6 +194,9 @@ public final class HealthState {
     }
     if (!caughtUp) {
       return Problem.BEHIND;
+    }
+    if (levelTooOld) {
+      return Problem.LEVEL_TOO_OLD;
     }
     if (replacing) {
       return Problem.REPLACING;

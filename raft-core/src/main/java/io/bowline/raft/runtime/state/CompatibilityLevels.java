@@ -111,8 +111,8 @@ public final class CompatibilityLevels {
   public String remedyForTooOld() {
     return ": start the previous version of the application, raise the group to level "
         + oldestApplicationLevel
-        + " if it is lower, and let this node run for a minute. If the other members already run"
-        + " this version, you can replace this replica instead";
+        + " if it is lower, and let this node run for a minute. If the other members serve the"
+        + " group at that level, you can replace this replica instead";
   }
 
   /** Throws if the membership entry requires newer software than this node runs. */

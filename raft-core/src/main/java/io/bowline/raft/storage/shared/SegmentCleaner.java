@@ -201,7 +201,9 @@ final class SegmentCleaner {
 
   private void sealIfActive(long segment) {
     // A closed log fails the write at once, which would restart the cleaner without a pause.
-    if (segment == segments.manifest().newestSegment() && writer.failure() == null && sealing.compareAndSet(false, true)) {
+    if (segment == segments.manifest().newestSegment()
+        && writer.failure() == null
+        && sealing.compareAndSet(false, true)) {
       // This write needs a later block as proof, and that block starts the next segment.
       writer.writeAsync(
           new PendingWrite(

@@ -1,7 +1,5 @@
 package io.bowline.raft.storage.shared;
 
-import java.util.concurrent.Executor;
-import io.bowline.raft.storage.directory.Entries;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,6 +13,7 @@ import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StoredFile;
+import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,6 +23,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -83,7 +83,8 @@ class SegmentCleanerTest extends SharedLogTestBase {
             StorageFixture.CLUSTER,
             StorageFixture.NODE,
             StorageFixture.SMALL,
-            new SharedLog.Dependencies(disk, task -> flushes.execute(task), background::add, random));
+            new SharedLog.Dependencies(
+                disk, task -> flushes.execute(task), background::add, random));
     storage = createReplica(log, A);
   }
 

@@ -13,6 +13,7 @@ import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.Outcome;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
@@ -422,6 +423,55 @@ class OldCommandsTest {
 
     awaitCaughtUp(learner);
     assertThat(applied).hasSize(2);
+  }
+
+  /** Adds a learner that has dropped level 1 to an idle group that has missed its raise. */
+  private Machine addLearnerBeforeTheRaise() {
+    start(Layout.GROUP_DIRECTORY, 3, 1);
+    level = 2;
+    cluster.machines.forEach(Machine::start);
+    cluster.awaitHealthy();
+    oldestLevel = 2;
+    Machine learner = replaceFollower();
+    awaitCaughtUp(learner);
+    run(2);
+    return learner;
+  }
+
+  @Test
+  void learnerWithAStateOfADroppedLevelIsPromotedOnlyAfterTheRaise() {
+    Machine learner = addLearnerBeforeTheRaise();
+
+    assertThat(cluster.get(() -> leaderAdmin().within(Duration.ofSeconds(10)).promote(learner.id)))
+        .isInstanceOf(MembershipOutcome.Refused.class);
+    assertThat(status(learner).service().troubleCode()).contains("level_too_old");
+
+    assertThat(cluster.get(() -> leaderAdmin().raiseApplicationLevel(2)))
+        .isInstanceOf(MembershipOutcome.Done.class);
+    assertThat(cluster.get(() -> leaderAdmin().promote(learner.id)))
+        .isInstanceOf(MembershipOutcome.Done.class);
+    cluster.awaitHealthy();
+  }
+
+  @Test
+  void leaderRefusesCommandsOfADroppedLevelUntilTheRaise() {
+    Machine machine = addLearnerBeforeTheRaise();
+    cluster.get(() -> leaderAdmin().forced().promote(machine.id));
+    for (Machine other : cluster.machines) {
+      if (other.slot != machine.slot) {
+        cluster.get(() -> leaderAdmin().forced().demote(other.id));
+        run(5);
+      }
+    }
+
+    assertThat(cluster.get(() -> machine.node(GROUP).propose("too early")))
+        .isInstanceOf(Outcome.NotCommitted.class)
+        .asString()
+        .contains("raise-application-level");
+
+    cluster.get(() -> leaderAdmin().raiseApplicationLevel(2));
+    assertThat(cluster.get(() -> machine.node(GROUP).propose("now")).hasReply()).isTrue();
+    assertThat(applied).containsOnly(2);
   }
 
   @Test
