@@ -32,7 +32,8 @@ module io.bowline.raft {
       io.bowline.raft.rocksdb,
       io.bowline.raft.testkit;
   exports io.bowline.raft.threads to
-      io.bowline.raft.grpc;
+      io.bowline.raft.grpc,
+      io.bowline.raft.rocksdb;
   exports io.bowline.raft.watch to
       io.bowline.raft.testkit;
   exports io.bowline.raft.runtime.compare to

@@ -88,6 +88,13 @@ public interface CommittedBatch<C, R> {
   default void signal(String key) {}
 
   /**
+   * Asks for this batch to end with the current command, for example because its transaction has
+   * grown large. The remaining commands arrive in the next batch. Keep calling {@link #next} until
+   * it returns false, because the default implementation ignores the request.
+   */
+  default void endEarly() {}
+
+  /**
    * Returns the library's bookkeeping records, which a {@link DurableState} must store in the same
    * transaction as the effects of this batch. Call it after {@link #next} has returned false, even
    * if the batch had no commands.

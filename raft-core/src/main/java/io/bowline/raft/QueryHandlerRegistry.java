@@ -85,21 +85,32 @@ final class QueryHandlerRegistry {
     BiFunction<Q, A, T> checked =
         (request, reply) -> toResult.apply(request, requireReply(handler.type(), reply));
     if (handler.answerer() instanceof QueryType.OnView<?, Q, A> onView) {
-      return viewCall(onView, requests, checked);
+      return viewCall(handler.type(), onView, requests, checked);
     }
     return () -> {
       Q request = requests.get();
-      return checked.apply(request, handler.answerer().answer(request));
+      try {
+        return checked.apply(request, handler.answerer().answer(request));
+      } catch (OutOfMemoryError e) {
+        throw naming(handler.type(), e);
+      }
     };
   }
 
   private static <V extends AutoCloseable, Q, A, T> ViewCall<V, T> viewCall(
-      QueryType.OnView<V, Q, A> onView, Supplier<Q> requests, BiFunction<Q, A, T> toResult) {
+      QueryType<Q, A> type,
+      QueryType.OnView<V, Q, A> onView,
+      Supplier<Q> requests,
+      BiFunction<Q, A, T> toResult) {
     return new ViewCall<>(
         onView.opener(),
         (view, cancelled) -> {
           Q request = requests.get();
-          return toResult.apply(request, onView.answerer().answer(view, request, cancelled));
+          try {
+            return toResult.apply(request, onView.answerer().answer(view, request, cancelled));
+          } catch (OutOfMemoryError e) {
+            throw naming(type, e);
+          }
         });
   }
 
@@ -128,5 +139,9 @@ final class QueryHandlerRegistry {
           "the handler of " + type + " returned null. Return a value for 'not found'");
     }
     return reply;
+  }
+
+  private static OutOfMemoryError naming(QueryType<?, ?> type, OutOfMemoryError error) {
+    return new OutOfMemoryError(type + ": " + error.getMessage());
   }
 }

@@ -1,6 +1,7 @@
 package io.bowline.raft;
 
 import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.QueryType;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -53,6 +54,14 @@ public interface QueryableStateMachine<C, R> extends StateMachine<C, R> {
    *     between replicas and can step back, so {@code apply} must not use it
    */
   default void attachClock(LongSupplier clock) {}
+
+  /**
+   * Receives the ID of the group. Called once, when the node opens, before it applies a command.
+   * The default does nothing.
+   *
+   * @param group the group that replicates this state machine
+   */
+  default void attachGroup(GroupId group) {}
 
   /** Refuses a query that names no {@link QueryType}. Override it to answer such queries too. */
   @Override

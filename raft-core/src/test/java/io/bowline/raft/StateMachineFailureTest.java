@@ -87,7 +87,7 @@ class StateMachineFailureTest {
         "StateMachine.query",
         Result.INVALID,
         Result.INVALID,
-        Result.HALTED,
+        Result.INVALID,
         Result.IN_TIME,
         Result.COMMITTED);
     row(
@@ -210,7 +210,7 @@ class StateMachineFailureTest {
         assertThat(one.halted().get(0)).contains(reason(fault));
       }
       assertThat(resultOf(call, timeout.multipliedBy(3)))
-          .isEqualTo(halts ? resultAfterHalt(point) : expected);
+          .isEqualTo(halts ? Result.UNKNOWN : expected);
       if (expected == Result.CALLER_WAITS && !point.equals("replies.decode")) {
         // One caller is now stuck in the codec. Check that other callers can still commit.
         one.machine.removeHook(point);
@@ -223,14 +223,6 @@ class StateMachineFailureTest {
         assertThat(one.halted()).isEmpty();
       }
     }
-  }
-
-  /**
-   * Returns the result expected for the request during which the node halted: a proposal's outcome
-   * is unknown, whereas a read is refused.
-   */
-  private static Result resultAfterHalt(String point) {
-    return point.equals("StateMachine.query") ? Result.IN_TIME : Result.UNKNOWN;
   }
 
   private CompletableFuture<Outcome<Long>> call(SingleNodeFixture one, String point, Fault fault) {

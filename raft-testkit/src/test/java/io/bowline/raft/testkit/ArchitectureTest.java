@@ -49,6 +49,7 @@ class ArchitectureTest {
           "io.bowline.raft.runtime.exec.RealEnvironment",
           "io.bowline.raft.runtime.exec.StageExecutor",
           "io.bowline.raft.threads.DaemonThreadFactory",
+          "io.bowline.raft.threads.HeapReserve",
           "io.bowline.raft.ThreadLeaderTask",
           "io.bowline.raft.client.ThreadClientEnvironment");
 

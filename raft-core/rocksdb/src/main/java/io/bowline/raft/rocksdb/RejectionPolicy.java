@@ -3,12 +3,16 @@ package io.bowline.raft.rocksdb;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.LogThrottle;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Rejection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * Decides whether a handler's exception rejects its command or halts the node.
@@ -31,12 +35,51 @@ final class RejectionPolicy {
   /** Bounds the search, because a cause chain can be cyclic. */
   private static final int MAX_CAUSES = 32;
 
-  private final boolean rejectsExceptions;
+  /** Lists the groups, separated by commas, that reject exceptions whatever their service says. */
+  static final String PROPERTY = "bowline.rejectingExceptions";
+
+  /**
+   * What a service has chosen. Each write limit holds from its application level until the next
+   * one. The map is never modified.
+   */
+  record Rules(boolean rejectsExceptions, NavigableMap<Integer, Long> writeLimits) {
+    static final Rules DEFAULT = new Rules(false, Collections.emptyNavigableMap());
+
+    int impliedLevel() {
+      return writeLimits.isEmpty() ? 1 : writeLimits.lastKey();
+    }
+  }
+
+  private final Rules rules;
+  private volatile boolean rejectsExceptions;
   private final AtomicLong unexpectedExceptions = new AtomicLong();
   private final Map<String, LogThrottle> throttlesByHandler = new HashMap<>();
 
-  RejectionPolicy(boolean rejectsExceptions) {
-    this.rejectsExceptions = rejectsExceptions;
+  RejectionPolicy(Rules rules) {
+    this.rules = rules;
+    this.rejectsExceptions = rules.rejectsExceptions();
+  }
+
+  /** Reads the {@link #PROPERTY}. Called before the node applies a command. */
+  void attachGroup(GroupId group) {
+    boolean isListed =
+        Stream.of(System.getProperty(PROPERTY, "").split(",", -1))
+            .anyMatch(name -> name.strip().equals(group.value()));
+    rejectsExceptions = isListed || rules.rejectsExceptions();
+    if (isListed) {
+      LOG.warn(
+          null,
+          "group '"
+              + group
+              + "' rejects exceptions because of -D"
+              + PROPERTY
+              + ". Keep it on all members; see docs/operations/failing-command.md");
+    }
+  }
+
+  long maxWriteBytes(RocksTransaction tx) {
+    var limit = rules.writeLimits().floorEntry(tx.applicationLevel());
+    return limit == null ? Long.MAX_VALUE : limit.getValue();
   }
 
   /**
@@ -45,13 +88,21 @@ final class RejectionPolicy {
    * @param handler describes the command type or the timer table
    */
   String rejectOrThrow(RuntimeException thrown, String handler, RocksTransaction tx) {
-    if (!(thrown instanceof Rejection) && !rejectsExceptions) {
+    Rejection limitExceeded = tx.limitExceeded;
+    tx.limitExceeded = null;
+    RocksView.DecodingFailure undecodable = tx.decodingFailure;
+    boolean mayReject = thrown instanceof Rejection || limitExceeded != null || rejectsExceptions;
+    if (!mayReject && (undecodable == null || !thrown.equals(undecodable.cause()))) {
       throw thrown;
     }
     tx.rollback(); // Throws a storage error that the handler wrapped or swallowed.
-    if (tx.decodingFailure != null) {
+    if (undecodable != null) {
       throw new IllegalStateException(
-          "a stored key or value does not decode: " + tx.decodingFailure, tx.decodingFailure);
+          "a stored key or value of "
+              + undecodable.table()
+              + " does not decode: "
+              + undecodable.cause(),
+          undecodable.cause());
     }
     Throwable cause = thrown;
     for (int i = 0; cause != null && i < MAX_CAUSES; i++, cause = cause.getCause()) {
@@ -61,6 +112,11 @@ final class RejectionPolicy {
         throw new IllegalStateException(
             "the handler failed with " + cause + ", which other replicas may not meet", thrown);
       }
+    }
+    if (limitExceeded != null) {
+      // Counted like an exception, because a timer has no caller that would notice.
+      report(limitExceeded, handler, tx);
+      return Objects.requireNonNull(limitExceeded.getMessage());
     }
     if (thrown instanceof Rejection) {
       return Objects.requireNonNull(thrown.getMessage());
@@ -90,6 +146,8 @@ final class RejectionPolicy {
   }
 
   Map<String, Long> metrics() {
-    return rejectsExceptions ? Map.of("handler.exceptions", unexpectedExceptions.get()) : Map.of();
+    return rejectsExceptions || !rules.writeLimits().isEmpty()
+        ? Map.of("handler.exceptions", unexpectedExceptions.get())
+        : Map.of();
   }
 }

@@ -71,6 +71,7 @@ public final class RocksQuery<Q, A> {
 
   private A answer(RocksView view, TableChecker tables, Q request) throws Exception {
     view.reportUsesTo(tables);
+    view.guardHeap();
     try {
       return answerer.answer(view, request);
     } finally {

@@ -12,6 +12,7 @@ import io.bowline.raft.model.Reply;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
@@ -53,31 +54,35 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
   private final DeclaredTables tables;
   private final Levels levels;
   private final RocksConfig config;
-  private final boolean rejectsExceptions;
+  private final RejectionPolicy.Rules rejections;
 
   private RocksService(
       ServiceHandlers handlers,
       DeclaredTables tables,
       Levels levels,
       RocksConfig config,
-      boolean rejectsExceptions) {
+      RejectionPolicy.Rules rejections) {
     this.handlers = handlers;
     this.tables = tables;
     this.levels = levels;
     this.config = config;
-    this.rejectsExceptions = rejectsExceptions;
+    this.rejections = rejections;
   }
 
   private RocksService with(ServiceHandlers changed) {
-    return new RocksService(changed, tables, levels, config, rejectsExceptions);
+    return new RocksService(changed, tables, levels, config, rejections);
   }
 
   private RocksService with(DeclaredTables changed) {
-    return new RocksService(handlers, changed, levels, config, rejectsExceptions);
+    return new RocksService(handlers, changed, levels, config, rejections);
+  }
+
+  private RocksService with(RejectionPolicy.Rules changed) {
+    return new RocksService(handlers, tables, levels, config, changed);
   }
 
   private RocksService with(Levels changed) {
-    return new RocksService(handlers, tables, changed, config, rejectsExceptions);
+    return new RocksService(handlers, tables, changed, config, rejections);
   }
 
   /** Returns a service without commands, and with {@link RocksConfig#defaults}. */
@@ -87,7 +92,7 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
         DeclaredTables.NONE,
         new Levels(0, 0),
         RocksConfig.defaults(),
-        false);
+        RejectionPolicy.Rules.DEFAULT);
   }
 
   /**
@@ -141,7 +146,8 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * io.bowline.raft.GroupBuilder#applicationLevel}. If both are set and differ, the group does not
    * open.
    *
-   * @param level at least 1. It is raised to the highest level that a command mentions
+   * @param level at least 1. It is raised to the highest level that a command or a write limit
+   *     mentions
    * @throws IllegalArgumentException if the level is below 1
    */
   public RocksService applicationLevel(int level) {
@@ -221,13 +227,50 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * new {@linkplain RocksTransaction#applicationLevel application level}.
    */
   public RocksService rejectingExceptions() {
-    return new RocksService(handlers, tables, levels, config, true);
+    return with(new RejectionPolicy.Rules(true, rejections.writeLimits()));
+  }
+
+  /**
+   * Limits the writes of each command and timer of a new service. A deployed service must use
+   * {@link #maxWriteBytes(int, long)} instead, which describes the limit.
+   *
+   * @throws IllegalArgumentException as that method does
+   */
+  public RocksService maxWriteBytes(long bytes) {
+    return maxWriteBytes(1, bytes);
+  }
+
+  /**
+   * Limits the writes of each command and timer, which stay on the heap until their batch ends.
+   * Above the limit, every replica rejects the command, even if the handler catches the {@link
+   * Rejection}, and reports it as {@link #rejectingExceptions} does. By default there is no limit.
+   *
+   * <p>Each distinct key that a handler writes or deletes counts with its table's name, its last
+   * value and 129 more bytes. Setting a timer writes up to five keys. Once the timers before a
+   * command have together exceeded the limit, the other due timers wait for the next command.
+   *
+   * @param sinceLevel the first application level with this limit, which the service then supports.
+   *     The limit changes results, so use a level that no group has reached, and keep the calls for
+   *     earlier levels
+   * @param bytes at least 1,024, and at most about a tenth of the smallest heap
+   * @throws IllegalArgumentException if a value is too low, or the level already has a limit
+   */
+  public RocksService maxWriteBytes(int sinceLevel, long bytes) {
+    if (bytes < 1_024) {
+      throw new IllegalArgumentException("maxWriteBytes=" + bytes + ": pass at least 1024 bytes");
+    }
+    var limits = new TreeMap<>(rejections.writeLimits());
+    if (limits.put(requireLevel("sinceLevel", sinceLevel), bytes) != null) {
+      throw new IllegalArgumentException(
+          "maxWriteBytes is already set for level " + sinceLevel + ": change it at a new level");
+    }
+    return with(new RejectionPolicy.Rules(rejections.rejectsExceptions(), limits));
   }
 
   /** Sets the memory and options of the databases that this service opens. */
   public RocksService config(RocksConfig settings) {
     return new RocksService(
-        handlers, tables, levels, requireNonNull(settings, "settings"), rejectsExceptions);
+        handlers, tables, levels, requireNonNull(settings, "settings"), rejections);
   }
 
   /**
@@ -249,8 +292,7 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
     int impliedLevel =
         handlers.commands().values().stream()
             .mapToInt(command -> command.type().impliedLevel())
-            .max()
-            .orElse(1);
+            .reduce(rejections.impliedLevel(), Math::max);
     ServiceDeclaration declaration =
         new ServiceDeclaration(
             levels.highest(),
@@ -258,6 +300,6 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
             levels.oldest(),
             tables.keyShapes(),
             tables.retiredLabels());
-    return new TypedApplication(handlers, tables, declaration, rejectsExceptions);
+    return new TypedApplication(handlers, tables, declaration, rejections);
   }
 }

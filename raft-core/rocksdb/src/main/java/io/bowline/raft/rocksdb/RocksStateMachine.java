@@ -12,6 +12,7 @@ import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.rocksdb.engine.Engine;
@@ -57,6 +58,9 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed class RocksStateMachine<C, R>
     implements QueryableStateMachine<C, R>, SyncableState, ComparableState, AutoCloseable {
+  /** A replica that catches up would otherwise hold every page of a purge on the heap at once. */
+  private static final long MAX_BATCH_WRITE_BYTES = 16 << 20;
+
   private record OpenTransaction(Thread owner, RocksTransaction transaction) {}
 
   private final Engine engine;
@@ -196,6 +200,9 @@ public sealed class RocksStateMachine<C, R>
         // would diverge from the others.
         tx.requireUsable();
         tx.keepChanges();
+        if (tx.keptBytes > MAX_BATCH_WRITE_BYTES) {
+          batch.endEarly();
+        }
         batch.reply(requireNonNull(reply, "RocksApplication.apply returned null"));
       }
       engine.write(tx.changes, batch.records());
@@ -211,6 +218,7 @@ public sealed class RocksStateMachine<C, R>
   @Override
   public R query(C query) throws Exception {
     RocksView view = new RocksView(engine.latestForQueries(), () -> false, clock);
+    view.guardHeap();
     try {
       return application.query(query, view);
     } finally {
@@ -224,6 +232,13 @@ public sealed class RocksStateMachine<C, R>
         .<QueryType.Handler<?, ?>>map(
             query -> query.handler(engine, () -> clock.getAsLong(), tables))
         .toList();
+  }
+
+  @Override
+  public void attachGroup(GroupId group) {
+    if (application instanceof TypedApplication typed) {
+      typed.rejections.attachGroup(group);
+    }
   }
 
   @Override

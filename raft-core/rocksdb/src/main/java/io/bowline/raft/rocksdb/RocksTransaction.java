@@ -1,6 +1,8 @@
 package io.bowline.raft.rocksdb;
 
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
 import java.util.ArrayList;
@@ -11,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +24,12 @@ import org.jspecify.annotations.Nullable;
 public final class RocksTransaction extends RocksView {
   /** Further signals are sent at once, because a needless signal only wakes a watch in vain. */
   private static final int MAX_HELD_SIGNALS = 1_000;
+
+  /** About the heap that a written key takes. Must never change, because it decides rejections. */
+  private static final long KEY_OVERHEAD_BYTES = 128;
+
+  private static final long WARNING_BYTES = Runtime.getRuntime().maxMemory() / 4;
+  private static final GuardedLogger LOG = GuardedLogger.of(RocksTransaction.class);
 
   private final CommittedBatch<?, ?> batch;
   private final Map<String, TimerGaps> timerGaps;
@@ -35,6 +44,21 @@ public final class RocksTransaction extends RocksView {
   final List<Runnable> timerGapRepairs = new ArrayList<>();
 
   private final Set<String> signals = new LinkedHashSet<>();
+
+  /**
+   * The size of the keys in {@link #overwritten} and of their new values. It does not depend on
+   * earlier commands, because replicas form different batches.
+   */
+  private long writtenBytes;
+
+  /** The sum of {@link #writtenBytes} over the finished commands and timers of this batch. */
+  long keptBytes;
+
+  private long maxWrittenBytes = Long.MAX_VALUE;
+  private boolean hasWarned;
+
+  /** Names the command type or the timer table in the log. */
+  private Object handler = "a command";
 
   RocksTransaction(
       Engine.Reader reader, CommittedBatch<?, ?> batch, Map<String, TimerGaps> timerGaps) {
@@ -88,6 +112,49 @@ public final class RocksTransaction extends RocksView {
     Optional<byte[]> previous = changes.put(key, value);
     if (previous == null || !overwritten.containsKey(key)) {
       overwritten.put(key, previous);
+      writtenBytes += KEY_OVERHEAD_BYTES + key.length + length(value);
+    } else {
+      writtenBytes += length(value) - length(previous);
+    }
+    if (writtenBytes > maxWrittenBytes) {
+      // Sessions store this text on every replica, so it must never change.
+      limitExceeded =
+          new Rejection(
+              "the writes exceed maxWriteBytes="
+                  + maxWrittenBytes
+                  + ": split the work into several commands");
+      throw limitExceeded;
+    }
+    if (writtenBytes > WARNING_BYTES && !hasWarned) {
+      hasWarned = true;
+      LOG.warn(
+          null,
+          "the writes of "
+              + handler
+              + " fill a quarter of the heap, and more could halt every replica. Split the work,"
+              + " and set maxWriteBytes; see docs/guide/state-machine.md#large-requests",
+          "index",
+          batch.index());
+    }
+  }
+
+  private static int length(Optional<byte[]> value) {
+    return value.isPresent() ? value.get().length : 0;
+  }
+
+  /**
+   * Runs a handler with a limit on its writes. Above the limit, this method throws even if the
+   * handler caught the rejection, and the caller must clear {@link #limitExceeded}.
+   */
+  <T> T runLimited(Object name, long maxBytes, Supplier<T> body) {
+    handler = name;
+    maxWrittenBytes = maxBytes;
+    try {
+      T result = body.get();
+      requireUsable();
+      return result;
+    } finally {
+      maxWrittenBytes = Long.MAX_VALUE;
     }
   }
 
@@ -102,14 +169,17 @@ public final class RocksTransaction extends RocksView {
     signals.clear();
     overwritten.forEach((key, previous) -> changes.compute(key, (same, written) -> previous));
     overwritten.clear();
+    writtenBytes = 0;
     timerGapRepairs.forEach(Runnable::run);
     timerGapRepairs.clear();
   }
 
   /** Ends a command or a timer: sends its signals, and puts its writes beyond a rollback. */
   void keepChanges() {
+    keptBytes += writtenBytes;
     decodingFailure = null; // Replicas form different batches, so it must not outlast the command.
     overwritten.clear();
+    writtenBytes = 0;
     timerGapRepairs.clear();
     signals.forEach(batch::signal);
     signals.clear();

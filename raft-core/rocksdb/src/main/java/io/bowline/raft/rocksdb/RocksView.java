@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
 import java.io.UncheckedIOException;
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * is a {@link io.bowline.raft.disk.StorageException}.
  */
 public sealed class RocksView permits RocksTransaction {
+  record DecodingFailure(Table<?, ?> table, Throwable cause) {}
+
   static final LongSupplier NO_CLOCK =
       () -> {
         throw new IllegalStateException("only a node's commands, timers and queries have a time");
@@ -41,9 +44,15 @@ public sealed class RocksView permits RocksTransaction {
   private @Nullable RuntimeException failure;
 
   /** Why a key or value did not decode for the current command, which may have caught it. */
-  @Nullable Throwable decodingFailure;
+  @Nullable DecodingFailure decodingFailure;
+
+  /** Set once the running handler has exceeded its write limit, so that it cannot continue. */
+  @Nullable Rejection limitExceeded;
 
   private boolean finished;
+
+  /** Null unless this view serves a query. */
+  private @Nullable QueryHeapGuard heapGuard;
 
   /** Null unless this view serves a handler. */
   private @Nullable TableChecker checker;
@@ -75,7 +84,7 @@ public sealed class RocksView permits RocksTransaction {
     byte[] encoded = table.encodeKey(key);
     Optional<byte[]> changed = changes.get(encoded);
     if (changed != null) {
-      return changed.map(value -> decode(table::decodeValue, value));
+      return changed.map(value -> decode(table, table::decodeValue, value));
     }
     byte[] stored;
     try {
@@ -84,7 +93,11 @@ public sealed class RocksView permits RocksTransaction {
       failure = e;
       throw e;
     }
-    return stored == null ? Optional.empty() : Optional.of(decode(table::decodeValue, stored));
+    if (stored == null) {
+      return Optional.empty();
+    }
+    onRowRead(encoded, stored);
+    return Optional.of(decode(table, table::decodeValue, stored));
   }
 
   /** Returns all entries in ascending key order. See {@link #scan(Table.Range)}. */
@@ -107,20 +120,21 @@ public sealed class RocksView permits RocksTransaction {
    */
   public final <K, V> Stream<Map.Entry<K, V>> scan(Table.Range<K, V> range) {
     requireUsable(range.table);
-    return entries(range.span).map(entry -> decode(range.table::decode, entry));
+    return entries(range.span).map(entry -> decode(range.table, range.table::decode, entry));
   }
 
   /** Like {@link #scan(Table.Range)}, but returns only the keys, and decodes no values. */
   public final <K> Stream<K> keys(Table.Range<K, ?> range) {
     requireUsable(range.table);
-    return entries(range.span).map(entry -> decode(range.table::decodeKey, entry.getKey()));
+    return entries(range.span)
+        .map(entry -> decode(range.table, range.table::decodeKey, entry.getKey()));
   }
 
-  private <S, T> T decode(Function<S, T> decoder, S stored) {
+  private <S, T> T decode(Table<?, ?> table, Function<S, T> decoder, S stored) {
     try {
       return decoder.apply(stored);
     } catch (Throwable e) { // Kotlin and Scala codecs throw checked exceptions too.
-      decodingFailure = e;
+      decodingFailure = new DecodingFailure(table, e);
       throw e;
     }
   }
@@ -155,8 +169,22 @@ public sealed class RocksView permits RocksTransaction {
     if (failure != null) {
       throw failure;
     }
+    if (limitExceeded != null) {
+      throw limitExceeded;
+    }
     if (cancelled.getAsBoolean()) {
       throw new CancellationException("the read was cancelled");
+    }
+  }
+
+  /** Makes reads fail when the heap is almost full. Only for a query. */
+  final void guardHeap() {
+    heapGuard = new QueryHeapGuard();
+  }
+
+  private void onRowRead(byte[] key, byte[] value) {
+    if (heapGuard != null) {
+      heapGuard.onRowRead(key, value);
     }
   }
 
@@ -195,6 +223,7 @@ public sealed class RocksView permits RocksTransaction {
         if (stored != null
             && (changed == null || remaining.compare(stored.getKey(), changed.getKey()) < 0)) {
           remaining = remaining.past(page.removeFirst().getKey());
+          onRowRead(stored.getKey(), stored.getValue());
           action.accept(stored);
           return true;
         }

@@ -11,7 +11,6 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.ServiceHandlers.CommandHandler;
 import io.bowline.raft.rocksdb.ServiceHandlers.TimerHandler;
 import io.bowline.raft.runtime.exec.TimerFailedException;
-import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -33,18 +32,18 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
   final DeclaredTables tables;
   final ServiceDeclaration declaration;
   private final ServiceHandlers handlers;
-  private final RejectionPolicy rejections;
+  final RejectionPolicy rejections;
   private final Set<String> reportedTimerTables = new HashSet<>();
 
   TypedApplication(
       ServiceHandlers handlers,
       DeclaredTables tables,
       ServiceDeclaration declaration,
-      boolean rejectsExceptions) {
+      RejectionPolicy.Rules rules) {
     this.tables = tables;
     this.declaration = declaration;
     this.handlers = handlers;
-    this.rejections = new RejectionPolicy(rejectsExceptions);
+    this.rejections = new RejectionPolicy(rules);
   }
 
   List<CommandType<?, ?>> commandTypes() {
@@ -60,9 +59,11 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
 
   @Override
   public Reply apply(Command command, RocksTransaction tx) {
+    long keptBefore = tx.keptBytes;
     for (int fired = 0; fired < MAX_TIMERS_PER_COMMAND; fired++) {
       TimerHandler<?> due = earliest(tx, tx.timeNanos());
-      if (due == null) {
+      // A batch cannot end between timers, so further ones wait for the next command.
+      if (due == null || tx.keptBytes - keptBefore > rejections.maxWriteBytes(tx)) {
         break;
       }
       fireFirst(due, tx);
@@ -77,7 +78,8 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
         requireNonNull(
             handlers.commands().get(command.type().name()), "the command has no handler");
     try {
-      return handler.apply(command, tx);
+      return tx.runLimited(
+          handler.type(), rejections.maxWriteBytes(tx), () -> handler.apply(command, tx));
     } catch (RuntimeException e) {
       return handler.type().rejection(rejections.rejectOrThrow(e, handler.type().toString(), tx));
     }
@@ -89,19 +91,27 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
     try {
       key = table.removeDue(tx, 1).get(0);
       tx.keepChanges();
-      try {
-        timers.handler().accept(key, tx);
-      } catch (RuntimeException e) {
-        // Dropping the timer would lose an expiry.
-        rejections.rejectOrThrow(e, "timer table '" + table.name + "'", tx);
-        table.schedule(tx, key, TIMER_RETRY_DELAY);
-      }
+      runTimer(timers, key, tx);
       tx.keepChanges();
     } catch (Throwable e) {
-      if (UserCodeGuard.isFatal(e)) {
-        throw e;
-      }
       throw new TimerFailedException(describeTimer(key) + " of table '" + table.name + "'", e);
+    }
+  }
+
+  private <K> void runTimer(TimerHandler<K> timers, K key, RocksTransaction tx) {
+    String name = "timer table '" + timers.table().name + "'";
+    try {
+      tx.runLimited(
+          name,
+          rejections.maxWriteBytes(tx),
+          () -> {
+            timers.handler().accept(key, tx);
+            return key;
+          });
+    } catch (RuntimeException e) {
+      // Dropping the timer would lose an expiry.
+      rejections.rejectOrThrow(e, name, tx);
+      timers.table().schedule(tx, key, TIMER_RETRY_DELAY);
     }
   }
 

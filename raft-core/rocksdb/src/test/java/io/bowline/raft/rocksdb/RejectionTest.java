@@ -47,6 +47,7 @@ class RejectionTest {
 
   private final List<Consumer<RocksTransaction>> scripts = new ArrayList<>();
   private final List<String> signals = new ArrayList<>();
+  private int level = 1;
   private Consumer<RocksTransaction> afterTimer = tx -> {};
 
   private final RocksService service =
@@ -173,7 +174,10 @@ class RejectionTest {
     RocksTransaction tx = new RocksTransaction(failing, null, Map.of());
     assertThatThrownBy(() -> tx.get(NOTES, "a")).isSameAs(error);
 
-    assertThatThrownBy(() -> new RejectionPolicy(true).rejectOrThrow(new Rejection("no"), "", tx))
+    assertThatThrownBy(
+            () ->
+                new RejectionPolicy(RejectionPolicy.Rules.DEFAULT)
+                    .rejectOrThrow(new Rejection("no"), "", tx))
         .isSameAs(error);
   }
 
@@ -194,7 +198,10 @@ class RejectionTest {
         tx -> assertThatThrownBy(() -> read.accept(tx)).isInstanceOf(RuntimeException.class);
     var reject = throwing(new Rejection("no"));
 
-    assertThatThrownBy(() -> run(machine, 0, write, read)).hasMessageContaining("does not decode");
+    assertThatThrownBy(() -> run(machine, 0, write, read))
+        .hasMessageContaining("table 'notes' does not decode");
+    assertThatThrownBy(() -> run(service.inMemory(), 0, write, read))
+        .hasMessageContaining("table 'notes' does not decode");
     assertThat(run(machine, 0, write, swallow, reject))
         .endsWith(RUN.reply(1L), RUN.rejection("no"));
     assertThatThrownBy(() -> run(machine, 0, swallow.andThen(reject)))
@@ -220,6 +227,113 @@ class RejectionTest {
     afterTimer = tx -> {};
     run(machine, 7 + MINUTE, tx -> {});
     assertThat(notes(machine)).containsExactly(Map.entry("fired", "hold"));
+  }
+
+  private static final Reply TOO_LARGE =
+      RUN.rejection("the writes exceed maxWriteBytes=2000: split the work into several commands");
+
+  /** Writes one row, with a key of one letter, that counts as exactly this many bytes. */
+  private static Consumer<RocksTransaction> writing(String key, int bytes) {
+    return tx -> tx.put(NOTES, key, "x".repeat(bytes - 129 - "notes".length() - 1));
+  }
+
+  @Test
+  void writeLimitCountsEachCommandAlikeInAnyBatch() throws Exception {
+    var fits = writing("a", 2_000);
+    var exceeds = writing("a", 2_001);
+    var deletes = fits.andThen(tx -> tx.delete(NOTES, "b"));
+    var retries =
+        fits.andThen(fits).andThen(RocksTransaction::rollback).andThen(writing("c", 2_000));
+    var batched = service.maxWriteBytes(2_000).inMemory();
+    var single = service.maxWriteBytes(2_000).inMemory();
+
+    assertThat(run(batched, 0, fits, exceeds, deletes, retries))
+        .containsExactly(RUN.reply(0L), TOO_LARGE, TOO_LARGE, RUN.reply(3L));
+    for (var script : List.of(fits, exceeds, deletes, retries)) {
+      run(single, 0, script);
+    }
+    assertThat(notes(single)).hasSize(2).isEqualTo(notes(batched));
+  }
+
+  @Test
+  void handlerCannotSwallowOrWrapTheWriteLimit() throws Exception {
+    var machine = service.maxWriteBytes(2_000).inMemory();
+    Consumer<RocksTransaction> swallow =
+        tx -> {
+          assertThatThrownBy(() -> writing("a", 3_000).accept(tx)).isInstanceOf(Rejection.class);
+          assertThatThrownBy(tx::rollback).isInstanceOf(Rejection.class);
+        };
+
+    assertThat(
+            run(
+                machine,
+                0,
+                swallow,
+                swallow.andThen(throwing(new IllegalStateException())),
+                swallow.andThen(throwing(new Rejection("other")))))
+        .containsExactly(TOO_LARGE, TOO_LARGE, TOO_LARGE);
+    assertThat(notes(machine)).isEmpty();
+  }
+
+  @Test
+  void eachLevelKeepsItsWriteLimit() throws Exception {
+    var machine = service.maxWriteBytes(4, 3_000).maxWriteBytes(2, 2_000).inMemory();
+    List<Reply> replies = new ArrayList<>();
+    for (level = 1; level <= 4; level++) {
+      replies.addAll(run(machine, 0, writing("a", 2_500)));
+    }
+
+    assertThat(replies).containsExactly(RUN.reply(0L), TOO_LARGE, TOO_LARGE, RUN.reply(0L));
+    assertThat(machine.serviceDeclaration().impliedLevel()).isEqualTo(4);
+    assertThatThrownBy(() -> service.maxWriteBytes(16)).hasMessageContaining("at least 1024");
+    assertThatThrownBy(() -> service.maxWriteBytes(2_000).maxWriteBytes(3_000))
+        .hasMessageContaining("new level");
+  }
+
+  @Test
+  void timerAboveTheWriteLimitIsReportedAndRetried() throws Exception {
+    var machine = service.maxWriteBytes(2_000).inMemory();
+    run(machine, 0, tx -> TIMERS.put(tx, "hold", 5));
+    afterTimer = writing("t", 2_000);
+
+    assertThat(Scripts.logOf(() -> run(machine, 7, writing("a", 2_000))))
+        .singleElement()
+        .asString()
+        .contains("timer table 'expiry'", "maxWriteBytes=2000");
+    run(machine, 7 + MINUTE, tx -> {});
+
+    assertThat(notes(machine)).extracting(Map.Entry::getKey).containsExactly("a");
+    assertThat(machine.databaseMetrics()).containsEntry("handler.exceptions", 2L);
+  }
+
+  @Test
+  void timersThatTogetherExceedTheWriteLimitSpreadOverCommands() throws Exception {
+    var machine = service.maxWriteBytes(2_000).inMemory();
+    run(machine, 0, tx -> TIMERS.put(tx, "x", 5), tx -> TIMERS.put(tx, "y", 5));
+    afterTimer = writing("t", 1_800);
+
+    run(machine, 7, tx -> {});
+    assertThat(notes(machine)).contains(Map.entry("fired", "x"));
+    run(machine, 7, tx -> {});
+    assertThat(notes(machine)).contains(Map.entry("fired", "xy"));
+  }
+
+  @Test
+  void writesNearTheSizeOfTheHeapAreLoggedWithoutALimit() throws Exception {
+    byte[] shared = new byte[1 << 20];
+    Table<Long, String> large =
+        Table.of("large", KeyCodec.int64(), Codec.of(any -> shared, any -> ""));
+    Consumer<RocksTransaction> script =
+        tx -> {
+          LongStream.range(0, Runtime.getRuntime().maxMemory() / shared.length / 2)
+              .forEach(key -> tx.put(large, key, ""));
+          tx.rollback();
+        };
+
+    assertThat(Scripts.logOf(() -> run(service.inMemory(), 0, script)))
+        .singleElement()
+        .asString()
+        .contains("command 'run'", "quarter of the heap");
   }
 
   private static final RocksService FLAKY =
@@ -278,6 +392,6 @@ class RejectionTest {
       scripts.add(script);
     }
     List<Command> commands = LongStream.range(0, batch.length).mapToObj(RUN::command).toList();
-    return Scripts.applyTyped(machine, time, commands, signals);
+    return Scripts.applyTyped(machine, time, level, commands, signals);
   }
 }

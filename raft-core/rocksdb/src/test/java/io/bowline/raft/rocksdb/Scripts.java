@@ -74,9 +74,24 @@ final class Scripts {
       List<Command> commands,
       List<String> signals)
       throws Exception {
+    return applyTyped(state, time, 1, commands, signals);
+  }
+
+  static List<Reply> applyTyped(
+      RocksStateMachine<Command, Reply> state,
+      long time,
+      int level,
+      List<Command> commands,
+      List<String> signals)
+      throws Exception {
     List<Reply> replies = new ArrayList<>();
     state.apply(
         new CommittedBatch<>() {
+          @Override
+          public int applicationLevel() {
+            return level;
+          }
+
           @Override
           public boolean next() {
             return replies.size() < commands.size();

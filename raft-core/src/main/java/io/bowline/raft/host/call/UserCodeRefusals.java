@@ -5,7 +5,10 @@ import io.bowline.raft.model.Rejection;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 
-/** Turns an exception from the application's code into a refusal. Fatal JVM errors are rethrown. */
+/**
+ * Turns an exception from the application's code into a refusal. Fatal JVM errors are rethrown,
+ * except for a query's lack of memory.
+ */
 public final class UserCodeRefusals {
   private UserCodeRefusals() {}
 
@@ -24,6 +27,17 @@ public final class UserCodeRefusals {
    * is this replica's fault, so the caller should ask another member.
    */
   static Refusal queryFailure(NodeRuntime runtime, Throwable thrown) {
+    if (thrown instanceof OutOfMemoryError) {
+      // A query changes no state. After any other refusal, the client would take it to the next
+      // member.
+      String reason =
+          "the read ran out of memory (" + thrown.getMessage() + "): read the data in pages";
+      runtime
+          .guard()
+          .reportFailure(
+              "a query was refused for lack of memory", new IllegalStateException(reason));
+      return new Refusal.Invalid(reason);
+    }
     if (runtime.store().onReadFailed(thrown)) {
       return new Refusal.Unconfirmed("this replica cannot read its database: " + thrown);
     }

@@ -48,6 +48,15 @@ final class ScanCache {
     if (all.size() > MAX_FIRST_ENTRIES) {
       return;
     }
+    try {
+      replaceRanges(span, all);
+    } catch (OutOfMemoryError e) {
+      clear(); // Only the query fails, so no range may stay without its entries.
+      throw e;
+    }
+  }
+
+  private void replaceRanges(KeySpan span, Collection<Map.Entry<byte[], byte[]>> all) {
     Map.Entry<byte[], byte[]> last = ranges.lowerEntry(span.end);
     while (last != null && Arrays.compareUnsigned(last.getValue(), span.start) > 0) {
       forget(last);

@@ -237,6 +237,11 @@ public class ObservedStateMachine<C, R> implements QueryableStateMachine<C, R> {
     }
 
     @Override
+    public void endEarly() {
+      batch.endEarly();
+    }
+
+    @Override
     public void signal(String key) {
       batch.signal(key);
       queries.onSignal(key);
