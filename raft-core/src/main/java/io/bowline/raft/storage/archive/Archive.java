@@ -8,6 +8,7 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.archive.ArchiveFolder.Content;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
@@ -56,6 +58,7 @@ public final class Archive {
 
   private final ArchiveFolder folder;
   private final GroupId group;
+  private final @Nullable FolderManifest manifest;
   private final List<ArchivedBackup> backups;
   private final List<Long> openNumbers;
   private final List<ArchiveSegment> segments;
@@ -64,9 +67,11 @@ public final class Archive {
   /** An open segment whose later entries are unreadable, or null if there is none. */
   private @Nullable Path corruptOpenFile;
 
-  private Archive(ArchiveFolder folder, GroupId group) throws IOException {
+  Archive(ArchiveFolder folder, GroupId group) throws IOException {
     this.folder = folder;
     this.group = group;
+    // The manifest is written after the files that it describes, so it must be read before them.
+    manifest = FolderManifest.read(folder.disk(), folder.path());
     backups = folder.backups();
     // List the open segments first, so that one that is being sealed is not missed.
     TreeMap<Long, ArchiveSegment> byNumber = new TreeMap<>();
@@ -120,26 +125,60 @@ public final class Archive {
    */
   public static List<Archive> find(Disk disk, Path directory) throws IOException {
     List<Archive> found = new ArrayList<>();
-    for (Path path : folderPaths(disk, directory)) {
-      Matcher name = FOLDER_NAME.matcher(String.valueOf(path.getFileName()));
-      if (name.matches()) {
-        ArchiveFolder folder = new ArchiveFolder(disk, path, FoundingId.parse(name.group(2)));
-        found.add(new Archive(folder, GroupId.of(name.group(1))));
-      }
+    for (GroupId group : requireGroups(disk, directory)) {
+      found.addAll(find(disk, directory, group));
     }
+    return found;
+  }
+
+  /** Opens the folders of one group, if any, oldest first. Reads no file of another group. */
+  public static List<Archive> find(Disk disk, Path directory, GroupId group) throws IOException {
+    List<Archive> found = new ArrayList<>();
+    for (ArchiveFolder folder : folders(disk, directory, group)) {
+      found.add(new Archive(folder, group));
+    }
+    found.sort(Comparator.comparing(Archive::lastDate));
+    return found;
+  }
+
+  static List<ArchiveFolder> folders(Disk disk, Path directory, GroupId group) throws IOException {
+    return folderPaths(disk, directory).stream()
+        .filter(path -> groupOf(path).equals(group))
+        .map(
+            path ->
+                new ArchiveFolder(disk, path, FoundingId.parse(matchName(path).replaceFirst("$2"))))
+        .toList();
+  }
+
+  private static Matcher matchName(Path folder) {
+    return FOLDER_NAME.matcher(String.valueOf(folder.getFileName()));
+  }
+
+  private static GroupId groupOf(Path folder) {
+    return GroupId.of(matchName(folder).replaceFirst("$1"));
+  }
+
+  /** Returns the groups that have a folder, in order. Reads no file. */
+  public static List<GroupId> groups(Disk disk, Path directory) throws IOException {
+    return folderPaths(disk, directory).stream().map(Archive::groupOf).distinct().sorted().toList();
+  }
+
+  /** Like {@link #groups}, but throws a {@link StorageException} if there is none. */
+  public static List<GroupId> requireGroups(Disk disk, Path directory) throws IOException {
+    List<GroupId> found = groups(disk, directory);
     if (found.isEmpty()) {
       throw new StorageException(
           directory
               + " is not an archive: give the directory of 'bowline admin archive', or one of its "
               + "folders, which are named GROUP.BOOTSTRAP_ID");
     }
-    found.sort(Comparator.comparing(Archive::group).thenComparing(Archive::lastDate));
     return found;
   }
 
-  private static List<Path> folderPaths(Disk disk, Path directory) throws IOException {
+  /** Returns the folders in a directory, or the path itself if it is a folder. */
+  public static List<Path> folderPaths(Disk disk, Path directory) throws IOException {
     Path absolute = directory.toAbsolutePath().normalize();
-    if (FOLDER_NAME.matcher(String.valueOf(absolute.getFileName())).matches()) {
+    if (matchName(absolute).matches()) {
       return disk.exists(absolute) ? List.of(absolute) : List.of();
     }
     return disk.list(directory).stream()
@@ -148,8 +187,55 @@ public final class Archive {
         .toList();
   }
 
-  private long lastDate() {
-    return segments.isEmpty() ? 0 : segments.get(segments.size() - 1).until();
+  /** Returns the date at which this folder began. Without a manifest, pruning advances it. */
+  public Instant firstDate() {
+    long oldest = segments.isEmpty() ? 0 : segments.get(0).from();
+    return Instant.ofEpochMilli(manifest == null ? oldest : manifest.created());
+  }
+
+  /** Returns the date of the last record. */
+  public Instant lastDate() {
+    return segments.isEmpty()
+        ? firstDate()
+        : Instant.ofEpochMilli(segments.get(segments.size() - 1).until());
+  }
+
+  @Nullable FolderManifest manifest() {
+    return manifest;
+  }
+
+  /** Returns the cluster ID, or null for a folder without a manifest, such as one of preview 6. */
+  public @Nullable String cluster() {
+    return manifest == null ? null : manifest.cluster();
+  }
+
+  boolean mayShareClusterWith(Archive other) {
+    return manifest == null
+        || other.cluster() == null
+        || manifest.cluster().equals(other.cluster());
+  }
+
+  /** Returns this cluster's next folder among the group's, which are oldest first, or null. */
+  public @Nullable Archive successorIn(List<Archive> folders) {
+    return folders.stream()
+        .skip(folders.indexOf(this) + 1L)
+        .filter(this::mayShareClusterWith)
+        .findFirst()
+        .orElse(null);
+  }
+
+  public boolean isDestroyed() {
+    return manifest != null && manifest.state() == FolderManifest.State.DESTROYED;
+  }
+
+  /** Returns whether the archiver has found that the group no longer has this history. */
+  public boolean hasDiverged() {
+    return manifest != null && manifest.state() == FolderManifest.State.DIVERGED;
+  }
+
+  boolean hasLostItsEnd() {
+    long last = segments.isEmpty() ? 0 : segments.get(segments.size() - 1).number();
+    return manifest != null && last < manifest.lastSegment();
   }
 
   public Path folder() {
@@ -190,23 +276,72 @@ public final class Archive {
     return List.copyOf(ranges);
   }
 
+  /** Returns the term of the first backup, or 0 if there was none. */
+  long firstTerm() {
+    long oldest = backups.isEmpty() ? 0 : backups.get(0).last().term();
+    return manifest == null || manifest.firstTerm() == 0 ? oldest : manifest.firstTerm();
+  }
+
   /** Returns the highest term of the backups and of the last intact entries. */
   public long highestTerm() throws IOException {
-    long term = 0;
-    for (int i = segments.size() - 1; i >= 0 && term == 0; i--) {
+    EntryStamp last = lastEntry();
+    return highestTerm(backups, last == null ? 0 : last.id().term());
+  }
+
+  private static long highestTerm(List<ArchivedBackup> backups, long atLeast) {
+    return backups.stream().mapToLong(backup -> backup.last().term()).reduce(atLeast, Math::max);
+  }
+
+  /** Like {@link #highestTerm()}, over all folders of this group that lie next to this one. */
+  public long highestTermOfAnyHistory() throws IOException {
+    Path parent = Objects.requireNonNull(folder().toAbsolutePath().getParent());
+    // A Disk does not list a symbolic link, but a folder may be given through one.
+    Path directory = Files.isSymbolicLink(parent) ? parent.toRealPath() : parent;
+    long term = highestTerm();
+    for (ArchiveFolder other : folders(folder.disk(), directory, group)) {
+      try {
+        if (!other.bootstrapId().equals(bootstrapId())) {
+          term = Math.max(term, new Archive(other, group).highestTerm());
+        }
+      } catch (IOException unreadable) {
+        // Damage elsewhere must not prevent a restore, whose margin covers a few later elections.
+        term = highestTerm(other.backups(), term);
+      }
+    }
+    return term;
+  }
+
+  /** Returns the last intact entry, or null if there is none. */
+  @Nullable EntryStamp lastEntry() throws IOException {
+    EntryStamp last = null;
+    for (int i = segments.size() - 1; i >= 0 && last == null; i--) {
       if (segments.get(i).last() > segments.get(i).after()) {
         for (ArchiveRecord record : content(segments.get(i)).records()) {
           EntryBatch entries = record.dated().entries();
-          term = entries.isEmpty() ? term : entries.last().term();
+          last = entries.isEmpty() ? last : EntryStamp.ofLast(entries);
         }
       }
     }
-    return backups.stream().mapToLong(backup -> backup.last().term()).reduce(term, Math::max);
+    return last;
+  }
+
+  /** Returns the size of the segments that hold the entries from {@code first} to {@code last}. */
+  public long segmentBytes(long first, long last) {
+    return segments.stream()
+        .filter(segment -> Math.max(first, segment.after() + 1) <= Math.min(last, segment.last()))
+        .mapToLong(ArchiveSegment::bytes)
+        .sum();
   }
 
   /** Chooses the last archived entry. Refuses if the result would lack later entries. */
   public Target locateLast() throws IOException {
     requireIntactEnd();
+    if (hasLostItsEnd()) {
+      throw StorageException.corrupt(
+          this
+              + " has lost its last segment"
+              + nearest(List.of(this), Long.MAX_VALUE, Range::firstIndex, Range::lastIndex));
+    }
     long lastBackup = backups.isEmpty() ? 0 : backups.get(backups.size() - 1).last().index();
     return locate(segments.stream().mapToLong(ArchiveSegment::last).reduce(lastBackup, Math::max));
   }
@@ -300,6 +435,10 @@ public final class Archive {
         .orElse(". There is no later backup");
   }
 
+  Path fileOf(ArchiveSegment segment) {
+    return isOpen(segment) ? folder.openFile(segment.number()) : folder.sealedFile(segment);
+  }
+
   Content content(ArchiveSegment segment) throws IOException {
     return isOpen(segment) ? folder.readOpen(segment.number()) : folder.readSealed(segment);
   }
@@ -309,9 +448,8 @@ public final class Archive {
     long index = intact == null ? segment.after() : intact.last();
     // Entries of the corrupt record can have the same date as the last intact record.
     Instant date = Instant.ofEpochMilli((intact == null ? segment.from() : intact.until()) - 1);
-    boolean open = isOpen(segment);
     return StorageException.corrupt(
-        (open ? folder.openFile(segment.number()) : folder.sealedFile(segment))
+        fileOf(segment)
             + " is corrupt after entry "
             + index
             + (rangeOf(index) == null ? "" : ". Nearest possible: " + describe(date, index))
@@ -321,6 +459,23 @@ public final class Archive {
   /** Returns the archived entries from {@code first} to {@code last}, inclusive. Skips gaps. */
   public Cursor read(long first, long last) {
     return new Cursor(first, last);
+  }
+
+  /** Like {@link #read(long, long)}, but skips the segments that lie outside the given period. */
+  public Cursor read(long first, long last, Instant since, Instant until) {
+    long from =
+        segments.stream()
+            .filter(segment -> !Instant.ofEpochMilli(segment.until()).isBefore(since))
+            .mapToLong(segment -> segment.after() + 1)
+            .min()
+            .orElse(Long.MAX_VALUE);
+    long to =
+        segments.stream()
+            .filter(segment -> !Instant.ofEpochMilli(segment.from()).isAfter(until))
+            .mapToLong(ArchiveSegment::last)
+            .max()
+            .orElse(0);
+    return read(Math.max(first, from), until.isBefore(lastDate()) ? Math.min(last, to) : last);
   }
 
   /** Reads entries in order, and holds one segment in memory. Not thread-safe. */

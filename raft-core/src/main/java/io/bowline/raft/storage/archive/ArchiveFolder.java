@@ -90,6 +90,12 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
         .toList();
   }
 
+  long size(Path file) throws IOException {
+    try (DiskFile open = disk.open(file)) {
+      return open.size();
+    }
+  }
+
   Path openFile(long number) {
     return path.resolve(ArchiveSegment.openName(number));
   }
@@ -160,11 +166,13 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
   }
 
   /** Verifies a published backup, and that it is the one that its name describes. */
-  void verify(ArchivedBackup backup) throws IOException {
-    EntryId last = verifyBackup(backup.file()).last();
+  EntryStamp verify(ArchivedBackup backup) throws IOException {
+    SnapshotMeta meta = verifyBackup(backup.file());
+    EntryId last = meta.last();
     if (!last.equals(backup.last())) {
       throw new StorageException(backup.file() + " is misnamed: it ends at entry " + last);
     }
+    return EntryStamp.of(meta);
   }
 
   // A recovery or a restore reuses indexes and terms, so a mixed history would look valid.

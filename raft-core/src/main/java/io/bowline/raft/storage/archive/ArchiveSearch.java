@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /** Finds the target of a restore among the folders of one group. */
 public final class ArchiveSearch {
@@ -16,6 +17,54 @@ public final class ArchiveSearch {
   private record Match(Archive archive, long index, boolean estimated) {}
 
   private ArchiveSearch() {}
+
+  /**
+   * Returns the folder that has replaced all the others, as after a rewind. Being the newest proves
+   * nothing, because another cluster or a mistaken bootstrap can have written last.
+   *
+   * @param archives the folders of one group, oldest first
+   * @throws StorageException if there is no such folder; the message lists them all
+   */
+  public static Archive currentHistory(List<Archive> archives) throws IOException {
+    Archive newest = archives.get(archives.size() - 1);
+    for (Archive other : archives.subList(0, archives.size() - 1)) {
+      if (!newest.mayShareClusterWith(other) || newest.firstTerm() <= other.highestTerm()) {
+        throw severalHistories(archives);
+      }
+    }
+    return newest;
+  }
+
+  /** Refuses a target that was found among several clusters, unless it is in the given one. */
+  public static void requireCluster(List<Archive> archives, Target target, String cluster)
+      throws IOException {
+    Archive chosen = target.archive();
+    if (!cluster.equals(chosen.cluster())
+        && !archives.stream().allMatch(chosen::mayShareClusterWith)) {
+      throw severalHistories(archives);
+    }
+  }
+
+  private static StorageException severalHistories(List<Archive> archives) throws IOException {
+    List<String> folders = new ArrayList<>();
+    for (Archive archive : archives) {
+      List<ArchivedBackup> backups = archive.backups();
+      long backupBytes =
+          backups.isEmpty() ? 0 : archive.files().size(backups.get(backups.size() - 1).file());
+      folders.add(
+          "%s (cluster %s, from %s until %s, last backup %d bytes, log %d bytes)"
+              .formatted(
+                  archive,
+                  Objects.requireNonNullElse(archive.cluster(), "unknown"),
+                  archive.firstDate(),
+                  archive.lastDate(),
+                  backupBytes,
+                  archive.segmentBytes(0, Long.MAX_VALUE)));
+    }
+    return new StorageException(
+        "group %s has several histories. To restore it, give one of these folders: %s"
+            .formatted(archives.get(0).group(), String.join("; ", folders)));
+  }
 
   /** Chooses the last entry that was applied by the given time, in the archives of one group. */
   public static Target locate(List<Archive> archives, Instant time) throws IOException {

@@ -17,8 +17,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Ask a member for the entries from {@link #nextIndex}, and {@link #append} the reply. If no
- *       member has them, call {@link #skipGap}.
+ *       member has them, call {@link #skipGap}. After a start, an error or a change of member,
+ *       first pass the entry at {@link #comparisonIndex} to {@link #compareHistory}.
  *   <li>If {@link #isBackupDue}, write a backup to {@link #beginBackup}.
  *   <li>Call {@link #prune} about once a minute.
  * </ol>
@@ -42,51 +45,26 @@ public final class Archiver implements Closeable {
   private static final GuardedLogger LOG = GuardedLogger.of(Archiver.class);
   private static final String TEMP = "backup.tmp";
 
-  /** After a longer interval between two records, the entries' dates are estimated. */
+  /** After a longer interval between two replies, the entries' dates are estimated. */
   private static final long MAX_RECORD_INTERVAL_MILLIS = 1_000;
 
   private static final long MAX_DATING_SKEW_MILLIS = 2_000;
   private static final long MAX_PRUNING_SKEW_MILLIS = 60_000;
   private static final long MAX_BACKOFF_MILLIS = 600_000;
 
-  /** A locked folder, and the archiver's position in it. Guarded by the archiver. */
-  private static final class OpenFolder {
-    final ArchiveFolder files;
-    final Closeable lock;
-    final SegmentWriter segments;
-    @Nullable ArchivedBackup newestBackup;
-    int featureLevel;
-    int applicationLevel;
-    boolean skipsGap;
-
-    /**
-     * Whether the last write succeeded, and reached the member's applied index. A backup must wait
-     * for that, because it lets the member compact entries that the archive may still lack.
-     */
-    boolean caughtUp;
-
-    OpenFolder(ArchiveFolder files, Closeable lock) throws IOException {
-      this.files = files;
-      this.lock = lock;
-      WholeFile.deleteIfThere(files.disk(), files.path().resolve(TEMP));
-      segments = new SegmentWriter(files);
-      files.backups().forEach(backup -> newestBackup = backup);
-      ArchiveRecord last = segments.readLastRecord();
-      if (last != null) {
-        featureLevel = last.featureLevel();
-        applicationLevel = last.applicationLevel();
-      }
-    }
-  }
-
   private final Disk disk;
   private final Path directory;
   private final GroupId group;
-  private final Duration backupEvery;
-  private final Duration keep;
+  private final String cluster;
+  private final ArchivePolicy policy;
 
-  private @Nullable OpenFolder open;
+  private @Nullable LockedFolder open;
   private boolean closed;
+  private long idleRecordMillis;
+  private boolean hasWarnedOfClock;
+
+  /** The manifest of the folder that was open last, which may have been moved away since. */
+  private @Nullable FolderManifest previousManifest;
 
   /** The node's clock in the last reply. */
   private long nodeClock;
@@ -108,14 +86,84 @@ public final class Archiver implements Closeable {
    * Creates an archiver, which does no I/O before the first reply.
    *
    * @param directory holds one folder for each group and bootstrap ID
-   * @param keep how far back a restore must be possible
    */
-  public Archiver(Disk disk, Path directory, GroupId group, Duration backupEvery, Duration keep) {
+  public Archiver(Disk disk, Path directory, String cluster, GroupId group, ArchivePolicy policy) {
     this.disk = disk;
     this.directory = directory;
+    this.cluster = cluster;
     this.group = group;
-    this.backupEvery = backupEvery;
-    this.keep = keep;
+    this.policy = policy;
+  }
+
+  /** Records that a folder's group is destroyed. Fails if an archiver has the folder open. */
+  @SuppressWarnings("try") // the resource only holds the lock
+  public static void recordDestruction(Archive folder) throws IOException {
+    Disk disk = folder.files().disk();
+    try (Closeable lock = lock(disk, folder.folder(), folder.group())) {
+      FolderManifest manifest = FolderManifest.read(disk, folder.folder());
+      if (manifest != null) {
+        manifest.withState(FolderManifest.State.DESTROYED).write(disk, folder.folder());
+      }
+    }
+  }
+
+  private static Closeable lock(Disk disk, Path folder, GroupId group) throws IOException {
+    return disk.lock(folder.resolve("LOCK"), "the archiver of group '" + group + "'");
+  }
+
+  /** Stores only one reply without entries per interval, because each costs an fsync. */
+  public synchronized void setIdleRecordInterval(Duration interval) {
+    idleRecordMillis = interval.toMillis();
+  }
+
+  /** Describes the open folder's retention and schedule, or returns "" if none is open. */
+  public synchronized String describePolicy() {
+    return open == null
+        ? ""
+        : "folder " + open.files.path() + ": " + policy.describe(open.manifest.keep());
+  }
+
+  /** Returns whether the open folder had begun by the given date. */
+  public synchronized boolean hasFolderSince(Instant date) {
+    return open != null && open.manifest.created() <= date.toEpochMilli();
+  }
+
+  /** Returns the date of the last fsynced record, or 0 if it cannot be restored. */
+  public synchronized long restorableUntil() {
+    ArchiveSegment tail = open == null || !open.isEndRestorable() ? null : open.segments.tail();
+    return tail == null ? 0 : tail.until();
+  }
+
+  /** Returns the index of the entry that identifies the archived history, or 0 if there is none. */
+  public synchronized long comparisonIndex() throws IOException {
+    closeFolderIfMoved();
+    return open == null || open.lastEntry == null ? 0 : open.lastEntry.id().index();
+  }
+
+  /**
+   * Compares a member's entries with the archive. After a difference, the archiver changes nothing
+   * in the folder, even after a restart, until a member has the archived entry again.
+   *
+   * @throws StorageException if the group has another history
+   */
+  public synchronized void compareHistory(EntryBatch entries) throws IOException {
+    if (open == null) {
+      return;
+    }
+    EntryStamp last = open.lastEntry;
+    if (last != null && last.conflictsWith(entries)) {
+      open.manifest = open.manifest.withState(FolderManifest.State.DIVERGED);
+    } else if (last != null && !entries.isEmpty() && entries.firstIndex() == last.id().index()) {
+      open.manifest = open.manifest.withState(FolderManifest.State.FOLLOWING);
+    }
+    if (open.hasDiverged()) {
+      open.caughtUp = false;
+      open.storeManifest();
+      throw new StorageException(
+          "the group has another history than "
+              + open.files.path()
+              + ", as after a rollback of its volumes. Move that folder out of the archive, and the archiver begins a new one");
+    }
   }
 
   /** Returns the bootstrap ID to send with a request, or null if no folder is open. */
@@ -141,11 +189,12 @@ public final class Archiver implements Closeable {
    * archiver first moves to that ID's folder.
    *
    * @return false if the reply does not continue the archive, and was therefore ignored
-   * @throws IOException if the disk fails or is full, or another archiver has locked the folder
+   * @throws IOException if the disk fails or is full, another archiver has locked the folder, or
+   *     the group has another history
    */
   public synchronized boolean append(Committed<AppliedEntries> reply, long now) throws IOException {
-    OpenFolder folder = openFolder(reply.founding());
     nodeClock = reply.reply().clockMillis();
+    LockedFolder folder = openFolder(reply.founding(), now);
     EntryBatch entries = reply.reply().entries();
     long after = entries.isEmpty() ? reply.index() : entries.firstIndex() - 1;
     ArchiveSegment tail = folder.segments.tail();
@@ -153,10 +202,14 @@ public final class Archiver implements Closeable {
     if ((tail != null && after < tail.last()) || (gap && !folder.skipsGap)) {
       return false;
     }
+    compareHistory(entries);
     ArchiveRecord record = toRecord(folder, reply, after, now);
+    boolean isIdle = folder.caughtUp && entries.isEmpty();
     folder.caughtUp = false;
-    folder.segments.append(record);
-    folder.caughtUp = record.last() >= reply.index();
+    if (!isIdle || tail == null || isIdleRecordDue(tail, record)) {
+      write(folder, record);
+    }
+    folder.completeUntil = record.until();
     folder.skipsGap = false;
     folder.featureLevel = record.featureLevel();
     folder.applicationLevel = record.applicationLevel();
@@ -164,16 +217,42 @@ public final class Archiver implements Closeable {
       String missing = (tail.last() + 1) + ".." + after;
       LOG.warn(null, "archive has a gap", "group", group, "entries", missing);
     }
+    folder.storeManifest();
+    folder.caughtUp = record.last() >= reply.index();
     return true;
   }
 
+  private boolean isIdleRecordDue(ArchiveSegment tail, ArchiveRecord record) {
+    // Each group has its own phase, so that the groups do not all fsync at once.
+    long phase = record.bootstrapId().low() >>> Integer.SIZE;
+    return idleRecordMillis == 0
+        || !tail.isContinuedBy(record)
+        || (record.until() + phase) / idleRecordMillis > (tail.until() + phase) / idleRecordMillis;
+  }
+
+  private void write(LockedFolder folder, ArchiveRecord record) throws IOException {
+    try {
+      long number = folder.segments.append(record);
+      folder.manifest =
+          folder.manifest.withLastSegment(number).withState(FolderManifest.State.FOLLOWING);
+    } catch (NoSuchFileException lost) {
+      closeFolder(); // the next reply continues from the files that are left
+      throw lost;
+    }
+    EntryBatch entries = record.dated().entries();
+    if (!entries.isEmpty()) {
+      folder.advanceLastEntry(EntryStamp.ofLast(entries));
+      folder.bytesSinceBackup += entries.byteLength();
+    }
+  }
+
   private ArchiveRecord toRecord(
-      OpenFolder folder, Committed<AppliedEntries> reply, long after, long now) {
+      LockedFolder folder, Committed<AppliedEntries> reply, long after, long now) {
     EntryBatch all = reply.reply().entries();
     EntryBatch entries = all.isEmpty() ? all : all.cut(after + 1, ArchiveFolder.SEGMENT_BYTES);
     long last = after + entries.count();
     ArchiveSegment tail = folder.segments.tail();
-    long clock = Math.max(0, Math.min(chooseClock(tail, now), Fields.MOST));
+    long clock = Math.max(0, Math.min(chooseClock(folder, now), Fields.MOST));
     boolean clocksAgree = Math.abs(skew) <= MAX_DATING_SKEW_MILLIS;
     // A reply that was merely delayed must not make a backup seem older than it is.
     clockOffset = now - clock > MAX_PRUNING_SKEW_MILLIS ? clock - now : Math.max(0, clock - now);
@@ -183,7 +262,8 @@ public final class Archiver implements Closeable {
     long from = tail != null && continues ? tail.until() : clock;
     clock = Math.max(from, clock);
     boolean behind = last < reply.index();
-    boolean late = !entries.isEmpty() && clock - from > MAX_RECORD_INTERVAL_MILLIS;
+    long previous = continues ? Math.max(from, folder.completeUntil) : from;
+    boolean late = !entries.isEmpty() && clock - previous > MAX_RECORD_INTERVAL_MILLIS;
     DatedEntries dated =
         new DatedEntries(
             entries, from, clock, reply.reply().replicatedTime(), behind || late || !clocksAgree);
@@ -202,15 +282,15 @@ public final class Archiver implements Closeable {
    * until the next jump. In doubt the later clock wins, because a date that is too early would let
    * a restore include later writes.
    */
-  private long chooseClock(@Nullable ArchiveSegment tail, long now) {
+  private long chooseClock(LockedFolder folder, long now) {
     boolean jumped = Math.abs(nodeClock - now - skew) > MAX_DATING_SKEW_MILLIS;
     skew = nodeClock - now;
-    if (tail == null || Math.abs(skew) <= MAX_DATING_SKEW_MILLIS) {
+    if (folder.segments.tail() == null || Math.abs(skew) <= MAX_DATING_SKEW_MILLIS) {
       distrustsNodeClock = false;
     } else if (jumped) {
       // The later clock has clearly jumped if the earlier one is far closer to the last date.
       long earlier = Math.min(nodeClock, now);
-      long step = earlier - tail.until();
+      long step = earlier - folder.completeUntil;
       boolean earlierContinues =
           step >= -MAX_DATING_SKEW_MILLIS && Math.abs(step) < Math.abs(skew) / 10;
       distrustsNodeClock = earlierContinues ? earlier == now : earlier == nodeClock;
@@ -218,7 +298,7 @@ public final class Archiver implements Closeable {
     return distrustsNodeClock ? now : nodeClock;
   }
 
-  private OpenFolder openFolder(FoundingId id) throws IOException {
+  private LockedFolder openFolder(FoundingId id, long now) throws IOException {
     if (closed) {
       throw new StorageException("the archiver of group '" + group + "' is closed");
     }
@@ -226,9 +306,11 @@ public final class Archiver implements Closeable {
       closeFolder();
       Path path = directory.resolve(group + "." + id);
       disk.createDirectories(path);
-      Closeable lock = disk.lock(path.resolve("LOCK"), "the archiver of group '" + group + "'");
+      Closeable lock = lock(disk, path, group);
       try {
-        open = new OpenFolder(new ArchiveFolder(disk, path, id), lock);
+        WholeFile.deleteIfThere(disk, path.resolve(TEMP));
+        ArchiveFolder files = new ArchiveFolder(disk, path, id);
+        open = new LockedFolder(files, lock, group, chooseManifest(files, now));
       } catch (IOException | RuntimeException e) {
         lock.close();
         throw e;
@@ -238,18 +320,55 @@ public final class Archiver implements Closeable {
     return open;
   }
 
+  private FolderManifest chooseManifest(ArchiveFolder files, long now) throws IOException {
+    FolderManifest stored = FolderManifest.read(disk, files.path());
+    List<ArchivedBackup> backups = files.backups();
+    // A folder with backups inherits nothing, because it may have been kept for longer.
+    Duration before = stored != null ? stored.keep() : backups.isEmpty() ? inheritedKeep() : null;
+    Duration keep = policy.chooseKeep(before, backups, Instant.ofEpochMilli(now));
+    long created = backups.isEmpty() ? now : backups.get(0).date().toEpochMilli();
+    FolderManifest manifest =
+        stored != null
+            ? stored.withPolicy(keep, policy.backupEvery(), now)
+            : new FolderManifest(
+                cluster,
+                keep,
+                policy.backupEvery(),
+                created,
+                0,
+                0,
+                0,
+                FolderManifest.State.FOLLOWING);
+    return backups.isEmpty() ? manifest : manifest.withBackup(backups.get(0));
+  }
+
+  /**
+   * Returns the retention of this cluster's and group's latest folder, or null if there is none.
+   */
+  private @Nullable Duration inheritedKeep() throws IOException {
+    FolderManifest latest = previousManifest;
+    for (ArchiveFolder other : Archive.folders(disk, directory, group)) {
+      FolderManifest found = FolderManifest.read(disk, other.path());
+      if (found != null
+          && found.cluster().equals(cluster)
+          && (latest == null || found.created() > latest.created())) {
+        latest = found;
+      }
+    }
+    return latest == null ? null : latest.keep();
+  }
+
   /** Returns whether to take a backup now. Attempts back off, because each compacts the log. */
-  public synchronized boolean isBackupDue(long now) {
+  public synchronized boolean isBackupDue(long now) throws IOException {
     if (open == null || !open.caughtUp || backupRunning) {
       return false;
     }
     ArchivedBackup newest = open.newestBackup;
     if (newest != null
-        && newest.last().index() >= open.segments.continuousAfter()
-        // After a raise, a restore must not need the handlers of the old level.
-        && newest.featureLevel() >= open.featureLevel
-        && newest.applicationLevel() >= open.applicationLevel
-        && age(newest, now).abs().compareTo(backupEvery) < 0) {
+        && open.hasSufficientBackup()
+        && open.bytesSinceBackup < policy.backupAfterBytes()
+        && !open.request.isPending()
+        && age(newest, now).abs().compareTo(policy.backupEvery()) < 0) {
       backoffMillis = 0;
       return false;
     }
@@ -267,6 +386,7 @@ public final class Archiver implements Closeable {
     if (open == null || backupRunning) {
       throw new StorageException("no backup of group '" + group + "' is due");
     }
+    open.request.start();
     PendingBackup backup = new PendingBackup(open);
     backupRunning = true;
     return backup;
@@ -274,14 +394,16 @@ public final class Archiver implements Closeable {
 
   /** A backup that is being written. Readers see it only after {@link #publish}. */
   public final class PendingBackup extends OutputStream {
-    private final OpenFolder folder;
+    private final LockedFolder folder;
     private final Path temp;
     private final DiskFile file;
+    private final long coveredBytes;
     private long position;
     private boolean ended;
 
-    private PendingBackup(OpenFolder folder) throws IOException {
+    private PendingBackup(LockedFolder folder) throws IOException {
       this.folder = folder;
+      this.coveredBytes = folder.bytesSinceBackup;
       this.temp = folder.files.path().resolve(TEMP);
       WholeFile.deleteIfThere(disk, temp);
       this.file = disk.create(temp);
@@ -304,12 +426,21 @@ public final class Archiver implements Closeable {
       SnapshotMeta meta = folder.files.verifyBackup(temp);
       synchronized (Archiver.this) {
         requireLocked(folder);
+        if (folder.hasDiverged()) {
+          throw new StorageException("the backup may have another history than the archive");
+        }
         // A date that is too early would let pruning delete the backups before this one.
         ArchiveSegment tail = folder.segments.tail();
         long date = Math.max(tail == null ? 0 : tail.until(), now + clockOffset);
         ArchivedBackup backup = folder.files.backup(meta, date);
         WholeFile.publish(disk, temp, backup.file());
         folder.newestBackup = backup;
+        folder.bytesSinceBackup -= coveredBytes;
+        folder.advanceLastEntry(EntryStamp.of(meta));
+        backoffMillis = folder.hasSufficientBackup() ? 0 : backoffMillis;
+        folder.manifest = folder.manifest.withBackup(backup);
+        folder.storeManifest();
+        folder.request.complete();
         LOG.info("archived a backup", "group", group, "entry", meta.last(), "bytes", position);
         return backup;
       }
@@ -330,22 +461,29 @@ public final class Archiver implements Closeable {
   }
 
   /**
-   * Deletes the files that precede the newest backup that is older than {@code keep}. Does nothing
+   * Deletes the files that precede the newest backup that is older than the retention. Does nothing
    * unless a member has recently confirmed the driver's clock.
    *
    * @return the number of files deleted
    * @throws IOException if that backup is corrupt; nothing is deleted then
    */
   public int prune(long now) throws IOException {
-    OpenFolder folder;
+    LockedFolder folder;
+    Duration keep;
     synchronized (this) {
       folder = open;
-      if (folder == null) {
-        return 0;
-      } else if (Math.abs(now - nodeClock) > MAX_PRUNING_SKEW_MILLIS) {
-        LOG.warn(null, "not pruning, because no member confirms this clock", "group", group);
+      if (folder == null || folder.hasDiverged()) {
         return 0;
       }
+      boolean isConfirmed = Math.abs(now - nodeClock) <= MAX_PRUNING_SKEW_MILLIS;
+      if (!isConfirmed && !hasWarnedOfClock) {
+        LOG.warn(null, "not pruning, because no member confirms this clock", "group", group);
+      }
+      hasWarnedOfClock = !isConfirmed;
+      if (!isConfirmed) {
+        return 0;
+      }
+      keep = folder.manifest.keep();
     }
     List<ArchivedBackup> backups = folder.files.backups();
     int kept = backups.size() - 1;
@@ -357,9 +495,12 @@ public final class Archiver implements Closeable {
     }
     ArchivedBackup oldest = backups.get(kept);
     List<ArchiveSegment> sealed = folder.files.sealedSegments();
+    // The last segment records the position, and the one before a gap tells it from a lost file.
+    long beforeBackup =
+        sealed.stream().filter(segment -> segment.after() <= oldest.last().index()).count();
     List<Path> segments =
         sealed.stream()
-            .limit(Math.max(0, sealed.size() - 1)) // the last one records the position
+            .limit(Math.max(0, beforeBackup - 1))
             .filter(segment -> segment.last() <= oldest.last().index())
             .filter(segment -> segment.until() < oldest.date().toEpochMilli())
             .map(folder.files::sealedFile)
@@ -374,7 +515,7 @@ public final class Archiver implements Closeable {
     return kept + segments.size();
   }
 
-  private void delete(OpenFolder folder, List<Path> files) throws IOException {
+  private void delete(LockedFolder folder, List<Path> files) throws IOException {
     for (Path file : files) {
       synchronized (this) {
         requireLocked(folder);
@@ -384,16 +525,23 @@ public final class Archiver implements Closeable {
     disk.syncDirectory(folder.files.path());
   }
 
-  private void requireLocked(OpenFolder folder) throws StorageException {
+  private void requireLocked(LockedFolder folder) throws StorageException {
     if (folder != open) {
       throw new StorageException("the archiver has left the folder " + folder.files.path());
     }
   }
 
+  private void closeFolderIfMoved() throws IOException {
+    if (open != null && !disk.exists(open.files.path())) {
+      closeFolder();
+    }
+  }
+
   private void closeFolder() throws IOException {
-    OpenFolder folder = open;
+    LockedFolder folder = open;
     open = null;
     if (folder != null) {
+      previousManifest = folder.manifest;
       folder.lock.close();
     }
   }

@@ -82,8 +82,11 @@ final class SegmentWriter {
     return records.isEmpty() ? null : records.get(records.size() - 1);
   }
 
-  /** Writes and fsyncs a record. After an exception the record is not part of {@link #tail}. */
-  void append(ArchiveRecord record) throws IOException {
+  /**
+   * Writes and fsyncs a record, and returns its segment's number. After an exception the record is
+   * not part of {@link #tail}.
+   */
+  long append(ArchiveRecord record) throws IOException {
     ArchiveSegment segment = tail;
     boolean fits =
         segment != null
@@ -100,6 +103,7 @@ final class SegmentWriter {
     advanceTo(segment.with(record));
     tailIsOpen = true;
     failed = false;
+    return segment.number();
   }
 
   private void sealTailAndCreate(Path next) throws IOException {

@@ -11,6 +11,7 @@ import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.ArchivedBackup;
 import io.bowline.raft.storage.archive.DatedEntries;
+import io.bowline.raft.storage.archive.RestoreSpace;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.ReadOnlyLog;
 import io.bowline.raft.storage.shared.offline.SharedLogEditor.EntrySource;
@@ -19,7 +20,6 @@ import io.bowline.raft.storage.snapshot.BackupFormat;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param bootstrapId identifies the group that wrote the entries
  * @param lastIndex the last entry to replay
  * @param highestTerm the highest term that the source has seen, even after {@code lastIndex}
+ * @param space null unless the source is an archive
  * @param files releases the source's files and lock
  */
 record ReplaySource(
@@ -37,25 +38,26 @@ record ReplaySource(
     long lastIndex,
     long highestTerm,
     EntrySource entries,
+    @Nullable RestoreSpace space,
     Closeable files) {
   static final int READ_BYTES = 1 << 20;
 
   /** See {@link Restoration#fromArchive}. */
   static ReplaySource ofArchive(Disk disk, Path directory, Path backup, long lastIndex)
       throws IOException {
-    List<Archive> folders = Archive.find(disk, directory);
-    for (Archive folder : folders) {
+    for (Path path : Archive.folderPaths(disk, directory)) {
+      if (!backup.toAbsolutePath().startsWith(path.toAbsolutePath())) {
+        continue;
+      }
+      Archive folder = Archive.find(disk, path).get(0);
       for (ArchivedBackup found : folder.backups()) {
         if (found.file().toAbsolutePath().equals(backup.toAbsolutePath())) {
           // The group's other folders hold the terms of earlier restores and recoveries.
-          long term = 0;
-          for (Archive other : folders) {
-            term =
-                other.group().equals(folder.group()) ? Math.max(term, other.highestTerm()) : term;
-          }
+          long term = folder.highestTermOfAnyHistory();
+          RestoreSpace space = new RestoreSpace(folder, found, lastIndex);
           EntrySource entries = entriesOf(folder, found.last().index() + 1, lastIndex);
           return new ReplaySource(
-              disk, backup, folder.bootstrapId(), lastIndex, term, entries, () -> {});
+              disk, backup, folder.bootstrapId(), lastIndex, term, entries, space, () -> {});
         }
       }
     }
@@ -92,7 +94,7 @@ record ReplaySource(
       long last = lastIndexToReplay(log.state(), directory, meta.last(), before, applied);
       long voted = log.state().ballot() == null ? 0 : log.state().ballot().term();
       long term = Math.max(voted, log.state().highestTerm());
-      return new ReplaySource(disk, backup, id, last, term, log.entries(), log.files());
+      return new ReplaySource(disk, backup, id, last, term, log.entries(), null, log.files());
     } catch (IOException | RuntimeException e) {
       lock.close();
       throw e;

@@ -14,6 +14,7 @@ import io.bowline.raft.storage.shared.offline.SharedLogEditor.EntrySource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.DoubleConsumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Produces the log of a restored group, one batch at a time: the old group's entries after the
@@ -27,7 +28,7 @@ import java.util.function.DoubleConsumer;
 final class ReplayedLog implements EntrySource {
   private final ReplaySource source;
   private final Member self;
-  private final GroupSettings requested;
+  private final UnaryOperator<GroupSettings> requested;
   private final long finalTerm;
   private final long backupIndex;
   private final DoubleConsumer progress;
@@ -41,7 +42,7 @@ final class ReplayedLog implements EntrySource {
       ReplaySource source,
       SnapshotMeta backup,
       Member self,
-      GroupSettings requested,
+      UnaryOperator<GroupSettings> requested,
       long finalTerm,
       DoubleConsumer progress) {
     this.source = source;
@@ -71,7 +72,9 @@ final class ReplayedLog implements EntrySource {
     progress.accept((double) (first - backupIndex) / (source.lastIndex() + 1 - backupIndex));
     if (first > source.lastIndex()) {
       GroupSettings reached =
-          requested.withLevels(settings.featureLevel(), settings.applicationLevel());
+          requested
+              .apply(settings)
+              .withLevels(settings.featureLevel(), settings.applicationLevel());
       return membershipEntry(new EntryId(first, finalTerm), time, reached);
     }
     // Collect small reads, because each batch costs an fsync.

@@ -25,6 +25,7 @@ import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.archive.RestoreSpace;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.SegmentedLog;
 import io.bowline.raft.storage.shared.DestroyJournal;
@@ -39,6 +40,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.ObjDoubleConsumer;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +64,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Restoration implements Closeable {
   private final ReplaySource source;
+  private @Nullable UnaryOperator<GroupSettings> settingsChange;
 
   private Restoration(ReplaySource source) {
     this.source = source;
@@ -173,6 +176,27 @@ public final class Restoration implements Closeable {
   public static Restoration fromArchive(Disk disk, Path archive, Path backup, long lastIndex)
       throws IOException {
     return new Restoration(ReplaySource.ofArchive(disk, archive, backup, lastIndex));
+  }
+
+  /**
+   * Makes the new group keep the settings that the old one had at the last restored entry, instead
+   * of taking {@link Wish#settings}.
+   *
+   * @param change adjusts those settings, except for the levels. The restore fails with a {@code
+   *     ConfigException} if the result is out of range
+   * @return this plan
+   */
+  public Restoration keepSettings(UnaryOperator<GroupSettings> change) {
+    requireNonNull(change, "change");
+    settingsChange =
+        reached -> {
+          GroupSettings changed = change.apply(reached);
+          Problems problems = new Problems("the restore");
+          changed.check(problems);
+          problems.throwIfAny();
+          return changed;
+        };
+    return this;
   }
 
   /**
@@ -343,6 +367,10 @@ public final class Restoration implements Closeable {
       Disk disk, Wish options, RandomGenerator random, ObjDoubleConsumer<String> progress) {
     return (snapshots, self) -> {
       FoundingId[] from = new FoundingId[1];
+      RestoreSpace space = source.space();
+      if (space != null) {
+        space.requireMinimum(disk, snapshots);
+      }
       SnapshotMeta meta;
       try (DiskFile backup = openBackup(progress)) {
         meta =
@@ -366,7 +394,7 @@ public final class Restoration implements Closeable {
               source,
               meta,
               self,
-              options.settings(),
+              settingsChange == null ? reached -> options.settings() : settingsChange,
               term,
               fraction -> progress.accept("copy entries", fraction));
       return new Imported(meta, source.bootstrapId(), term, source.lastIndex() + 1, log);

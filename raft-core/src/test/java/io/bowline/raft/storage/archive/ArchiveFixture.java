@@ -38,10 +38,12 @@ public final class ArchiveFixture {
 
   /** Creates an archiver that takes a backup every hour, and keeps two hours. */
   public ArchiveFixture(Disk disk) {
+    this(disk, "shop", new ArchivePolicy(Duration.ofHours(1), Duration.ofHours(2)));
+  }
+
+  ArchiveFixture(Disk disk, String cluster, ArchivePolicy policy) {
     this.disk = disk;
-    this.archiver =
-        new Archiver(
-            disk, DIRECTORY, GroupId.of("orders"), Duration.ofHours(1), Duration.ofHours(2));
+    this.archiver = new Archiver(disk, DIRECTORY, cluster, GroupId.of("orders"), policy);
   }
 
   static EntryBatch entries(long first, long last, int payloadBytes) {
@@ -79,7 +81,12 @@ public final class ArchiveFixture {
   }
 
   ArchivedBackup backUp(long index, long clock) throws IOException {
-    return store(backupBytes(Snapshots.meta(index)), clock);
+    SnapshotMeta meta = Snapshots.meta(index);
+    long time = index * 1_000_000_000;
+    return store(
+        backupBytes(
+            new SnapshotMeta(meta.id(), meta.last(), time, meta.founding(), meta.membership())),
+        clock);
   }
 
   ArchivedBackup store(byte[] bytes, long clock) throws IOException {

@@ -332,10 +332,10 @@ class ArchiveTest {
     int writes = disk.operations();
 
     Archive.find(observed, FOLDER);
-    assertThat(read).containsExactly(open);
+    assertThat(read).containsExactly(open, FOLDER.resolve("MANIFEST"));
 
     new ArchiveFixture(observed).restoreTo(11_000);
-    assertThat(read).containsExactlyInAnyOrder(open, backup);
+    assertThat(read).containsExactlyInAnyOrder(open, backup, FOLDER.resolve("MANIFEST"));
     assertThat(disk.operations()).isEqualTo(writes);
   }
 }

@@ -94,7 +94,7 @@ class ArchiverTest {
     fixture.begin(10, 1_000);
     byte[] raise = Snapshots.metaAtLevel3(11).membership().membership().encode();
     EntryBatch entry =
-        EntryBatch.builder(new EntryId(11, 3), 1, raise.length, 0)
+        EntryBatch.builder(new EntryId(11, 3), 1, raise.length, 11_000_000_000L)
             .add(EntryType.MEMBERSHIP, raise)
             .build();
     archiver.append(reply(entry, 11, 3_000), 3_000);
@@ -116,7 +116,9 @@ class ArchiverTest {
     assertThatIOException().isThrownBy(() -> fixture.store(corrupt, 1_000));
     assertThatIOException().isThrownBy(() -> fixture.store(corrupt, 2_000));
 
-    assertThat(fixture.files("")).singleElement().asString().endsWith(".open");
+    assertThat(fixture.files(""))
+        .map(file -> file.getFileName().toString())
+        .containsExactly("0000000001.open", "MANIFEST");
     assertThat(archiver.isBackupDue(3_999)).isFalse();
     assertThat(archiver.isBackupDue(4_000)).isTrue();
   }

@@ -11,6 +11,7 @@ import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.cli.archive.ArchiveRunner;
+import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
@@ -29,7 +30,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.archive.Archive;
-import io.bowline.raft.storage.archive.Archiver;
+import io.bowline.raft.storage.archive.ArchivePolicy;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -84,6 +85,9 @@ class ArchiveCommandTest {
     assertThat(run(archive + " --group a,,b", 2)).contains("--group a,,b");
     assertThat(run(archive + " --group a --keep 7", 2)).contains("--keep", "with a unit");
     assertThat(run(archive + " --group a --backup-every 0s", 2)).contains("at least one second");
+    assertThat(run(archive + " --group a --all", 2)).contains("either --all or --group");
+    assertThat(run(archive + " --all --backup-after 512", 2)).contains("at least 1MiB");
+    assertThat(run("archive list . --since 2999-01-01T00:00:00Z", 2)).contains("in the future");
     assertThat(run("archive list " + directory, 2)).contains("is not an archive");
   }
 
@@ -145,6 +149,10 @@ class ArchiveCommandTest {
     awaitArchived(ROOT, 2);
     assertThat(run("archive verify " + archive(), 0)).contains("(gap)", "all files are intact");
     assertThat(run("archive list " + archive() + " --group users", 1)).contains("users has no");
+    String check = "archive list " + archive() + " --max-age 1m";
+    String acknowledgement = " --since " + folders(ROOT).get(0).ranges().get(1).from();
+    assertThat(run(check, 3)).contains(acknowledgement);
+    run(check + acknowledgement, 0);
 
     Path backup = folders(ROOT).get(0).backups().get(0).file();
     byte[] bytes = Files.readAllBytes(backup);
@@ -157,18 +165,7 @@ class ArchiveCommandTest {
   @Tag("slow")
   void survivesAFullDiskAndOpensANewFolderForANewGroup() throws Exception {
     start(0);
-    submit(
-        () -> {
-          try (ArchiveRunner runner = new ArchiveRunner(GrpcAdmin::plaintext, progress::write)) {
-            Duration day = Duration.ofDays(1);
-            runner.add(
-                ROOT,
-                new Archiver(new FillingDisk(), archive(), ROOT, day, day),
-                (admin, known) -> Survey.only(admin, List.of(address(0)), ROOT.value(), TIMEOUT));
-            runner.run(TIMEOUT);
-            return 0;
-          }
-        });
+    startRunner(new FillingDisk(), List.of(ROOT), TIMEOUT);
     awaitArchived(ROOT, 1);
 
     isDiskFull = true;
@@ -204,6 +201,103 @@ class ArchiveCommandTest {
 
     groups.forEach(group -> awaitProgress(" " + group + ": verified a backup"));
     assertThat(progress.toString()).doesNotContain("stream limit", "failed");
+  }
+
+  @Test
+  @Tag("slow")
+  void stopsAtAnotherHistoryUntilTheFolderIsMoved() throws Exception {
+    start(0);
+    startArchiver("root");
+    awaitArchived(ROOT, 1);
+    hosts.remove(0).close();
+    Path data = directory.resolve("n0");
+    Path copy = directory.resolve("copy");
+    try (Stream<Path> files = Files.walk(data)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(data.relativize(file)));
+      }
+    }
+    start(0);
+    awaitArchived(ROOT, 1);
+
+    hosts.remove(0).close();
+    Files.move(data, directory.resolve("lost"));
+    Files.move(copy, data);
+    start(0);
+    for (int i = 0; i < 5; i++) {
+      write(ROOT, "after the rollback");
+    }
+
+    awaitProgress("another history");
+    assertThat(run("archive list " + archive() + " --max-age 1h", 1)).contains("another history");
+    Files.move(folders(ROOT).get(0).folder(), directory.resolve("aside"));
+    awaitArchived(ROOT, 1);
+    run("archive verify " + archive() + " --max-age 1m", 0);
+  }
+
+  @Test
+  @Tag("slow")
+  void waitsForAClusterThatIsDownAndThenServesARequestForABackup() throws Exception {
+    start(0);
+    startArchiver("root");
+    awaitArchived(ROOT, 1);
+    stopArchiver();
+    hosts.remove(0).close();
+    String request = "archive request-backup " + archive();
+    assertThat(run(request + " --within 0", 1)).contains("the request stays");
+
+    startRunner(new FileDisk(), List.of(ROOT), Duration.ZERO);
+    awaitProgress("connection refused");
+    start(0);
+    long index = write(ROOT, "released");
+    run(request + " --within 90", 0);
+
+    assertThat(folders(ROOT).get(0).backups())
+        .last()
+        .matches(backup -> backup.last().index() >= index);
+  }
+
+  @Test
+  @Tag("long")
+  void followsAGroupFromItsCreationToItsDestruction() throws Exception {
+    listedHosts = List.of(0, 1, 2);
+    startListedHosts();
+    run("admin bootstrap --plaintext --nodes " + address(0), 0);
+    startArchiverWith("--all");
+    awaitArchived(ROOT, 1);
+    GroupAdmin admin = GroupAdmin.of(hosts.get(0), TIMEOUT);
+
+    assertThat(admin.create(ORDERS).get().problems()).isEmpty();
+    awaitArchived(ORDERS, 1);
+    assertThat(admin.destroy(ORDERS, folders(ORDERS).get(0).bootstrapId()).get().problems())
+        .isEmpty();
+
+    awaitProgress("orders: the group is destroyed");
+    assertThat(run("archive verify " + archive() + " --max-age 1m", 0))
+        .contains("orders is destroyed");
+    assertThat(folders(ORDERS).get(0).backups()).isNotEmpty();
+  }
+
+  @Test
+  @Tag("slow")
+  void groupOnALostDiskDoesNotCountAsDestroyed() throws Exception {
+    HostDirectory data = start(0);
+    describe(hosts.get(0), ORDERS)
+        .storage(data.place(ORDERS))
+        .bootstrap(Membership.of(Member.voter(NodeId.of("n0"), address(0))));
+    startArchiverWith("--all");
+    awaitArchived(ORDERS, 1);
+    awaitArchived(ROOT, 1);
+
+    hosts.remove(0).close();
+    LocalCluster.wipe(directory.resolve("n0"));
+    start(0);
+    await().atMost(TIMEOUT).until(() -> folders(ROOT).size() == 2);
+
+    await()
+        .atMost(TIMEOUT)
+        .during(Duration.ofSeconds(2))
+        .until(() -> !folders(ORDERS).get(0).isDestroyed());
   }
 
   /** Writes half of the bytes, as a disk does that fills up. */
@@ -289,9 +383,32 @@ class ArchiveCommandTest {
   }
 
   private void startArchiver(String groups) {
-    String command = "admin archive %s --group %s --plaintext --nodes %s";
-    String[] words = command.formatted(archive(), groups, address(0)).split(" ", -1);
+    startArchiverWith("--group " + groups);
+  }
+
+  private void startArchiverWith(String options) {
+    String command = "admin archive %s %s --plaintext --nodes %s";
+    String[] words = command.formatted(archive(), options, address(0)).split(" ", -1);
     submit(() -> BowlineMain.commandLine().setErr(new PrintWriter(progress, true)).execute(words));
+  }
+
+  private void startRunner(Disk disk, List<GroupId> groups, Duration startTimeout) {
+    submit(
+        () -> {
+          try (GrpcAdmin admin = GrpcAdmin.plaintext();
+              ArchiveRunner runner =
+                  new ArchiveRunner(
+                      disk,
+                      archive(),
+                      new ArchivePolicy(Duration.ofDays(1), null),
+                      groups,
+                      admin,
+                      known -> Survey.only(admin, List.of(address(0)), "", TIMEOUT),
+                      progress::write)) {
+            runner.run(startTimeout, true);
+            return 0;
+          }
+        });
   }
 
   private void submit(Callable<Integer> task) {

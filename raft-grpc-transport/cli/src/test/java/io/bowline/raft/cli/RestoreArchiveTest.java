@@ -1,9 +1,13 @@
 package io.bowline.raft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.model.AppliedEntries;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.EntryBatch;
@@ -12,6 +16,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
@@ -22,7 +27,10 @@ import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.storage.archive.ArchivePolicy;
 import io.bowline.raft.storage.archive.Archiver;
+import io.bowline.raft.storage.directory.LogInspector;
+import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
@@ -36,6 +44,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -50,8 +59,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class RestoreArchiveTest {
   private static final Instant START = Instant.parse("2027-01-05T09:00:00Z");
-  private static final Membership MEMBERS =
-      Membership.of(Member.voter(NodeId.of("old"), "old:1").named(new Incarnation(1, 2)));
+  private static final GroupSettings SETTINGS =
+      new GroupSettings(7_000_000_000L, 50, 60, 1 << 20, 500_000_000, 1);
+  private static final Membership MEMBERS = members(2);
 
   @TempDir Path root;
   private Path archive;
@@ -63,12 +73,34 @@ class RestoreArchiveTest {
     data = root.resolve("data");
     Duration day = Duration.ofDays(1);
     try (Archiver archiver =
-        new Archiver(new FileDisk(), archive, GroupId.of("orders"), day, day)) {
+        new Archiver(
+            new FileDisk(), archive, "shop", GroupId.of("orders"), new ArchivePolicy(day, day))) {
       append(archiver, 10, EntryBatch.EMPTY);
-      backUp(archiver);
+      backUp(archiver, MEMBERS, 3);
       for (long index = 11; index <= 15; index++) {
         append(archiver, index, command(index, index == 14 ? "deleteAll" : "put"));
       }
+    }
+  }
+
+  private static Membership members(long incarnation) {
+    return new Membership(
+        List.of(Member.voter(NodeId.of("old"), "old:1").named(new Incarnation(1, incarnation))),
+        SETTINGS);
+  }
+
+  /** Adds a second folder of the group, which has only a backup, from 09:01. */
+  private void addHistory(String cluster, long term) throws IOException {
+    try (Archiver archiver =
+        new Archiver(
+            new FileDisk(),
+            archive,
+            cluster,
+            GroupId.of("orders"),
+            new ArchivePolicy(Duration.ofDays(1), null))) {
+      AppliedEntries reply = new AppliedEntries(EntryBatch.EMPTY, millis(60), 10);
+      archiver.append(new Outcome.Committed<>(FoundingId.of(members(3)), 10, reply), millis(60));
+      backUp(archiver, members(3), term);
     }
   }
 
@@ -92,13 +124,13 @@ class RestoreArchiveTest {
         .build();
   }
 
-  private void backUp(Archiver archiver) throws IOException {
-    EntryId last = new EntryId(10, 3);
+  private void backUp(Archiver archiver, Membership members, long term) throws IOException {
+    EntryId last = new EntryId(10, term);
     SnapshotFiles files =
-        new SnapshotFiles(new FileDisk(), Files.createDirectory(root.resolve("snapshots")), 0);
+        new SnapshotFiles(new FileDisk(), Files.createTempDirectory(root, "snapshots"), 0);
     SnapshotMeta meta =
         new SnapshotMeta(
-            new SnapshotId(1, 1), last, 10, MEMBERS, new MembershipAt(EntryId.ZERO, MEMBERS));
+            new SnapshotId(1, 1), last, 10, members, new MembershipAt(EntryId.ZERO, members));
     try (SnapshotWriter writer = files.create(meta, SnapshotPace.FREE)) {
       writer.state(0).write(7);
       writer.publish();
@@ -113,7 +145,7 @@ class RestoreArchiveTest {
   private CommandOutput restore(Path source, String group, String options) {
     List<String> words = new ArrayList<>(List.of("restore", source.toString(), data.toString()));
     String all = "--cluster=shop --node=n1 --address=n1:1 --group=" + group + " " + options;
-    words.addAll(List.of(all.split(" ")));
+    words.addAll(List.of(all.strip().split(" (?=--)")));
     return CommandOutput.of(words.toArray(String[]::new));
   }
 
@@ -129,6 +161,9 @@ class RestoreArchiveTest {
     "--before=11@3, 10",
     "--until=2027-01-05T09:00:12.900Z, 12",
     "--until=2027-01-05T10:00:13+01:00 --host-directory, 13",
+    "--until=2027-01-05 09:00:12.123456+00, 12",
+    "--until=2027-01-05 14:30:12 +0530, 12",
+    "--until=2027-01-05 09:00:12.5 UTC, 12",
     "'', 15"
   })
   void restoresUpToTheTarget(String options, long last) {
@@ -241,5 +276,94 @@ class RestoreArchiveTest {
         .asString()
         .startsWith("index 14  term 3")
         .endsWith("command deleteAll  date 2027-01-05T09:00:14Z");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"shop, 3, ''", "staging, 9, ''", "staging, 9, --until=2027-01-05T09:01:00Z"})
+  void refusesToGuessBetweenHistories(String cluster, long term, String target) throws IOException {
+    addHistory(cluster, term);
+
+    CommandOutput refused = restore(archive, "orders", target);
+
+    assertThat(refused.err())
+        .contains(
+            "several histories",
+            "orders." + FoundingId.of(MEMBERS),
+            "cluster " + cluster + ", from 2027-01-05T09:01:00Z");
+    assertThat(refused.exit()).isEqualTo(1);
+    assertThat(data).doesNotExist();
+  }
+
+  @Test
+  void takesTheFolderOfARewindEvenIfTheOlderOneRecordsNoCluster() throws IOException {
+    Files.delete(file("MANIFEST"));
+    addHistory("shop", 1_000_004);
+
+    assertThat(restore(archive, "orders", "").out())
+        .contains("orders." + FoundingId.of(members(3)));
+  }
+
+  @Test
+  void restoreOfOneFolderLeadsAboveTheTermsOfTheOthers() throws IOException {
+    Path folder = file(".backup").getParent();
+    addHistory("shop", 1_000_004);
+
+    assertThat(restore(folder, "orders", "").out()).contains("terms above 2000004");
+  }
+
+  @Test
+  void keepsTheSettingsThatNoOptionOverrides() throws IOException {
+    assertThat(restore(archive, "orders", "--sessions=70").exit()).isZero();
+
+    try (LogInspector.Log log = new LogInspector(data).read()) {
+      assertThat(log.read(16, 1 << 10).memberships().get(0).membership().settings())
+          .isEqualTo(new GroupSettings(7_000_000_000L, 70, 60, 1 << 20, 500_000_000, 1));
+    }
+  }
+
+  @Test
+  void dryRunNamesTheSpaceAndWritesNothing() {
+    assertThat(restore(archive, "orders", "--dry-run").out()).contains("needs", "64.0 MiB");
+    assertThat(data).doesNotExist();
+    assertThat(archive).isDirectoryNotContaining("glob:**.restored");
+  }
+
+  @Test
+  void restoreThatCannotFitIsRefusedBeforeItCopiesAnything() throws IOException {
+    Disk small =
+        new ForwardingDisk(new FileDisk()) {
+          @Override
+          public long usableBytes(Path directory) {
+            return 100;
+          }
+        };
+    Restoration.Wish options =
+        new Restoration.Wish(
+            ClusterId.of("shop"), GroupId.of("orders"), NodeId.of("n1"), "n1:1", SETTINGS);
+    List<String> steps = new ArrayList<>();
+
+    try (Restoration plan = Restoration.fromArchive(new FileDisk(), archive, file(".backup"), 15)) {
+      assertThatIOException()
+          .isThrownBy(
+              () ->
+                  plan.writeTo(
+                      small, data, options, new Random(1), (step, done) -> steps.add(step)))
+          .withMessageContaining("needs 65 MiB");
+    }
+    assertThat(steps).isEmpty();
+  }
+
+  @Test
+  void commandsDoNotReadOtherGroups() throws IOException {
+    Path segment = file(".open");
+    Path unreadable = Files.createDirectory(archive.resolve("users." + new FoundingId(1, 2)));
+    Files.copy(segment, unreadable.resolve(segment.getFileName()));
+
+    assertThat(CommandOutput.of("archive", "list", archive.toString()).exit()).isEqualTo(2);
+    assertThat(CommandOutput.of("archive", "list", "--group=orders", archive.toString()).exit())
+        .isZero();
+    assertThat(CommandOutput.of("log", "dump", "--group=orders", archive.toString()).exit())
+        .isZero();
+    assertThat(restore(archive, "orders", "").exit()).isZero();
   }
 }

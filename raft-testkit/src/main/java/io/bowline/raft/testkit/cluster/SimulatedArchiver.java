@@ -7,6 +7,7 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.ArchivePolicy;
 import io.bowline.raft.storage.archive.ArchivedBackup;
 import io.bowline.raft.storage.archive.Archiver;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
@@ -68,7 +69,12 @@ public final class SimulatedArchiver {
 
   private Archiver newArchiver() {
     Duration backupEvery = Duration.ofMillis(random.logUniform(2_000, 20_000));
-    return new Archiver(process, DIRECTORY, Names.GROUP, backupEvery, keep);
+    return new Archiver(
+        process,
+        DIRECTORY,
+        Names.CLUSTER.value(),
+        Names.GROUP,
+        new ArchivePolicy(backupEvery, keep));
   }
 
   public SimulatedDisk disk() {
@@ -139,7 +145,7 @@ public final class SimulatedArchiver {
   public void poll(Simulation world, RaftNode<?, ?> node) {
     long next = archiver.nextIndex();
     world.run(() -> await(world, node.admin().readApplied(null, next), this::append));
-    if (archiver.isBackupDue(world.now() / MILLI) && random.nextInt(3) == 0) {
+    if (isBackupDue(world) && random.nextInt(3) == 0) {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       Step<BackupOutcome> store =
           (outcome, now) -> {
@@ -148,6 +154,14 @@ public final class SimulatedArchiver {
             }
           };
       world.run(() -> await(world, node.admin().backup(bytes), store));
+    }
+  }
+
+  private boolean isBackupDue(Simulation world) {
+    try {
+      return archiver.isBackupDue(world.now() / MILLI);
+    } catch (IOException e) {
+      throw simulation.failure("ARCHIVER_RUNS", "the archiver cannot look for a request: " + e);
     }
   }
 

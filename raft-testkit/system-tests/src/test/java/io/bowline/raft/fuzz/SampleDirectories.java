@@ -22,6 +22,7 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.ArchivePolicy;
 import io.bowline.raft.storage.archive.ArchiveSearch;
 import io.bowline.raft.storage.archive.ArchiveVerifier;
 import io.bowline.raft.storage.archive.Archiver;
@@ -125,7 +126,12 @@ final class SampleDirectories {
   }
 
   private static Archiver newArchiver(Disk disk) {
-    return new Archiver(disk, ROOT.resolve("archive"), GROUP, Duration.ofHours(1), Duration.ZERO);
+    return new Archiver(
+        disk,
+        ROOT.resolve("archive"),
+        "shop",
+        GROUP,
+        new ArchivePolicy(Duration.ofHours(1), Duration.ZERO));
   }
 
   private static Committed<AppliedEntries> reply(

@@ -13,27 +13,31 @@ import java.util.function.Consumer;
  * Drives one group's {@link Archiver} from a {@link RemoteGroup}, and reports the progress. It
  * retries after every I/O error, such as an outage of the cluster or a full disk.
  *
- * <p>One thread calls {@link #follow}, and another calls {@link #maintain}.
+ * <p>One thread at a time calls {@link #poll}, and another calls {@link #maintain}.
  */
 final class GroupArchiver {
   // Each reply costs the server a request and the archiver an fsync, and dates the entries in it.
   private static final long BUSY_POLL_MILLIS = 250;
   private static final long IDLE_POLL_MILLIS = 500;
   private static final long RETRY_MILLIS = 500;
+  private static final long BUSY_HOST_RETRY_MILLIS = 20;
 
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final RemoteGroup source;
-  private final Archiver archiver;
+  final RemoteGroup source;
+  final Archiver archiver;
   private final Consumer<String> out;
   private volatile boolean hasArchived;
+  private volatile boolean hasFailedToStore;
 
-  // Owned by the thread that follows.
-  private String reportedState = "";
-  private long reportNanos;
+  // Owned by the thread that polls.
+  private final StateReporter state;
+  private final StateReporter policy;
+  private long reportNanos = System.nanoTime();
 
   // Owned by the thread that maintains.
+  private final StateReporter pruning;
   private long nextPruneNanos = System.nanoTime();
   private long backupBytes;
   private long backupReportNanos;
@@ -42,6 +46,9 @@ final class GroupArchiver {
     this.source = source;
     this.archiver = archiver;
     this.out = out;
+    this.state = new StateReporter(out);
+    this.policy = new StateReporter(out);
+    this.pruning = new StateReporter(out);
   }
 
   /** Returns whether any reply has been stored since the start. */
@@ -49,48 +56,60 @@ final class GroupArchiver {
     return hasArchived;
   }
 
-  /** Archives entries until the thread is interrupted. */
-  Void follow() throws InterruptedException {
-    while (true) {
-      long begin = System.nanoTime();
-      try {
-        long periodMillis = archiveNextReply();
-        Thread.sleep(Math.max(0, periodMillis - (System.nanoTime() - begin) / 1_000_000));
-      } catch (IOException e) {
-        report("not archiving, will retry: " + describe(e), "", MINUTE_NANOS);
-        Thread.sleep(RETRY_MILLIS);
-      }
+  /** Returns whether the archive has refused a reply, for example because its folder is locked. */
+  boolean hasFailedToStore() {
+    return hasFailedToStore;
+  }
+
+  /** Archives one reply, and returns the milliseconds until the next call is due. */
+  long poll() {
+    long begin = System.nanoTime();
+    try {
+      return Math.max(0, archiveNextReply() - (System.nanoTime() - begin) / 1_000_000);
+    } catch (RemoteCluster.HostBusyException e) {
+      return BUSY_HOST_RETRY_MILLIS;
+    } catch (IOException e) {
+      source.resetComparison();
+      state.report("not archiving, will retry: " + describe(e));
+      return RETRY_MILLIS;
     }
   }
 
   /** Returns the time from the start of this request to the start of the next. */
-  private long archiveNextReply() throws IOException {
-    Committed<AppliedEntries> reply = source.read(archiver.bootstrapId(), archiver.nextIndex());
+  private long archiveNextReply() throws IOException, RemoteCluster.HostBusyException {
+    Committed<AppliedEntries> reply = source.read();
     if (reply == null) {
       archiver.skipGap();
       return 0;
-    } else if (!archiver.append(reply, System.currentTimeMillis())) {
+    } else if (!append(reply)) {
       return BUSY_POLL_MILLIS;
     }
     hasArchived = true;
     long archived = archiver.nextIndex() - 1;
     boolean isBehind = archived < reply.index();
-    report(
-        "following " + source.member(),
-        ", archived up to entry " + archived + " of " + reply.index(),
-        isBehind ? PROGRESS_NANOS : MINUTE_NANOS);
+    String position = "archived up to entry " + archived + " of " + reply.index();
+    state.report("following " + source.member() + ", " + position);
+    if (isBehind && System.nanoTime() - reportNanos >= PROGRESS_NANOS) {
+      reportNanos = System.nanoTime();
+      out.accept("catching up, " + position);
+    }
     if (isBehind) {
       return 0;
     }
     return reply.reply().entries().isEmpty() ? IDLE_POLL_MILLIS : BUSY_POLL_MILLIS;
   }
 
-  /** Prints a line if the state has changed, or if the last line is older than the interval. */
-  private void report(String state, String detail, long intervalNanos) {
-    if (!state.equals(reportedState) || System.nanoTime() - reportNanos >= intervalNanos) {
-      reportedState = state;
-      reportNanos = System.nanoTime();
-      out.accept(state + detail);
+  private boolean append(Committed<AppliedEntries> reply) throws IOException {
+    boolean opensFolder = !reply.founding().equals(archiver.bootstrapId());
+    try {
+      return archiver.append(reply, System.currentTimeMillis());
+    } catch (IOException e) {
+      hasFailedToStore = true;
+      throw e;
+    } finally {
+      if (opensFolder) {
+        policy.report(archiver.describePolicy());
+      }
     }
   }
 
@@ -99,17 +118,21 @@ final class GroupArchiver {
     if (archiver.bootstrapId() != null && System.nanoTime() - nextPruneNanos >= 0) {
       nextPruneNanos = System.nanoTime() + MINUTE_NANOS;
       try {
-        archiver.prune(System.currentTimeMillis());
+        int files = archiver.prune(System.currentTimeMillis());
+        pruning.report("");
+        if (files > 0) {
+          out.accept("pruned " + files + " files from " + archiver.describePolicy());
+        }
       } catch (IOException e) {
-        out.accept("pruning failed, will retry: " + describe(e));
+        pruning.report("pruning failed, will retry: " + describe(e));
       }
     }
-    if (archiver.isBackupDue(System.currentTimeMillis())) {
-      try {
+    try {
+      if (source.isFollowing() && archiver.isBackupDue(System.currentTimeMillis())) {
         takeBackup();
-      } catch (IOException e) {
-        out.accept("the backup failed, will retry: " + describe(e));
       }
+    } catch (IOException e) {
+      out.accept("the backup failed, will retry: " + describe(e));
     }
   }
 

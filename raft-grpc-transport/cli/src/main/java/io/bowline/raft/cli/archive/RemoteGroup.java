@@ -1,12 +1,12 @@
 package io.bowline.raft.cli.archive;
 
+import io.bowline.raft.cli.archive.RemoteCluster.HostBusyException;
+import io.bowline.raft.cli.diagnosis.StatusCodes;
 import io.bowline.raft.grpc.GrpcAdmin;
-import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.Survey.Seen;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.grpc.proto.AppliedEntriesView;
-import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
 import io.bowline.raft.grpc.proto.ReadAppliedRequest;
 import io.bowline.raft.model.AppliedEntries;
@@ -15,13 +15,14 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome.Committed;
+import io.bowline.raft.storage.archive.Archiver;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,14 +30,14 @@ import org.jspecify.annotations.Nullable;
  * Reads a group's applied entries and backups from whichever member can serve them.
  *
  * <p>A read stays with the member that served the last one. If that fails, it tries the other known
- * members, and then all members that a new survey finds. Regular surveys in the background discover
- * new members before the old ones leave. They also lead back to the leader, because a follower may
- * serve although it lags.
+ * members, and then requests a survey. Regular surveys discover new members before the old ones
+ * leave. They also lead back to the leader, because a follower may serve although it lags.
  *
- * <p>One thread reads entries, and another may take a backup.
+ * <p>One thread at a time reads entries, and another may take a backup.
  */
 final class RemoteGroup {
-  private static final Duration SURVEY_INTERVAL = Duration.ofSeconds(10);
+  /** After a longer pause, the member may have restarted without any read failing. */
+  private static final Duration MAX_PAUSE = Duration.ofSeconds(3);
 
   private static final long MIN_TIMEOUT_SECONDS = 5;
   private static final long MAX_TIMEOUT_SECONDS = 600;
@@ -44,34 +45,31 @@ final class RemoteGroup {
   /** A node ends a backup that stalls, and keepalive pings detect a node that has died. */
   private static final Duration BACKUP_TIMEOUT = Duration.ofDays(365);
 
-  private final GrpcAdmin admin;
+  private final RemoteCluster remote;
+  private final String cluster;
   private final GroupId group;
-  private final Executor background;
-  private final Function<List<String>, Survey> surveyor;
+  private final Archiver archiver;
 
   /** The replicas of one bootstrap ID, in the order in which to try them. */
   private volatile List<Seen> members = List.of();
 
-  private long surveyNanos = System.nanoTime();
-  private @Nullable CompletableFuture<Survey> backgroundSurvey;
+  /** The address of the member whose history has been compared, and that has not failed since. */
+  private volatile @Nullable String comparedAddress;
 
-  /** Doubles after each failed call, so that a large reply eventually crosses a slow link. */
+  private long replyNanos;
+  private long surveyNanos;
+
+  /** When the next entry was first found to be compacted; empty after a successful read. */
+  private OptionalLong compactedNanos = OptionalLong.empty();
+
+  /** Doubles after each timeout, so that a large reply eventually crosses a slow link. */
   private long timeoutSeconds = MIN_TIMEOUT_SECONDS;
 
-  /**
-   * Creates a client that has not contacted any node.
-   *
-   * @param surveyor surveys the group, given the addresses at which it was last seen
-   */
-  RemoteGroup(
-      GrpcAdmin admin,
-      GroupId group,
-      Function<List<String>, Survey> surveyor,
-      Executor background) {
-    this.background = background;
-    this.admin = admin;
+  RemoteGroup(RemoteCluster remote, String cluster, GroupId group, Archiver archiver) {
+    this.remote = remote;
+    this.cluster = cluster;
     this.group = group;
-    this.surveyor = surveyor;
+    this.archiver = archiver;
   }
 
   /** Returns the node ID of the member that served the last successful read. */
@@ -79,121 +77,144 @@ final class RemoteGroup {
     return members.get(0).host().getNode();
   }
 
+  /** Returns whether a member serves the archived history, and may therefore take a backup. */
+  boolean isFollowing() {
+    return comparedAddress != null;
+  }
+
   /**
-   * Reads the entries from {@code next} on. The reply has none if the group is idle, or if it has
-   * another bootstrap ID.
+   * Reads the entries that the archiver needs next. The reply has none if the group is idle, or if
+   * it has another bootstrap ID.
    *
-   * @param next {@link Long#MAX_VALUE} to read only the applied index
-   * @return null if the entry is compacted, and no member that answers has it
+   * @return null if the next entry is compacted, and no member that answers has it
    * @throws IOException if no member serves; the message gives the reason for each
    */
-  @Nullable Committed<AppliedEntries> read(@Nullable FoundingId bootstrapId, long next)
-      throws IOException {
-    List<String> problems = new ArrayList<>();
+  @Nullable Committed<AppliedEntries> read() throws IOException, HostBusyException {
+    updateMembers();
+    Set<String> problems = new TreeSet<>();
     boolean isCompacted = false;
-    surveyInBackground();
-    for (int round = 0; round < 2; round++) {
-      problems.clear();
-      if (round == 1) {
-        surveyNow();
-      }
-      for (Seen member : members) {
-        long first = member.group().getFounding().equals("" + bootstrapId) ? next : Long.MAX_VALUE;
-        try {
-          Committed<AppliedEntries> reply = request(member, first);
-          boolean isEmpty = reply.reply().entries().isEmpty();
-          if (isEmpty && first <= reply.index()) {
-            isCompacted = true;
-          } else if (isEmpty
-              && first < Long.MAX_VALUE
-              && (isCompacted || reply.index() < first - 1)) {
-            problems.add(member.host().getNode() + " lags at entry " + reply.index());
-          } else {
-            members = Stream.concat(Stream.of(member), members.stream()).distinct().toList();
-            return reply;
-          }
-        } catch (IOException e) {
-          problems.add(member.host().getNode() + ": " + e.getMessage());
+    for (Seen member : members) {
+      String node = member.host().getNode();
+      try {
+        compareHistory(member);
+        long first = hasOpenFolder(member) ? archiver.nextIndex() : Long.MAX_VALUE;
+        Committed<AppliedEntries> reply = request(member, first);
+        boolean isEmpty = reply.reply().entries().isEmpty();
+        if (isEmpty && first <= reply.index()) {
+          isCompacted = true;
+          problems.add(node + " has compacted entry " + first);
+        } else if (isEmpty
+            && first < Long.MAX_VALUE
+            && (isCompacted || reply.index() < first - 1)) {
+          problems.add(node + " lags at entry " + reply.index());
+        } else {
+          members =
+              members.stream()
+                  .sorted(Comparator.comparing(other -> !other.address().equals(member.address())))
+                  .toList();
+          compactedNanos = OptionalLong.empty();
+          return reply;
         }
+      } catch (IOException e) {
+        problems.add(node + ": " + e.getMessage());
       }
+      comparedAddress = null;
     }
     if (isCompacted) {
-      return null;
-    }
-    throw new IOException(String.join("; ", problems));
-  }
-
-  /** An unreachable node delays a survey by seconds, which must not delay the entries. */
-  private void surveyInBackground() {
-    if (backgroundSurvey == null) {
-      if (System.nanoTime() - surveyNanos > SURVEY_INTERVAL.toNanos()) {
-        List<String> known = knownAddresses();
-        backgroundSurvey = CompletableFuture.supplyAsync(() -> surveyor.apply(known), background);
+      // Only a later survey shows that no other member has the entry.
+      compactedNanos = OptionalLong.of(compactedNanos.orElseGet(System::nanoTime));
+      if (surveyNanos - compactedNanos.getAsLong() > 0) {
+        return null;
       }
-    } else if (backgroundSurvey.isDone()) {
-      updateMembers(backgroundSurvey.join());
+    }
+    remote.requestSurvey();
+    throw new IOException(
+        problems.isEmpty() ? remote.view().describeAbsence() : String.join("; ", problems));
+  }
+
+  private boolean hasOpenFolder(Seen member) {
+    return member.group().getFounding().equals(String.valueOf(archiver.bootstrapId()));
+  }
+
+  /** Reads the last archived entry again, unless this member has served without interruption. */
+  private void compareHistory(Seen member) throws IOException, HostBusyException {
+    if (member.address().equals(comparedAddress)
+        && hasOpenFolder(member)
+        && System.nanoTime() - replyNanos < MAX_PAUSE.toNanos()) {
+      return;
+    }
+    comparedAddress = null;
+    long index = archiver.comparisonIndex();
+    if (hasOpenFolder(member)) {
+      if (index > 0) {
+        Committed<AppliedEntries> reply = request(member, index);
+        if (reply.index() < index) {
+          throw new IOException(
+              "lags at entry " + reply.index() + ", and the archive has " + index);
+        }
+        archiver.compareHistory(reply.reply().entries());
+      }
+      comparedAddress = member.address();
     }
   }
 
-  private void surveyNow() throws IOException {
-    Survey survey = surveyor.apply(knownAddresses());
-    if (!updateMembers(survey)) {
-      throw new IOException(
-          String.join("; ", survey.answers().stream().map(RemoteGroup::describeAbsence).toList()));
-    }
+  /** Makes the next read compare the histories again. */
+  void resetComparison() {
+    comparedAddress = null;
   }
 
-  private List<String> knownAddresses() {
+  Stream<String> knownAddresses() {
     return members.stream()
         .flatMap(seen -> seen.group().getMembersList().stream())
-        .map(MemberView::getAddress)
-        .toList();
+        .map(MemberView::getAddress);
   }
 
-  /** Replaces the known members. Keeps them and returns false if the survey has found none. */
-  private boolean updateMembers(Survey survey) {
-    surveyNanos = System.nanoTime();
-    backgroundSurvey = null;
-    // An address may have passed to another cluster, which may have a group of the same name.
-    String cluster = members.isEmpty() ? null : members.get(0).host().getCluster();
-    List<Seen> found =
-        survey.groups().getOrDefault(group.value(), List.of()).stream()
-            .filter(seen -> cluster == null || seen.host().getCluster().equals(cluster))
-            .filter(seen -> !seen.group().getFounding().isEmpty())
-            .toList();
-    if (found.isEmpty()) {
-      return false;
+  /** Takes the members from a new survey, unless it has found none. */
+  private void updateMembers() {
+    RemoteCluster.View view = remote.view();
+    if (view.startNanos() == surveyNanos) {
+      return;
     }
-    String bootstrapId = found.get(0).group().getFounding();
-    members =
-        found.stream().filter(seen -> seen.group().getFounding().equals(bootstrapId)).toList();
-    return true;
+    surveyNanos = view.startNanos();
+    // An address may have passed to another cluster, which may have a group of the same name.
+    List<Seen> found =
+        view.replicas(group).stream()
+            .filter(seen -> seen.host().getCluster().equals(cluster))
+            .toList();
+    if (!found.isEmpty()) {
+      String bootstrapId = found.get(0).group().getFounding();
+      members =
+          found.stream().filter(seen -> seen.group().getFounding().equals(bootstrapId)).toList();
+    }
   }
 
-  private static String describeAbsence(Survey.Answer answer) {
-    HostView host = answer.host();
-    return answer.address()
-        + ": "
-        + (host == null
-            ? answer.failure()
-            : "this node of cluster " + host.getCluster() + " does not run the archived group");
-  }
-
-  private Committed<AppliedEntries> request(Seen member, long first) throws IOException {
+  private Committed<AppliedEntries> request(Seen member, long first)
+      throws IOException, HostBusyException {
     ReadAppliedRequest.Builder read =
         ReadAppliedRequest.newBuilder()
             .setBootstrapId(member.group().getFounding())
             .setFirstIndex(first);
     Duration timeout = Duration.ofSeconds(timeoutSeconds);
-    timeoutSeconds = Math.min(MAX_TIMEOUT_SECONDS, 2 * timeoutSeconds);
-    AdminOutcome outcome =
-        ask(member, AdminRequest.newBuilder().setReadApplied(read), timeout, none -> {});
+    AdminOutcome outcome;
+    long begin = System.nanoTime();
+    try {
+      outcome =
+          requireDone(
+              remote.read(member.address(), newRequest().setReadApplied(read).build(), timeout));
+    } catch (IOException e) {
+      if (System.nanoTime() - begin >= timeout.toNanos() / 2) {
+        timeoutSeconds = Math.min(MAX_TIMEOUT_SECONDS, 2 * timeoutSeconds);
+      }
+      throw e;
+    }
+    replyNanos = System.nanoTime();
     AppliedEntriesView view = outcome.getAppliedEntries();
     byte[] frames = view.getFrames().toByteArray();
     try {
       EntryBatch entries = EntryBatch.decode(frames, 0, frames.length);
       boolean isBehind = !entries.isEmpty() && entries.lastIndex() < outcome.getIndex();
-      timeoutSeconds = isBehind ? timeout.toSeconds() : MIN_TIMEOUT_SECONDS;
+      boolean isComparison = comparedAddress == null;
+      timeoutSeconds = isBehind || isComparison ? timeout.toSeconds() : MIN_TIMEOUT_SECONDS;
       return new Committed<>(
           FoundingId.parse(view.getBootstrapId()),
           outcome.getIndex(),
@@ -205,21 +226,22 @@ final class RemoteGroup {
 
   /** Takes a backup on the member that serves the entries, so that the two overlap. */
   void backup(GrpcAdmin.Receiver parts) throws IOException {
-    ask(members.get(0), AdminRequest.newBuilder().setBackup(true), BACKUP_TIMEOUT, parts);
+    requireDone(
+        remote.ask(
+            members.get(0).address(), newRequest().setBackup(true).build(), BACKUP_TIMEOUT, parts));
   }
 
-  private AdminOutcome ask(
-      Seen member, AdminRequest.Builder request, Duration timeout, GrpcAdmin.Receiver parts)
-      throws IOException {
-    request.setGroup(group.value());
-    AdminOutcome outcome =
-        admin.ask(member.address(), request.build(), timeout, parts).getOutcome();
+  private AdminRequest.Builder newRequest() {
+    return AdminRequest.newBuilder().setGroup(group.value());
+  }
+
+  private static AdminOutcome requireDone(AdminOutcome outcome) throws IOException {
     if (outcome.getKind() == AdminOutcome.Kind.DONE) {
       return outcome;
     }
     throw new IOException(
-        outcome.getMessage().startsWith("unknown admin request")
-            ? "the archiver needs a server release newer than fd01f100: upgrade this node"
+        StatusCodes.isUnknownRequest(outcome)
+            ? "the archiver needs preview 6 or later: upgrade this node"
             : outcome.getMessage());
   }
 }

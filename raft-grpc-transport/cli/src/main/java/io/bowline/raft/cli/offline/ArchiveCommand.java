@@ -6,14 +6,20 @@ import io.bowline.raft.cli.output.Table;
 import io.bowline.raft.cli.output.UnitConverters;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.Archive.Range;
+import io.bowline.raft.storage.archive.ArchiveCheck;
+import io.bowline.raft.storage.archive.ArchiveCheck.Problem;
+import io.bowline.raft.storage.archive.ArchiveSearch;
 import io.bowline.raft.storage.archive.ArchiveVerifier;
+import io.bowline.raft.storage.archive.BackupRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,6 +27,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import me.tongfei.progressbar.ProgressBar;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -34,14 +41,17 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
     description = {
-      "Inspects an archive without changing it. The archiver, 'admin archive', may be running.",
-      "Exit code: 0 no problem, 1 stale, corrupt or without a backup, 2 not an archive or unreadable."
+      "Inspects an archive, or requests a backup from its archiver, 'admin archive'.",
+      "Exit code: 0 no problem, 1 stale, damaged or without a current backup, 2 not an archive or"
+          + " unreadable, 3 only gaps."
     })
 public final class ArchiveCommand {
   private static final int PROBLEMS = 1;
   private static final int UNREADABLE = 2;
+  private static final int GAPS = 3;
+  private static final long REQUEST_POLL_MILLIS = 250;
 
-  static final class Arguments {
+  static final class Selection {
     @Parameters(paramLabel = "DIR", description = "The archive, or one of its folders.")
     Path directory = Path.of("");
 
@@ -49,15 +59,41 @@ public final class ArchiveCommand {
         names = "--group",
         split = ",",
         paramLabel = "ID",
-        description = "Check only these groups, and fail if one is missing.")
+        description = "Use only these groups, and fail if one is missing.")
     Set<String> groups = new TreeSet<>();
+
+    /** Opens the folders of each selected group. A group that is missing has none. */
+    Map<String, List<Archive>> open() throws IOException {
+      FileDisk disk = FileDisk.forReading();
+      Map<String, List<Archive>> folders = new TreeMap<>();
+      groups.forEach(group -> folders.put(group, List.of()));
+      for (GroupId group : Archive.requireGroups(disk, directory)) {
+        if (groups.isEmpty() || groups.contains(group.value())) {
+          folders.put(group.value(), Archive.find(disk, directory, group));
+        }
+      }
+      return folders;
+    }
+  }
+
+  static final class Arguments {
+    @Mixin Selection selection = new Selection();
 
     @Option(
         names = "--max-age",
         paramLabel = "TIME",
         converter = UnitConverters.Seconds.class,
-        description = "Fail if a group's latest restorable time is older than this.")
+        description =
+            "Fail if a group's latest restorable time is older than this, if its backups"
+                + " are overdue, or if a part of its retention cannot be restored.")
     @Nullable Duration maxAge;
+
+    @Option(
+        names = "--since",
+        paramLabel = "TIME",
+        converter = TimeConverter.class,
+        description = "Accept gaps and lost files before this time, such as 2027-01-05T09:29:00Z.")
+    Instant since = Instant.EPOCH;
   }
 
   @Spec CommandSpec spec = CommandSpec.create();
@@ -76,52 +112,121 @@ public final class ArchiveCommand {
     return inspect(arguments, true);
   }
 
-  private int inspect(Arguments arguments, boolean verifies) {
-    List<String> problems = new ArrayList<>();
+  @Command(
+      name = "request-backup",
+      mixinStandardHelpOptions = true,
+      description = "Asks the running archiver for a backup of each group, and waits for them.")
+  int requestBackup(
+      @Mixin Selection selection,
+      @Option(
+              names = "--within",
+              paramLabel = "TIME",
+              defaultValue = "10m",
+              converter = UnitConverters.Seconds.class,
+              description = "How long to wait. The request stays after that. Default: 10m.")
+          Duration timeout)
+      throws InterruptedException {
     try {
-      List<Archive> archives =
-          new ArrayList<>(Archive.find(FileDisk.forReading(), arguments.directory));
-      if (!arguments.groups.isEmpty()) {
-        archives.removeIf(archive -> !arguments.groups.contains(archive.group().value()));
+      List<BackupRequest> requests = new ArrayList<>();
+      for (Map.Entry<String, List<Archive>> group : selection.open().entrySet()) {
+        List<Archive> folders = group.getValue();
+        List<Archive> live =
+            folders.stream()
+                .filter(folder -> folder.successorIn(folders) == null && !folder.isDestroyed())
+                .toList();
+        if (live.isEmpty() && selection.groups.contains(group.getKey())) {
+          EscapingPrinter.printError(
+              spec, "group " + group.getKey() + " is not being archived: check --group");
+          return PROBLEMS;
+        }
+        live.forEach(folder -> requests.add(new BackupRequest(new FileDisk(), folder.folder())));
       }
-      problems.addAll(findStaleGroups(archives, arguments));
-      printRanges(archives);
-      for (Archive archive : verifies ? archives : List.<Archive>of()) {
-        problems.addAll(verifyFiles(archive));
+      for (BackupRequest request : requests) {
+        request.submit();
       }
+      return awaitBackups(requests, timeout);
     } catch (IOException e) {
-      EscapingPrinter.printError(spec, e instanceof StorageException ? e.getMessage() : "" + e);
-      return UNREADABLE;
+      return reportUnreadable(e);
     }
-    problems.forEach(problem -> EscapingPrinter.println("problem: " + problem));
-    if (verifies && problems.isEmpty()) {
-      EscapingPrinter.println("all files are intact");
-    }
-    return problems.isEmpty() ? 0 : PROBLEMS;
   }
 
-  /** Checks each group's newest folder. The others ended with a restore or a recovery. */
-  private static List<String> findStaleGroups(List<Archive> archives, Arguments arguments) {
-    Map<String, List<Range>> newest = new TreeMap<>();
-    arguments.groups.forEach(group -> newest.put(group, List.of()));
-    archives.forEach(archive -> newest.put(archive.group().value(), archive.ranges()));
-    List<String> problems = new ArrayList<>();
-    newest.forEach(
-        (group, ranges) -> {
-          if (ranges.isEmpty()) {
-            problems.add("group " + group + " has no backup yet: check the archiver's output");
-            return;
-          }
-          Instant until = ranges.get(ranges.size() - 1).until();
-          // A date in the future would hide a stopped archiver.
-          Duration age = Duration.between(until, Instant.now()).abs();
-          if (arguments.maxAge != null && age.compareTo(arguments.maxAge) > 0) {
-            problems.add(
-                "group %s is stale: its archive ends at %s, %d s from now. Check the archiver's output"
-                    .formatted(group, until, age.toSeconds()));
-          }
-        });
-    return problems;
+  private int awaitBackups(List<BackupRequest> requests, Duration timeout)
+      throws IOException, InterruptedException {
+    long begin = System.nanoTime();
+    for (BackupRequest request : requests) {
+      EscapingPrinter.printError(spec, "waiting for a backup in " + request.folder());
+      while (request.isPending()) {
+        if (System.nanoTime() - begin >= timeout.toNanos()) {
+          EscapingPrinter.printError(
+              spec,
+              "no backup within "
+                  + timeout.toSeconds()
+                  + " s, but the request stays. Check the archiver's output, and that it is newer than preview 6");
+          return PROBLEMS;
+        }
+        Thread.sleep(REQUEST_POLL_MILLIS);
+      }
+      EscapingPrinter.println("archived a backup in " + request.folder());
+    }
+    return 0;
+  }
+
+  private int inspect(Arguments arguments, boolean verifies) {
+    if (arguments.since.isAfter(Instant.now())) {
+      throw new CommandLine.ParameterException(
+          spec.commandLine(),
+          "--since " + arguments.since + " is in the future: give the time at which the gap ended");
+    }
+    Set<Problem> problems = new LinkedHashSet<>();
+    try {
+      Map<String, List<Archive>> groups = arguments.selection.open();
+      Instant now = Instant.now();
+      List<Archive> archives = groups.values().stream().flatMap(List::stream).toList();
+      printRanges(archives);
+      for (Map.Entry<String, List<Archive>> group : groups.entrySet()) {
+        problems.addAll(check(group.getKey(), group.getValue(), arguments, now));
+      }
+      for (Archive archive : verifies ? archives : List.<Archive>of()) {
+        verifyFiles(archive, arguments.since)
+            .forEach(text -> problems.add(new Problem(false, text)));
+      }
+    } catch (IOException e) {
+      return reportUnreadable(e);
+    }
+    problems.forEach(problem -> EscapingPrinter.println("problem: " + problem.text()));
+    if (!problems.stream().allMatch(Problem::isGap)) {
+      return PROBLEMS;
+    }
+    if (verifies) {
+      EscapingPrinter.println("all files are intact");
+    }
+    return problems.isEmpty() ? 0 : GAPS;
+  }
+
+  private static List<Problem> check(
+      String group, List<Archive> folders, Arguments arguments, Instant now) throws IOException {
+    if (folders.isEmpty()) {
+      return List.of(
+          new Problem(false, "group " + group + " has no backup yet: check the archiver's output"));
+    }
+    if (folders.get(folders.size() - 1).isDestroyed()) {
+      if (arguments.maxAge != null && arguments.selection.groups.contains(group)) {
+        return List.of(
+            new Problem(false, "group " + group + " is destroyed: remove it from --group"));
+      }
+      EscapingPrinter.println("note: group " + group + " is destroyed");
+    }
+    try {
+      ArchiveSearch.currentHistory(folders);
+    } catch (StorageException severalHistories) {
+      EscapingPrinter.println("note: " + severalHistories.getMessage());
+    }
+    return ArchiveCheck.run(folders, arguments.maxAge, arguments.since, now);
+  }
+
+  private int reportUnreadable(IOException e) {
+    EscapingPrinter.printError(spec, e instanceof StorageException ? e.getMessage() : "" + e);
+    return UNREADABLE;
   }
 
   private static void printRanges(List<Archive> archives) {
@@ -149,9 +254,10 @@ public final class ArchiveCommand {
     table.print();
   }
 
-  private static List<String> verifyFiles(Archive archive) throws IOException {
+  private static List<String> verifyFiles(Archive archive, Instant since) throws IOException {
     try (ProgressBar bar = ProgressBars.builder("verify " + archive.group(), 100).build()) {
-      return new ArchiveVerifier(archive).verify(fraction -> bar.stepTo((long) (100 * fraction)));
+      return new ArchiveVerifier(archive, since)
+          .verify(fraction -> bar.stepTo((long) (100 * fraction)));
     }
   }
 }

@@ -3,6 +3,7 @@ package io.bowline.raft.cli.offline;
 import io.bowline.raft.cli.output.EscapingPrinter;
 import io.bowline.raft.cli.output.ProgressBars;
 import io.bowline.raft.cli.output.ResultFields;
+import io.bowline.raft.cli.output.Table;
 import io.bowline.raft.cli.remote.AdminRequestRunner;
 import io.bowline.raft.cli.remote.ConnectionOptions;
 import io.bowline.raft.cli.remote.RestoreOptions;
@@ -14,6 +15,8 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.archive.ArchiveSearch;
+import io.bowline.raft.storage.archive.RestoreSpace;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
 import io.bowline.raft.storage.directory.HostLogInspector;
 import io.bowline.raft.storage.directory.Restoration;
@@ -133,6 +136,10 @@ public final class RestoreCommand implements Callable<Integer> {
       if (duplicateError != null) {
         return refuse(duplicateError);
       }
+      if (target.isDryRun) {
+        dryRun(locate(folders)).print(isJson());
+        return RESTORED;
+      }
       ResultFields result = isArchive ? restoreArchive(folders, options) : restoreBackup(options);
       newGroup.writeReceipt(
           source, group, node + " at " + address, line -> EscapingPrinter.printError(spec, line));
@@ -148,10 +155,32 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private ResultFields restoreArchive(List<Archive> folders, Restoration.Wish options)
-      throws IOException {
+  private Archive.Target locate(List<Archive> folders) throws IOException {
     spec.commandLine().getErr().println("verifying the backup");
     Archive.Target chosen = target.locate(folders);
+    ArchiveSearch.requireCluster(folders, chosen, newGroup.cluster);
+    if (chosen.archive().hasDiverged()) {
+      EscapingPrinter.printError(
+          spec,
+          "warning: the group continued with another history, which this folder does not hold");
+    }
+    return chosen;
+  }
+
+  private ResultFields dryRun(Archive.Target chosen) throws IOException {
+    RestoreSpace space = new RestoreSpace(chosen.archive(), chosen.backup(), chosen.last().index());
+    space.requireRecommended(disk, directory);
+    return new ResultFields()
+        .add("backup", chosen.backup().file())
+        .add("index", chosen.last().index())
+        .add("date", chosen.date())
+        .add("needs", Table.formatBytes(space.recommendedBytes()))
+        .add("next", "nothing was written: repeat the command without --dry-run");
+  }
+
+  private ResultFields restoreArchive(List<Archive> folders, Restoration.Wish options)
+      throws IOException {
+    Archive.Target chosen = locate(folders);
     GroupId archived = chosen.archive().group();
     if (!archived.equals(options.group())) {
       EscapingPrinter.printError(
@@ -194,6 +223,7 @@ public final class RestoreCommand implements Callable<Integer> {
                     step, any -> new ProgressLines(spec.commandLine().getErr()::println))
                 .update(step, fraction, "");
     try (plan) {
+      plan.keepSettings(newGroup::override);
       Restoration.Result done =
           isHostDirectory()
               ? plan.writeToHost(disk, directory, options, new SecureRandom(), progress)

@@ -226,12 +226,13 @@ public final class AdminCommand extends MembershipChangeCommands {
 
   @Command(
       description =
-          "Continuously copies the entries and backups of --group ID[,ID...] to DIR, until stopped."
-              + " Safe to kill and restart.",
+          "Continuously copies the entries and backups of --group ID[,ID...] or --all to DIR,"
+              + " until stopped. Safe to kill and restart.",
       footer =
-          "Exit code: 1 nothing could be archived within --within of the start, 2 wrong usage.")
+          "Exit code: 1 nothing could be archived within --within of the start, 2 wrong usage."
+              + " Without --within, it waits for a group that already has a folder in DIR.")
   int archive(@Mixin ArchiverOptions options) throws IOException, InterruptedException {
-    return options.run(remote, timeout);
+    return options.run(remote, timeout, isTimeoutGiven());
   }
 
   @Command(description = "Restores a backup as the new group --group on the first node in --nodes.")

@@ -3,18 +3,22 @@ package io.bowline.raft.cli.remote;
 import io.bowline.raft.cli.archive.ArchiveRunner;
 import io.bowline.raft.cli.output.UnitConverters;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.storage.archive.Archiver;
+import io.bowline.raft.storage.archive.ArchivePolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The arguments of {@code admin archive}, from which it starts an {@link ArchiveRunner}. */
 final class ArchiverOptions {
+  private static final long MIN_BACKUP_AFTER_BYTES = 1 << 20;
+
   @Parameters(
       paramLabel = "DIR",
       description = "The archive. It gets a folder for each group and bootstrap ID.")
@@ -31,21 +35,45 @@ final class ArchiverOptions {
       names = "--keep",
       paramLabel = "TIME",
       converter = UnitConverters.LongPeriod.class,
-      description = "How far back a restore must be possible. Default: 7d.")
-  Duration keep = Duration.ofDays(7);
+      description =
+          "How far back a restore must be possible, such as 30d. Default: the value stored in the archive, or else at least 7d.")
+  @Nullable Duration keep;
 
-  int run(ConnectionOptions remote, Duration startTimeout)
+  @Option(names = "--confirm", description = "Let --keep shorten the retention to under an hour.")
+  boolean confirmed;
+
+  @Option(
+      names = "--backup-after",
+      paramLabel = "SIZE",
+      converter = UnitConverters.Bytes.class,
+      description =
+          "Also take a backup after this volume of entries, such as 512MiB. It limits the space and time that a restore needs.")
+  long backupAfterBytes = Long.MAX_VALUE;
+
+  @Option(names = "--all", description = "Archive every group, including those created later.")
+  boolean all;
+
+  int run(ConnectionOptions remote, Duration startTimeout, boolean isTimeoutGiven)
       throws IOException, InterruptedException {
     List<GroupId> groups = groups(remote);
     List<String> unused = remote.nodes();
-    try (ArchiveRunner runner = new ArchiveRunner(remote::connect, remote::printProgress)) {
-      for (GroupId group : groups) {
-        runner.add(
-            group,
-            new Archiver(new FileDisk(), directory, group, backupEvery, keep),
-            (admin, known) -> remote.survey(admin, group.value(), known));
-      }
-      runner.run(startTimeout);
+    if (backupAfterBytes < MIN_BACKUP_AFTER_BYTES) {
+      throw remote.usageError(
+          "--backup-after is " + backupAfterBytes + " bytes: give at least 1MiB");
+    }
+    ArchivePolicy policy = new ArchivePolicy(backupEvery, backupAfterBytes, keep, confirmed);
+    String surveyed = groups.size() == 1 ? groups.get(0).value() : "";
+    try (GrpcAdmin admin = remote.connect();
+        ArchiveRunner runner =
+            new ArchiveRunner(
+                new FileDisk(),
+                directory,
+                policy,
+                groups,
+                admin,
+                known -> remote.survey(admin, surveyed, known),
+                remote::printProgress)) {
+      runner.run(startTimeout, !isTimeoutGiven);
     }
     return remote.printOutcome(
         AdminRequestRunner.refused(
@@ -55,9 +83,14 @@ final class ArchiverOptions {
                 + " s: correct the problem above, or wait longer with --within"));
   }
 
-  private static List<GroupId> groups(ConnectionOptions remote) {
-    if (remote.group.isEmpty()) {
-      throw remote.usageError("--group is required: name the groups, such as --group orders,users");
+  private List<GroupId> groups(ConnectionOptions remote) {
+    if (all && !remote.group.isEmpty()) {
+      throw remote.usageError("give either --all or --group");
+    } else if (all) {
+      return List.of();
+    } else if (remote.group.isEmpty()) {
+      throw remote.usageError(
+          "--group is required: name the groups, such as --group orders,users, or give --all");
     }
     try {
       return Stream.of(remote.group.split(",", -1))

@@ -16,6 +16,8 @@ import picocli.CommandLine.Option;
  * restoring the same group twice.
  */
 public final class RestoreOptions {
+  private static final String OR_KEPT = ", but a restore with entries keeps the old value.";
+
   @Option(names = "--cluster", required = true, description = "Cluster ID of the new group.")
   public String cluster = "";
 
@@ -23,27 +25,38 @@ public final class RestoreOptions {
       names = "--session-seconds",
       paramLabel = "TIME",
       converter = UnitConverters.Seconds.class,
-      description = "Time after which an idle session expires, such as 600 or 10m.")
-  Duration sessionLifetime = Duration.ofNanos(GroupSettings.defaults().sessionLifetimeNanos());
+      description =
+          "Time after which an idle session expires, such as 600 or 10m. Default: 1h" + OR_KEPT)
+  @Nullable Duration sessionLifetime;
 
-  @Option(names = "--sessions", description = "Maximum number of sessions.")
-  int sessions = GroupSettings.defaults().maxSessions();
+  @Option(
+      names = "--sessions",
+      description = "Maximum number of sessions. Default: 10000" + OR_KEPT)
+  @Nullable Integer sessions;
 
   @Option(
       names = "--lease-millis",
       paramLabel = "TIME",
       converter = UnitConverters.Millis.class,
-      description = "Maximum lease duration, such as 500 or 2s; 0 disables leases.")
-  Duration lease = Duration.ZERO;
+      description =
+          "Maximum lease duration, such as 500 or 2s; 0 disables leases. Default: 0" + OR_KEPT)
+  @Nullable Duration lease;
 
   public GroupSettings settings() {
+    // The restored group keeps the levels of the backup. Every server accepts the default ones.
+    return override(GroupSettings.defaults());
+  }
+
+  /** Replaces those settings for which an option was given. */
+  public GroupSettings override(GroupSettings base) {
     return new GroupSettings(
-        sessionLifetime.toNanos(),
-        sessions,
-        GroupSettings.defaults().maxRepliesPerSession(),
-        lease.toNanos(),
-        // The restored group keeps the level of the backup. Every server accepts the default.
-        GroupSettings.defaults().featureLevel());
+        sessionLifetime == null ? base.sessionLifetimeNanos() : sessionLifetime.toNanos(),
+        sessions == null ? base.maxSessions() : sessions,
+        base.maxRepliesPerSession(),
+        base.maxReplyBytes(),
+        lease == null ? base.leaseBoundNanos() : lease.toNanos(),
+        base.featureLevel(),
+        base.applicationLevel());
   }
 
   AdminRequest request(String group) {

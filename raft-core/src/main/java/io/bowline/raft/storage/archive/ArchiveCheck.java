@@ -1,0 +1,156 @@
+package io.bowline.raft.storage.archive;
+
+import io.bowline.raft.storage.archive.Archive.Range;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that the promised window of one group can be restored, without reading its files in full.
+ *
+ * <p>The window reaches back by the folder's retention, but not before its first backup. After a
+ * rewind it spans several folders. Each must be complete, but only the latest must be current.
+ */
+public final class ArchiveCheck {
+  /**
+   * A reason to fail the check.
+   *
+   * @param isGap whether the archiver missed entries, as opposed to a fault that needs a repair
+   */
+  public record Problem(boolean isGap, String text) {}
+
+  private final Instant now;
+  private final Instant since;
+  private final List<Problem> problems = new ArrayList<>();
+
+  private ArchiveCheck(Instant now, Instant since) {
+    this.now = now;
+    this.since = since;
+  }
+
+  /**
+   * Returns the problems of a group.
+   *
+   * @param folders the group's folders, oldest first
+   * @param maxAge the age at which an archive is stale; null checks only that it has a backup
+   * @param since losses that ended by this time are acknowledged
+   */
+  public static List<Problem> run(
+      List<Archive> folders, @Nullable Duration maxAge, Instant since, Instant now)
+      throws IOException {
+    ArchiveCheck check = new ArchiveCheck(now, since);
+    for (Archive folder : folders) {
+      Archive successor = folder.successorIn(folders);
+      Instant end = now;
+      if (successor != null) {
+        end = successor.firstDate();
+      } else if (folder.isDestroyed()) {
+        end = folder.lastDate();
+      } else if (folder.ranges().isEmpty()) {
+        check.fail(folder, "has no backup yet: check the archiver's output");
+        continue;
+      } else if (maxAge != null) {
+        check.checkCurrent(folder, maxAge);
+      }
+      if (maxAge != null) {
+        check.checkWindow(folder, end);
+      }
+    }
+    return check.problems;
+  }
+
+  private void checkCurrent(Archive folder, Duration maxAge) {
+    Instant until = folder.ranges().get(folder.ranges().size() - 1).until();
+    // A date in the future would hide a stopped archiver.
+    Duration age = Duration.between(until, now).abs();
+    if (folder.hasDiverged()) {
+      fail(folder, "now has another history than its archive: move the folder out of the archive");
+    } else if (age.compareTo(maxAge) > 0) {
+      fail(
+          folder,
+          "is stale: its archive ends at %s, %d s from now. Check the archiver's output"
+              .formatted(until, age.toSeconds()));
+    }
+    FolderManifest manifest = folder.manifest();
+    Instant backup = folder.backups().get(folder.backups().size() - 1).date();
+    if (manifest != null && backup.plus(manifest.backupEvery().multipliedBy(2)).isBefore(now)) {
+      fail(
+          folder,
+          "has had no backup since %s, although one is due every %s. Check the archiver's output"
+              .formatted(backup, ArchivePolicy.inWords(manifest.backupEvery())));
+    }
+  }
+
+  /** Checks the part of the window that belongs to a folder, which was in use until {@code end}. */
+  private void checkWindow(Archive folder, Instant end) throws IOException {
+    FolderManifest manifest = folder.manifest();
+    Instant start =
+        later(since, now.minus(manifest == null ? ArchivePolicy.DEFAULT_KEEP : manifest.keep()));
+    if (end.isBefore(start)) {
+      return;
+    }
+    if (manifest != null) {
+      checkEnds(folder, manifest, start);
+    }
+    List<Range> ranges = folder.ranges();
+    for (int i = 0; i < ranges.size(); i++) {
+      Instant next = i + 1 < ranges.size() ? ranges.get(i + 1).from() : end;
+      if (next.isAfter(start)) {
+        checkGap(folder, ranges.get(i), next);
+      }
+    }
+    new ArchiveVerifier(folder)
+        .findEvidentDamage()
+        .forEach(text -> problems.add(new Problem(false, text)));
+  }
+
+  private void checkEnds(Archive folder, FolderManifest manifest, Instant start) {
+    Instant promised = later(start, Instant.ofEpochMilli(manifest.windowStart()));
+    if (manifest.firstTerm() > 0
+        && folder.backups().stream().allMatch(backup -> backup.date().isAfter(promised))) {
+      fail(
+          folder,
+          "has lost the backup that restores "
+              + promised
+              + ": put the file back, or acknowledge the loss with --since");
+    }
+    if (folder.hasLostItsEnd()) {
+      fail(folder, "has lost its last segment: put the file back, or restart the archiver");
+    }
+  }
+
+  /** A range that no segment follows has no gap, even if a backup is ahead of the entries. */
+  private void checkGap(Archive folder, Range before, Instant end) {
+    ArchiveSegment previous = null;
+    for (ArchiveSegment segment : folder.segments()) {
+      if (segment.after() > before.lastIndex()) {
+        boolean isGap = previous != null && previous.number() + 1 == segment.number();
+        String remedy =
+            end.equals(now) ? "It needs a new backup" : "Acknowledge that with --since " + end;
+        report(
+            folder,
+            isGap,
+            "%s, and cannot be restored between %s and %s. %s"
+                .formatted(
+                    isGap ? "has a gap" : "has lost a segment", before.until(), end, remedy));
+        return;
+      }
+      previous = segment;
+    }
+  }
+
+  private static Instant later(Instant a, Instant b) {
+    return a.isAfter(b) ? a : b;
+  }
+
+  private void fail(Archive folder, String text) {
+    report(folder, false, text);
+  }
+
+  private void report(Archive folder, boolean isGap, String text) {
+    problems.add(new Problem(isGap, "group " + folder.group() + " " + text + " (" + folder + ")"));
+  }
+}

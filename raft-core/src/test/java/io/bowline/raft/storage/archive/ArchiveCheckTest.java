@@ -1,0 +1,147 @@
+package io.bowline.raft.storage.archive;
+
+import static io.bowline.raft.storage.archive.ArchiveFixture.DIRECTORY;
+import static io.bowline.raft.storage.archive.ArchiveFixture.HOUR;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.model.AppliedEntries;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.Outcome.Committed;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Each test starts with an archive that has a backup of entry 10, and keeps two hours. */
+class ArchiveCheckTest {
+  private final CrashDisk disk = new CrashDisk();
+  private ArchiveFixture fixture = new ArchiveFixture(disk).begin(10, 1_000);
+
+  ArchiveCheckTest() throws IOException {}
+
+  private List<ArchiveCheck.Problem> check(long since, long now) throws IOException {
+    return ArchiveCheck.run(
+        Archive.find(disk, DIRECTORY),
+        Duration.ofMinutes(5),
+        Instant.ofEpochMilli(since),
+        Instant.ofEpochMilli(now));
+  }
+
+  private void assertFails(long now, String text) throws IOException {
+    assertThat(check(0, now))
+        .anyMatch(problem -> !problem.isGap() && problem.text().contains(text));
+  }
+
+  private void restart() throws IOException {
+    fixture.archiver.close();
+    fixture = new ArchiveFixture(disk);
+    fixture.mark(0, 0);
+  }
+
+  private static EntryBatch entry(long index, long term, long time) {
+    return EntryBatch.builder(new EntryId(index, term), 1, 1, time)
+        .add(EntryType.COMMAND, new byte[1])
+        .build();
+  }
+
+  @Test
+  void gapCountsUntilItIsAcknowledgedOrLeavesTheWindow() throws IOException {
+    fixture.archiver.skipGap();
+    fixture.begin(20, 9_000);
+
+    assertThat(check(8_999, 9_000)).singleElement().matches(ArchiveCheck.Problem::isGap);
+    assertThat(check(9_000, 9_000)).isEmpty();
+
+    fixture.begin(20, 3 * HOUR);
+    assertThat(check(0, 3 * HOUR)).isEmpty();
+  }
+
+  @Test
+  void backupsAreOverdueAfterTwoPeriods() throws IOException {
+    fixture.mark(10, 2 * HOUR);
+
+    assertThat(check(0, 2 * HOUR)).isEmpty();
+    assertFails(2 * HOUR + 1_001, "has had no backup since");
+  }
+
+  @ParameterizedTest
+  @CsvSource({".backup, lost the backup", ".entries, lost a segment", ".open, lost its last"})
+  void lostFileIsNotReportedAsAGap(String suffix, String text) throws IOException {
+    fixture.appendUpTo(12, 2_000);
+    restart();
+    fixture.begin(12, 3_000);
+
+    disk.lose(fixture.files(suffix).get(0));
+
+    assertFails(3_000, text);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MANIFEST", ".entries"})
+  void truncatedFileIsFoundWithoutAFullRead(String suffix) throws IOException {
+    restart();
+    Path file = fixture.files(suffix).get(0);
+
+    disk.overwrite(file, Arrays.copyOf(disk.content(file), 50));
+
+    assertFails(1_000, file + " is corrupt");
+  }
+
+  @Test
+  void freshFolderOfAnotherClusterDoesNotHideAStaleOne() throws IOException {
+    Archiver staging =
+        new ArchiveFixture(disk, "staging", new ArchivePolicy(Duration.ofHours(1), null)).archiver;
+
+    staging.append(
+        new Committed<>(new FoundingId(1, 2), 5, new AppliedEntries(EntryBatch.EMPTY, HOUR, 0)),
+        HOUR);
+
+    assertFails(HOUR, "is stale");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {10, 12}) // the last entry is the backup's, or in a segment
+  void otherHistoryStopsTheArchiverUntilTheArchivedOneReturns(long last) throws IOException {
+    fixture.appendUpTo(last, 2_000);
+    restart();
+    assertThat(fixture.archiver.comparisonIndex()).isEqualTo(last);
+
+    assertThatIOException().isThrownBy(() -> fixture.archiver.compareHistory(entry(last, 3, 77)));
+    restart();
+    assertThatIOException()
+        .isThrownBy(() -> fixture.appendUpTo(15, 3_000))
+        .withMessageContaining("another history");
+    assertFails(3_000, "another history");
+
+    fixture.archiver.compareHistory(ArchiveFixture.entries(last, last, 200));
+    fixture.appendUpTo(15, 3_000);
+    assertThat(check(0, 3_000)).isEmpty();
+  }
+
+  @Test
+  void verifierFindsHistoriesThatAnOlderArchiverHasMixed() throws IOException {
+    fixture.appendUpTo(12, 2_000);
+    fixture.archiver.close();
+    DatedEntries lowerTerm =
+        new DatedEntries(entry(13, 2, 13_000_000_000L), 2_000, 3_000, 0, false);
+
+    new SegmentWriter(fixture.archive().files())
+        .append(new ArchiveRecord(ArchiveFixture.ID, lowerTerm, 13, 3_000, 0, 0));
+
+    assertThat(new ArchiveVerifier(fixture.archive()).verify(done -> {}))
+        .singleElement()
+        .asString()
+        .contains("mixes two histories at entry 12@3");
+  }
+}
