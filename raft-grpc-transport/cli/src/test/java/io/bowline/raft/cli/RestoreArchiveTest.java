@@ -366,4 +366,18 @@ class RestoreArchiveTest {
         .isZero();
     assertThat(restore(archive, "orders", "").exit()).isZero();
   }
+
+  @Test
+  void dumpStartsAndStopsAtATime() {
+    String since = "--since=2027-01-05 09:00:12+00";
+
+    CommandOutput dump =
+        CommandOutput.of("log", "dump", since, "--until=2027-01-05T09:00:13Z", archive.toString());
+
+    assertThat(dump.out().lines())
+        .map(line -> line.substring(0, 8))
+        .containsExactly("index 12", "index 13");
+    assertThat(CommandOutput.of("log", "dump", since, data.toString()).err())
+        .contains("need an archive");
+  }
 }

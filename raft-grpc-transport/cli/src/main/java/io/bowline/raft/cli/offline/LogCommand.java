@@ -132,13 +132,15 @@ public final class LogCommand {
               defaultValue = "9223372036854775807",
               description = "Last index to print. Default: the end of the log.")
           long to,
+      @CommandLine.Mixin PeriodOptions period,
       @Option(
               names = "--payload",
               description =
                   "Include each payload in Base64, and a command's request as text if it is valid UTF-8.")
           boolean payload) {
+    period.validate(spec.commandLine(), isArchive(directory));
     if (isArchive(directory)) {
-      return dumpArchive(directory, from, to, payload);
+      return dumpArchive(directory, from, to, period, payload);
     }
     return read(
         directory,
@@ -165,7 +167,8 @@ public final class LogCommand {
     }
   }
 
-  private int dumpArchive(Path directory, long from, long to, boolean withPayload) {
+  private int dumpArchive(
+      Path directory, long from, long to, PeriodOptions period, boolean withPayload) {
     List<Archive> folders;
     try {
       folders = RestoreTarget.folders(directory, selectedGroup);
@@ -175,9 +178,12 @@ public final class LogCommand {
     }
     try {
       for (Archive folder : folders) {
-        Archive.Cursor cursor = folder.read(from, to);
+        Archive.Cursor cursor = folder.read(from, to, period.since, period.until);
         for (DatedEntries dated = cursor.next(); dated != null; dated = cursor.next()) {
           for (EntryBatch.Cursor entry = dated.entries().cursor(); entry.next(); ) {
+            if (!period.contains(dated.dateOf(entry.index()))) {
+              continue;
+            }
             ResultFields facts =
                 describe(entry, withPayload).add("date", dated.dateOf(entry.index()));
             if (dated.estimated()) {
