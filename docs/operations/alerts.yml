@@ -99,3 +99,14 @@ groups:
         annotations:
           summary: 'Autopilot has been unable to take its next step in group {{ $labels.group }} for 30 minutes; run bowline doctor'
           runbook: docs/operations/autopilot.md#watch-and-pause
+      - alert: BowlineArchiveStale
+        # Only an archiver creates the series, and a node that restarts loses it. A destroyed group has no term.
+        expr: >-
+          time() - max by (job, group) (max_over_time(bowline_archive_timestamp_seconds[1d])) > 300
+          and on (job, group) bowline_term
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The archive of group {{ $labels.group }} has stopped advancing; check the output of the archiver'
+          runbook: docs/operations/archive.md#monitor-the-archive

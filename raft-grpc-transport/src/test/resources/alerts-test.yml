@@ -198,3 +198,23 @@ tests:
         exp_samples:
           - {labels: '{alertname="BowlineReplacesOften",group="g"}', value: 1}
           - {labels: '{alertname="BowlineAutopilotBlocked",group="g"}', value: 1}
+
+  - name: archives stop, move to another member, end with their group, or never existed
+    interval: 1m
+    input_series:
+      - {series: 'bowline_archive_timestamp_seconds{group="full",node="n1"}', values: 0+60x5 300x25}
+      - {series: 'bowline_archive_timestamp_seconds{group="restarted",node="n1"}', values: 0+60x5 stale}
+      - {series: 'bowline_archive_timestamp_seconds{group="moved",node="n1"}', values: 0+60x5 300x25}
+      - {series: 'bowline_archive_timestamp_seconds{group="moved",node="n2"}', values: _x6 360+60x25}
+      - {series: 'bowline_archive_timestamp_seconds{group="destroyed",node="n1"}', values: 0+60x5 stale}
+      - {series: 'bowline_term{group="full",node="n1"}', values: 1x30}
+      - {series: 'bowline_term{group="restarted",node="n1"}', values: 1x30}
+      - {series: 'bowline_term{group="moved",node="n1"}', values: 1x30}
+      - {series: 'bowline_term{group="destroyed",node="n1"}', values: 1x5 stale}
+      - {series: 'bowline_term{group="unarchived",node="n1"}', values: 1x30}
+    promql_expr_test:
+      - expr: count by (group) (ALERTS{alertname="BowlineArchiveStale",alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{group="full"}', value: 1}
+          - {labels: '{group="restarted"}', value: 1}

@@ -29,6 +29,7 @@ import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.threads.StackSpaceProbe;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -527,6 +528,17 @@ public final class RaftAdmin {
     }
     StackSpaceProbe.require();
     return runtime.appliedEntries().read(bootstrapId, firstIndex);
+  }
+
+  /**
+   * Sets this replica's metric {@code bowline.archive.timestamp.seconds}, for {@code bowline admin
+   * archive}. The metric does not exist before the first call. Does nothing if the node has
+   * stopped.
+   *
+   * @param until the time up to which an archive can restore the group
+   */
+  public void reportArchived(Instant until) {
+    runtime.appliedEntries().reportArchived(until.getEpochSecond());
   }
 
   /**

@@ -60,6 +60,13 @@ public final class AppliedEntryServer {
     return result;
   }
 
+  /** Exports an archiver's progress. Its reads show none, because they continue on a full disk. */
+  public void reportArchived(long epochSeconds) {
+    if (node.unavailable() == null) {
+      node.metrics().setArchivedUntil(epochSeconds);
+    }
+  }
+
   private @Nullable Refusal refusal(@Nullable FoundingId expected) {
     Refusal unavailable = node.unavailable();
     if (unavailable != null) {

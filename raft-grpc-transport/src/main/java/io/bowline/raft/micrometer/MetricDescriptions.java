@@ -14,6 +14,9 @@ final class MetricDescriptions {
               "bowline.autopilot.actions.total", "Steps that autopilot has finished, by action"),
           Map.entry(
               "bowline.autopilot.blocked", "1 if autopilot's next step cannot start, otherwise 0"),
+          Map.entry(
+              "bowline.archive.timestamp.seconds",
+              "Unix time up to which the archive can restore the group, as last reported to this node"),
           Map.entry("bowline.leader.known", "1 if the node knows a leader, otherwise 0"),
           Map.entry("bowline.leading", "1 if the node is the leader, otherwise 0"),
           Map.entry("bowline.term", "Current term"),

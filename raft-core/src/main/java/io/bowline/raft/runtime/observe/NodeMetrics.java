@@ -143,6 +143,10 @@ public final class NodeMetrics {
     set("bowline.autopilot.blocked", blocked ? 1 : 0);
   }
 
+  public void setArchivedUntil(long epochSeconds) {
+    set("bowline.archive.timestamp.seconds", epochSeconds);
+  }
+
   // ---- requests
 
   public void countAppendedProposals(int count) {

@@ -9,6 +9,7 @@ import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftMetrics;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.cli.archive.ArchiveRunner;
 import io.bowline.raft.disk.Disk;
@@ -47,6 +48,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -70,6 +72,7 @@ class ArchiveCommandTest {
   private volatile List<Integer> listedHosts = List.of();
 
   private volatile boolean isDiskFull;
+  private final AtomicLong archivedSeconds = new AtomicLong();
 
   @AfterEach
   void stop() throws InterruptedException {
@@ -171,7 +174,13 @@ class ArchiveCommandTest {
     isDiskFull = true;
     write(ROOT, "while the disk is full");
     awaitProgress("No space left");
+    long stoppedAt = folders(ROOT).get(0).lastDate().getEpochSecond();
+    await()
+        .atMost(TIMEOUT)
+        .during(Duration.ofSeconds(2))
+        .until(() -> archivedSeconds.get() == stoppedAt);
     isDiskFull = false;
+    await().atMost(TIMEOUT).until(() -> archivedSeconds.get() > stoppedAt);
     awaitArchived(ROOT, 1);
 
     hosts.remove(0).close();
@@ -300,6 +309,24 @@ class ArchiveCommandTest {
         .until(() -> !folders(ORDERS).get(0).isDestroyed());
   }
 
+  private final class ArchiveGauge implements RaftMetrics.Sink {
+    @Override
+    public void set(String name, long value) {
+      if (name.equals("bowline.archive.timestamp.seconds")) {
+        archivedSeconds.set(value);
+      }
+    }
+
+    @Override
+    public void set(String name, NodeId peer, long value) {}
+
+    @Override
+    public void add(String name, long delta) {}
+
+    @Override
+    public void time(String name, long nanos) {}
+  }
+
   /** Writes half of the bytes, as a disk does that fills up. */
   private final class FillingDisk extends ForwardingDisk {
     FillingDisk() {
@@ -353,6 +380,7 @@ class ArchiveCommandTest {
         RaftHost.builder()
             .cluster(ClusterId.of("shop"))
             .node(NodeId.of("n" + number))
+            .metrics((group, node) -> new ArchiveGauge())
             .transport(transport);
     if (!listedHosts.isEmpty()) {
       builder.autopilot(

@@ -193,7 +193,8 @@ final class RemoteGroup {
     ReadAppliedRequest.Builder read =
         ReadAppliedRequest.newBuilder()
             .setBootstrapId(member.group().getFounding())
-            .setFirstIndex(first);
+            .setFirstIndex(first)
+            .setArchivedUntilMillis(archiver.restorableUntil());
     Duration timeout = Duration.ofSeconds(timeoutSeconds);
     AdminOutcome outcome;
     long begin = System.nanoTime();

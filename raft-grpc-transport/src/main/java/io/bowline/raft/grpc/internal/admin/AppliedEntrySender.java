@@ -10,6 +10,7 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
@@ -40,6 +41,9 @@ final class AppliedEntrySender {
   void send(RaftAdmin admin, ReadAppliedRequest read, AdminReplyStream stream) {
     FoundingId expected =
         read.getBootstrapId().isEmpty() ? null : FoundingId.parse(read.getBootstrapId());
+    if (read.hasArchivedUntilMillis()) {
+      admin.reportArchived(Instant.ofEpochMilli(read.getArchivedUntilMillis()));
+    }
     waiting.removeIf(request -> request.stream().closed().isDone());
     waiting.add(new Request(admin, expected, read.getFirstIndex(), stream));
     startReplies();
