@@ -4,6 +4,7 @@
   <parent><groupId>io.bowline</groupId><artifactId>bowline-parent</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>raft-rocksdb</artifactId>
   <name>Bowline :: RocksDB</name>
+  <description>Replicated tables and timers in RocksDB.</description>
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId></dependency>
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>

@@ -4,6 +4,7 @@
   <parent><groupId>io.bowline</groupId><artifactId>bowline-parent</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../../pom.xml</relativePath></parent>
   <artifactId>raft-spring-boot-starter</artifactId>
   <name>Bowline :: Spring Boot starter</name>
+  <description>Makes a Spring Boot service a member of a Raft group.</description>
   <dependencyManagement><dependencies>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-dependencies</artifactId><version>${spring-boot.oldest.version}</version><type>pom</type><scope>import</scope></dependency>
   </dependencies></dependencyManagement>

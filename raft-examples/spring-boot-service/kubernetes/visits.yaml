@@ -47,7 +47,9 @@ spec:
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
   ordinals: { start: 1 }
   podManagementPolicy: Parallel # Bootstrap needs all members, and an election needs two.
-  updateStrategy: { type: OnDelete } # Update with rollout.sh. A RollingUpdate would stop a second voter while one is sick.
+  # Update with rollout.sh. A RollingUpdate would stop a second voter while one is sick.
+  # The null removes the defaults of an existing StatefulSet, which would otherwise refuse OnDelete.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector: { matchLabels: { app: visits } }
   template:
     metadata: { labels: { app: visits } }
