@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.logging.BuildVersion;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
@@ -864,6 +865,7 @@ public final class RaftHost implements AutoCloseable {
       }
       ClusterId clusterId = Objects.requireNonNull(cluster);
       NodeId self = Objects.requireNonNull(node);
+      GuardedLogger.of(RaftHost.class).withContext(self, null).info("starting Bowline " + BuildVersion.TEXT);
       Transport hostTransport = Objects.requireNonNull(transport);
       NodeEnvironment nodeEnvironment = environment;
       boolean owns = nodeEnvironment == null;

@@ -44,6 +44,11 @@ class LogLinesTest {
   }
 
   @Test
+  void firstLineNamesTheRelease() {
+    assertThat(log.lines("INFO").get(0)).containsPattern("starting Bowline .*preview \\d+");
+  }
+
+  @Test
   void startOfManyGroupsLogsASummaryAndOneLinePerElection() throws Exception {
     NodeId id = NodeId.of("bulk");
     Map<GroupId, Membership> groups = new TreeMap<>();

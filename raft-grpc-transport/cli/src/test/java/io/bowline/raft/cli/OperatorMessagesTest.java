@@ -42,6 +42,13 @@ class OperatorMessagesTest {
   }
 
   @Test
+  void versionAndStatusNameTheRelease() {
+    assertThat(BowlineMain.commandLine().getCommandSpec().version()[0])
+        .containsPattern("^bowline .*preview \\d+");
+    awaitOutput("status", "^Bowline .*preview \\d+\\)? runs on n1, n2, n3$");
+  }
+
+  @Test
   void addNamesTheNodeThatAnswersAtAWrongAddress() {
     String alias = address(2).replace("127.0.0.1", "localhost");
 

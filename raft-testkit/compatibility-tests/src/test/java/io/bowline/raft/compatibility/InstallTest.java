@@ -66,10 +66,13 @@ class InstallTest {
         "raft-spring-boot-starter",
         "bowline-cli"
       })
-  void installsEachProductWithSourcesAndJavadoc(String artifact) {
+  void installsEachProductWithLicenseSourcesAndJavadoc(String artifact) throws IOException {
     Path directory = repository.resolve(Path.of("io", "bowline", artifact, VERSION));
     for (String suffix : List.of(".pom", ".jar", "-sources.jar", "-javadoc.jar")) {
       assertThat(directory.resolve(artifact + "-" + VERSION + suffix)).isNotEmptyFile();
+    }
+    try (ZipFile jar = new ZipFile(directory.resolve(artifact + "-" + VERSION + ".jar").toFile())) {
+      assertThat(jar.getEntry("META-INF/LICENSE")).isNotNull();
     }
   }
 
@@ -105,7 +108,7 @@ class InstallTest {
 
     commands.runOrFail(consumer, List.of(link.toString(), "--version"));
 
-    assertThat(commands.log()).content().contains("bowline " + VERSION);
+    assertThat(commands.log()).content().contains("bowline " + VERSION + " (preview ");
     commands.runOrFail(consumer, List.of(link.toString(), "version"));
     assertThat(tools.resolve("bowline-" + VERSION + "/THIRD-PARTY-LICENSES.txt")).isNotEmptyFile();
   }

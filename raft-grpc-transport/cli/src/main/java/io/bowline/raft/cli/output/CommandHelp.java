@@ -2,6 +2,7 @@ package io.bowline.raft.cli.output;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.raft.logging.BuildVersion;
 import io.bowline.raft.logging.ControlCharacters;
 import java.io.IOException;
 import java.io.InputStream;
@@ -10,7 +11,6 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Properties;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -43,7 +43,7 @@ public final class CommandHelp {
     String prefix = command.qualifiedName() + " ";
     List<String> own = examples.stream().filter(line -> (line + " ").startsWith(prefix)).toList();
     command.subcommands().values().forEach(child -> decorate(child.getCommandSpec(), own));
-    command.versionProvider(() -> new String[] {"bowline " + version()});
+    command.versionProvider(() -> new String[] {"bowline " + BuildVersion.TEXT});
     if (own.isEmpty()) {
       return;
     }
@@ -57,18 +57,6 @@ public final class CommandHelp {
         .longOptionsMaxWidth(26)
         .abbreviateSynopsis(true)
         .sortOptions(false);
-  }
-
-  private static String version() throws IOException {
-    Properties build = new Properties();
-    try (InputStream in =
-        CommandHelp.class.getResourceAsStream(
-            "/META-INF/maven/io.bowline/bowline-cli/pom.properties")) {
-      if (in != null) {
-        build.load(in);
-      }
-    }
-    return build.getProperty("version", "(unpackaged build)");
   }
 
   /** Prints the error without the full help, which would scroll it off the screen. */

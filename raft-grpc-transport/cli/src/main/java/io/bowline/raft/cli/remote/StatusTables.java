@@ -18,6 +18,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Prints node status and group membership as tables or JSON. */
 final class StatusTables {
@@ -58,9 +62,21 @@ final class StatusTables {
     if (StatusNotes.isPaused(survey)) {
       notes.add("autopilot is paused");
     }
+    addVersions(notes, survey);
     nodes.print();
     notes.forEach(EscapingPrinter::println);
     return ConnectionOptions.DONE;
+  }
+
+  private static void addVersions(List<String> notes, Survey survey) {
+    Map<String, Set<String>> nodesByVersion = new TreeMap<>();
+    for (HostView host : survey.hosts()) {
+      String version = host.getVersion().isEmpty() ? "of an unknown version" : host.getVersion();
+      nodesByVersion.computeIfAbsent(version, first -> new TreeSet<>()).add(host.getNode());
+    }
+    nodesByVersion.forEach(
+        (version, nodes) ->
+            notes.add("Bowline " + version + " runs on " + String.join(", ", nodes)));
   }
 
   private static void addStatusRow(Table nodes, GroupCondition group, Survey.Seen seen) {

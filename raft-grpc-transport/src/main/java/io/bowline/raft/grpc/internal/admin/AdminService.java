@@ -20,6 +20,7 @@ import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.InventoryView;
 import io.bowline.raft.grpc.proto.Wish;
+import io.bowline.raft.logging.BuildVersion;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.MembershipOutcome;
@@ -28,12 +29,10 @@ import io.grpc.Metadata;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +44,6 @@ import org.jspecify.annotations.Nullable;
 public final class AdminService {
   private static final GuardedLogger LOG = GuardedLogger.of(AdminService.class);
   private static final int MAX_REQUEST_BYTES = 60 << 10;
-
-  private static final String VERSION = version();
 
   private final SystemScheduler thread = new SystemScheduler("bowline-grpc-admin");
   private final FreeSpaceProbe freeSpace = new FreeSpaceProbe();
@@ -343,7 +340,7 @@ public final class AdminService {
               .setCluster(context.local.cluster().value())
               .setNode(served.node().value())
               .setAddress(served.address())
-              .setVersion(VERSION)
+              .setVersion(BuildVersion.TEXT)
               .setDrained(served.isDrained())
               .setScrub(StatusCodec.toProto(served.scrubStatus()))
               .setFeatureLevel(context.local.featureLevel())
@@ -356,20 +353,5 @@ public final class AdminService {
           : view.setCertificateDays(context.accessControl.daysLeft())
               .setCertificateLifetimeDays(context.accessControl.lifetimeDays());
     }
-  }
-
-  /** Reads the library version from Maven's pom.properties, which shaded jars also contain. */
-  private static String version() {
-    Properties built = new Properties();
-    try (InputStream in =
-        AdminService.class.getResourceAsStream(
-            "/META-INF/maven/io.bowline/raft-grpc-transport/pom.properties")) {
-      if (in != null) {
-        built.load(in);
-      }
-    } catch (IOException unknown) {
-      return "";
-    }
-    return built.getProperty("version", "");
   }
 }
