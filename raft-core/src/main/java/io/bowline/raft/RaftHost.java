@@ -1,6 +1,5 @@
 package io.bowline.raft;
 
-import io.bowline.raft.logging.BuildVersion;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
@@ -18,6 +17,7 @@ import io.bowline.raft.host.autopilot.HostList;
 import io.bowline.raft.host.common.HostException;
 import io.bowline.raft.host.rebuild.DirectoryRebuilder;
 import io.bowline.raft.host.rebuild.HostDirectoryLayout;
+import io.bowline.raft.logging.BuildVersion;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
@@ -865,7 +865,9 @@ public final class RaftHost implements AutoCloseable {
       }
       ClusterId clusterId = Objects.requireNonNull(cluster);
       NodeId self = Objects.requireNonNull(node);
-      GuardedLogger.of(RaftHost.class).withContext(self, null).info("starting Bowline " + BuildVersion.TEXT);
+      GuardedLogger.of(RaftHost.class)
+          .withContext(self, null)
+          .info("starting Bowline " + BuildVersion.TEXT);
       Transport hostTransport = Objects.requireNonNull(transport);
       NodeEnvironment nodeEnvironment = environment;
       boolean owns = nodeEnvironment == null;

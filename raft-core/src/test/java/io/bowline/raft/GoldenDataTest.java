@@ -45,7 +45,14 @@ import org.junit.jupiter.params.provider.CsvSource;
  * users could not upgrade: restore the reader for the old format, and never regenerate the data.
  */
 @ParameterizedClass
-@CsvSource({"988f9c4d, 1", "level-2, 2", "459a0d35, 2", "33adec5a, 3", "fd01f100, 3"})
+@CsvSource({
+  "988f9c4d, 1",
+  "level-2, 2",
+  "459a0d35, 2",
+  "33adec5a, 3",
+  "fd01f100, 3",
+  "bf041975, 3"
+})
 class GoldenDataTest {
   private static final NodeId N1 = NodeId.of("n1");
 

@@ -42,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -147,6 +148,12 @@ final class GoldenDatabaseGroup implements AutoCloseable {
         MEMBERS.stream()
             .filter(peer -> !peer.equals(id))
             .collect(Collectors.toMap(NodeId::of, peer -> List.of(address(peer, ports))));
+    return intercept(grpc, peers, onStart);
+  }
+
+  /** Returns a transport that dials only the given addresses, and reveals the host's handler. */
+  static Transport intercept(
+      Transport grpc, Map<NodeId, List<String>> peers, Consumer<TransportHandler> onStart) {
     return (Transport)
         Proxy.newProxyInstance(
             Transport.class.getClassLoader(),
@@ -189,11 +196,15 @@ final class GoldenDatabaseGroup implements AutoCloseable {
   }
 
   private ClientReply.Done send(ClientRequest request) {
+    return sendUntilDone(() -> handlers.get(leader()), request);
+  }
+
+  static ClientReply.Done sendUntilDone(Supplier<TransportHandler> leader, ClientRequest request) {
     return (ClientReply.Done)
         await()
             .atMost(TIMEOUT)
             .pollDelay(Duration.ZERO)
-            .until(() -> send(leader(), request), ClientReply.Done.class::isInstance);
+            .until(() -> send(leader.get(), request), ClientReply.Done.class::isInstance);
   }
 
   private String leader() {
@@ -203,24 +214,23 @@ final class GoldenDatabaseGroup implements AutoCloseable {
         .orElse("n0");
   }
 
-  private ClientReply send(String id, ClientRequest request) throws Exception {
+  private static ClientReply send(TransportHandler handler, ClientRequest request)
+      throws Exception {
     CompletableFuture<ClientReply> result = new CompletableFuture<>();
     Greetings greetings = new Greetings("client");
-    handlers
-        .get(id)
-        .requests(
-            List.of(new ClientRequest.Greet(1, GROUP, TIMEOUT.toNanos(), null), request),
-            new TransportHandler.ReplySink() {
-              @Override
-              public void reply(List<ClientReply> replies) {
-                replies.stream().filter(one -> one.id() == request.id()).forEach(result::complete);
-              }
+    handler.requests(
+        List.of(new ClientRequest.Greet(1, request.group(), TIMEOUT.toNanos(), null), request),
+        new TransportHandler.ReplySink() {
+          @Override
+          public void reply(List<ClientReply> replies) {
+            replies.stream().filter(one -> one.id() == request.id()).forEach(result::complete);
+          }
 
-              @Override
-              public Greetings greetings() {
-                return greetings;
-              }
-            });
+          @Override
+          public Greetings greetings() {
+            return greetings;
+          }
+        });
     return result.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 

@@ -34,7 +34,7 @@ import org.rocksdb.RocksDB;
  */
 @Tag("slow")
 @ParameterizedClass
-@ValueSource(strings = "fd01f100")
+@ValueSource(strings = "bf041975")
 class GoldenDatabaseTest {
   /** A table file ends with a checksum type, 40 bytes, the format version and a magic number. */
   private static final int FOOTER_BYTES = 53;

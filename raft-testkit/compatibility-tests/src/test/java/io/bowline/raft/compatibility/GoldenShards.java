@@ -58,7 +58,8 @@ final class GoldenShards implements AutoCloseable {
               id,
               directory.resolve(id),
               GoldenDatabaseGroup.transport(id, ports, handler -> {}),
-              AutopilotConfig.of("n0=n0:1,n1=n1:1,n2=n2:1")));
+              AutopilotConfig.of("n0=n0:1,n1=n1:1,n2=n2:1"),
+              ShardHost.SERVICE));
     }
   }
 

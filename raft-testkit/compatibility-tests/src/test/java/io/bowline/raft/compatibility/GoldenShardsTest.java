@@ -19,9 +19,20 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class GoldenShardsTest {
   @ParameterizedTest
-  @ValueSource(strings = "fd01f100")
+  @ValueSource(strings = "bf041975")
   void placedGroupsContinueWithTheirTypedCommandsAndTimers(String release, @TempDir Path data)
       throws Exception {
+    assertContinues(release, data);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = "fd01f100")
+  @Tag("long")
+  void placedGroupsOfAnOlderReleaseContinue(String release, @TempDir Path data) throws Exception {
+    assertContinues(release, data);
+  }
+
+  private static void assertContinues(String release, Path data) throws Exception {
     ReleasedBuild.unzip(Path.of("src/test/resources/golden", release + "-shards.zip"), data);
     try (GoldenShards cluster = new GoldenShards()) {
       cluster.start(data);

@@ -31,6 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Upgrades a three-node cluster from a release to this build and rolls it back, one node at a time.
@@ -100,10 +102,11 @@ class MixedClusterTest {
     upgradeDatabaseAndRollBack(ReleasedBuild.LATEST);
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"fd01f100", "33adec5a"})
   @Tag("long")
-  void upgradeOfAnOlderDatabaseAndRollbackKeepReplicasEqual() throws Exception {
-    upgradeDatabaseAndRollBack("33adec5a");
+  void upgradeOfAnOlderDatabaseAndRollbackKeepReplicasEqual(String commit) throws Exception {
+    upgradeDatabaseAndRollBack(commit);
   }
 
   private void upgradeDatabaseAndRollBack(String commit) throws Exception {

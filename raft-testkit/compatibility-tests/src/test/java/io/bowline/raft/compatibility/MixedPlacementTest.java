@@ -12,11 +12,13 @@ import io.bowline.raft.compatibility.MixedProcesses.Version;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.logging.BuildVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -31,6 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Upgrades a released cluster with placed groups to this build and rolls it back, one host at a
@@ -48,17 +52,49 @@ class MixedPlacementTest {
   private final Map<Version, NodeProcess> clients = new EnumMap<>(Version.class);
   private final List<String> groups = new ArrayList<>();
   private MixedProcesses processes;
+  private boolean hasOrders;
+  private Process archiver;
 
   @AfterEach
-  void killProcesses() {
+  void killProcesses() throws InterruptedException {
+    killArchiver();
     if (processes != null) {
       processes.close();
     }
   }
 
   @Test
-  void mixedHostsPlaceGroupsAndReplaceLostDisksAndThenRollBack() throws Exception {
+  void operatorUpgradesAndRollsBackWithEitherCliWhileAnArchiverRuns() throws Exception {
     processes = new MixedProcesses(ReleasedBuild.LATEST, directory);
+    hasOrders = true;
+    startReleasedCluster();
+    restartArchiver(RELEASED);
+    assertBothDoctorsPass(false);
+
+    for (Version version : List.of(CURRENT, RELEASED)) {
+      for (int id = 0; id < 3; id++) {
+        for (Version cli : Version.values()) {
+          processes.cli(cli).repeatUntilSuccess("admin can-stop n" + id + " --wait" + connection());
+        }
+        if (id == 1) {
+          // Each archiver continues the other's files, and follows hosts of both versions.
+          restartArchiver(version);
+          hosts.get(id).kill();
+          assertBothClisRefuseToStop("n2");
+        }
+        restart(id, version);
+        assertBothDoctorsPass(id < 2);
+      }
+    }
+
+    assertEveryWriteAppliedOnce();
+    assertBothClisRestoreEveryOrder();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {ReleasedBuild.LATEST, "fd01f100"})
+  void mixedHostsPlaceGroupsAndReplaceLostDisksAndThenRollBack(String commit) throws Exception {
+    processes = new MixedProcesses(commit, directory);
     startReleasedCluster();
 
     restart(0, CURRENT);
@@ -93,9 +129,69 @@ class MixedPlacementTest {
       String key = version.name();
       String all = String.join(",", addresses);
       clients.put(
-          version, processes.start(version, key, ShardProcess.class.getName(), "client", key, all));
+          version,
+          processes.start(
+              version,
+              key,
+              "-Dorders=" + hasOrders,
+              ShardProcess.class.getName(),
+              "client",
+              key,
+              all));
     }
     awaitSettled("the first start");
+  }
+
+  private String connection() {
+    return " --plaintext --nodes " + String.join(",", addresses.subList(0, hosts.size()));
+  }
+
+  private void restartArchiver(Version version) throws Exception {
+    killArchiver();
+    String command = "admin archive archive --group " + OrderNode.GROUP + connection();
+    archiver = processes.cli(version).start(command, directory.resolve("archiver.log"));
+  }
+
+  private void killArchiver() throws InterruptedException {
+    if (archiver != null) {
+      archiver.destroyForcibly().waitFor();
+    }
+  }
+
+  private void assertBothDoctorsPass(boolean isMixed) {
+    for (Version version : Version.values()) {
+      String report =
+          processes.cli(version).repeatUntilSuccess("doctor --compare-state" + connection());
+      if (isMixed) {
+        assertThat(report).contains("the versions differ", BuildVersion.TEXT);
+      } else {
+        assertThat(report).doesNotContain("the versions differ");
+      }
+    }
+    assertThat(archiver.isAlive()).as("the archiver runs; logs are in %s", directory).isTrue();
+  }
+
+  private void assertBothClisRefuseToStop(String node) throws Exception {
+    for (Version version : Version.values()) {
+      CliRunner.Result result = processes.cli(version).run("admin can-stop " + node + connection());
+      assertThat(result.exitCode()).as(result.output()).isEqualTo(1);
+      assertThat(result.output()).contains(OrderNode.GROUP);
+    }
+  }
+
+  private void assertBothClisRestoreEveryOrder() throws Exception {
+    long orders = clients.values().stream().mapToLong(client -> number(client, "rounds")).sum();
+    // A restore to a time may omit the last second, and fails until the archive reaches that time.
+    String until = " --until " + Instant.now().plusSeconds(2);
+    for (Version version : Version.values()) {
+      String name = version == RELEASED ? "old-copy" : "new-copy";
+      Path copy = Files.createDirectory(directory.resolve(name));
+      processes.cli(version).repeatUntilSuccess(OrderNode.restoreCommand(name) + until);
+      try (OrderNode node = new OrderNode(copy)) {
+        assertThat(node.count(Orders.VALID)).isEqualTo(orders);
+        assertThat(node.count(Orders.INVALID)).isZero();
+      }
+    }
   }
 
   private void listFirst(int count) throws IOException {
@@ -136,7 +232,14 @@ class MixedPlacementTest {
     hosts.put(
         id,
         processes.start(
-            version, name, main, "host", name, addresses.get(id), directory.toString()));
+            version,
+            name,
+            "-Dorders=" + hasOrders,
+            main,
+            "host",
+            name,
+            addresses.get(id),
+            directory.toString()));
   }
 
   /** Waits until each group has just the replicas that every host wants, and accepts writes. */

@@ -36,10 +36,7 @@ final class MixedProcesses implements AutoCloseable {
   /** The arguments are any system properties, the main class, and its arguments. */
   NodeProcess start(Version version, String name, String... arguments) throws IOException {
     boolean released = version == Version.RELEASED;
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-cp"));
-    command.add(released ? releasedClassPath : System.getProperty("java.class.path"));
+    List<String> command = new ArrayList<>(java(classPath(version)));
     command.addAll(List.of(arguments));
     NodeProcess process = NodeProcess.start(command, logs.resolve(name + ".log"));
     started.add(process);
@@ -48,6 +45,21 @@ final class MixedProcesses implements AutoCloseable {
         .as("%s is the released build", library)
         .isEqualTo(released);
     return process;
+  }
+
+  CliRunner cli(Version version) {
+    return new CliRunner(classPath(version), logs);
+  }
+
+  private String classPath(Version version) {
+    return version == Version.RELEASED ? releasedClassPath : System.getProperty("java.class.path");
+  }
+
+  /** Returns the start of a command that runs a small JVM. */
+  static List<String> java(String classPath) {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    return List.of(
+        java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-cp", classPath);
   }
 
   String ask(NodeProcess process, String request) {

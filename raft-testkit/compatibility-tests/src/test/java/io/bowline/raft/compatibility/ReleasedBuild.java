@@ -24,7 +24,7 @@ final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
 
   /** The only release that the slow tier builds. Tests of older ones are in the long tier. */
-  static final String LATEST = "fd01f100";
+  static final String LATEST = "bf041975";
 
   /** The libraries that users depend on. A release need not have all of them. */
   private static final List<String> MODULES =
@@ -33,6 +33,8 @@ final class ReleasedBuild {
           "raft-core/rocksdb",
           "raft-grpc-transport",
           "raft-grpc-transport/spring-boot-starter");
+
+  private static final String CLI_MODULE = "raft-grpc-transport/cli";
 
   private final String commit;
   private final Path directory;
@@ -50,7 +52,8 @@ final class ReleasedBuild {
 
   /**
    * Returns the test class path with the release's libraries in place of all current Bowline code.
-   * Skips the calling test if the release's commit is not in the local git history.
+   * That of the latest release also has its CLI. Skips the calling test if the release's commit is
+   * not in the local git history.
    */
   String classPath() throws IOException, InterruptedException {
     buildOnce();
@@ -66,7 +69,8 @@ final class ReleasedBuild {
   }
 
   private List<String> modules() {
-    return MODULES.stream()
+    Stream<String> cli = commit.equals(LATEST) ? Stream.of(CLI_MODULE) : Stream.empty();
+    return Stream.concat(MODULES.stream(), cli)
         .filter(module -> Files.exists(directory.resolve(module).resolve("pom.xml")))
         .toList();
   }
@@ -112,13 +116,13 @@ final class ReleasedBuild {
     Path pom = directory.resolve("pom.xml");
     Files.writeString(
         pom, Files.readString(pom).replaceAll("<arg>-Xplugin:ErrorProne.*</arg>", ""));
-    // Without this test dependency, Maven does not compile the release's testkit.
+    // Without these test dependencies, Maven does not compile the release's testkit and examples.
     for (String module : modules()) {
       Path modulePom = directory.resolve(module).resolve("pom.xml");
       Files.writeString(
           modulePom,
           Files.readString(modulePom)
-              .replaceAll("<dependency>.*>raft-testkit<.*</dependency>", ""));
+              .replaceAll("<dependency>.*>raft-(testkit|examples-.*)<.*</dependency>", ""));
     }
 
     List<String> command = new ArrayList<>();

@@ -29,13 +29,15 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"Warehouse", "TypedStartup"})
+  @ValueSource(strings = {"Lending", "StableBytes"})
   void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
     assertWorksWithoutRecompilation(ReleasedBuild.LATEST, program);
   }
 
   @ParameterizedTest
   @CsvSource({
+    "fd01f100, Warehouse",
+    "fd01f100, TypedStartup",
     "33adec5a, Reminders",
     "33adec5a, ElectionLog",
     "459a0d35, Glossary",

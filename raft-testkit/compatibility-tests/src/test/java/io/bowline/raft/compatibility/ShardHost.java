@@ -11,6 +11,7 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
@@ -69,7 +70,7 @@ final class ShardHost implements AutoCloseable {
   private static final Table<String, Long> COUNTS =
       Table.of("counts", KeyCodec.utf8(), Codec.int64());
   private static final TimerTable<Long> TIMERS = TimerTable.of("timers", KeyCodec.int64());
-  private static final RocksService SERVICE =
+  static final RocksService SERVICE =
       RocksService.create()
           .command(ADD, (key, tx) -> tx.merge(COUNTS, key, 1L, Long::sum))
           .command(REMIND, ShardHost::remind)
@@ -79,9 +80,14 @@ final class ShardHost implements AutoCloseable {
 
   private final RaftHost host;
 
-  ShardHost(String id, Path directory, Transport transport, AutopilotConfig autopilot)
+  ShardHost(
+      String id,
+      Path directory,
+      Transport transport,
+      AutopilotConfig autopilot,
+      RocksService service)
       throws IOException, RaftException {
-    Groups groups = new Groups(Files.createDirectories(directory.resolve("db")));
+    Groups groups = new Groups(Files.createDirectories(directory.resolve("db")), service);
     host =
         RaftHost.builder()
             .cluster(ClusterId.of("shards"))
@@ -89,6 +95,9 @@ final class ShardHost implements AutoCloseable {
             .transport(transport)
             .autopilot(autopilot.withVoters(VOTERS))
             .open();
+    if (transport instanceof GrpcTransport grpc) {
+      grpc.serveAdmin(host);
+    }
     StorageOptions options = StorageOptions.defaults().withSegmentBytes(64 << 10);
     HostDirectory data = host.directory(directory.resolve("raft"), options, groups);
     groups.describe(host, ROOT).storage(data.place(ROOT)).open();
@@ -98,10 +107,10 @@ final class ShardHost implements AutoCloseable {
     }
   }
 
-  private record Groups(Path databases) implements GroupFactory {
+  private record Groups(Path databases, RocksService service) implements GroupFactory {
     @Override
     public GroupBuilder<Command, Reply> describe(RaftHost host, GroupId group) {
-      return host.group(group, SERVICE)
+      return host.group(group, service)
           .directory(databases.resolve(group.value()))
           .snapshots(SnapshotConfig.defaults().withEveryLogBytes(16 << 10))
           .config(

@@ -5,8 +5,10 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.Reply;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +23,9 @@ import java.util.concurrent.locks.LockSupport;
 final class ShardProcess {
   /** The groups that the clients write to. */
   static final List<String> SHARDS = List.of("s0", "s1", "s2", "s3");
+
+  /** Whether to use {@link Orders} too, which needs at least bf041975. */
+  private static final boolean HAS_ORDERS = Boolean.getBoolean("orders");
 
   private static final Duration PAUSE_BETWEEN_ROUNDS = Duration.ofMillis(200);
 
@@ -41,7 +46,8 @@ final class ShardProcess {
             id,
             directory.resolve(id),
             GrpcTransport.builder().plaintext().listen(address).build(),
-            AutopilotConfig.watching(directory.resolve("hosts")))) {
+            AutopilotConfig.watching(directory.resolve("hosts")),
+            HAS_ORDERS ? Orders.addTo(ShardHost.SERVICE) : ShardHost.SERVICE)) {
       CounterProcess.serve(
           request ->
               switch (request[0]) {
@@ -60,14 +66,18 @@ final class ShardProcess {
    * client writes this counter, so a lost or repeated write shows in the reply.
    */
   private static void runClient(String key, List<String> addresses) {
+    List<CommandType<?, ?>> types = new ArrayList<>(List.of(ShardHost.ADD, ShardHost.REMIND));
+    if (HAS_ORDERS) {
+      types.add(Orders.PLACE);
+    }
     List<RaftClient<Command, Reply>> clients = new ArrayList<>();
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext()) {
       for (String shard : SHARDS) {
         clients.add(
             RaftClient.builder()
                 .group(GroupId.of(shard))
-                .commands(Command.codec(List.of(ShardHost.ADD, ShardHost.REMIND)))
-                .replies(Reply.codec(List.of(ShardHost.ADD, ShardHost.REMIND)))
+                .commands(Command.codec(types))
+                .replies(Reply.codec(types))
                 .addresses(addresses)
                 .timeout(Duration.ofMinutes(2))
                 .transport(transport)
@@ -103,5 +113,14 @@ final class ShardProcess {
       throw new AssertionError("expected count " + expected + ", but got " + outcome);
     }
     client.submit(ShardHost.REMIND, 100L).join().orElseThrow();
+    if (HAS_ORDERS) {
+      client.submit(Orders.PLACE, Orders.VALID).join().orElseThrow();
+      Outcome<Long> rejected = client.submit(Orders.PLACE, Orders.INVALID).join();
+      if (!(rejected instanceof Outcome.NotCommitted<Long> refused
+          && refused.refusal() instanceof Refusal.Invalid invalid
+          && invalid.detail().equals(Orders.REASON))) {
+        throw new AssertionError("expected a rejection, but got " + rejected);
+      }
+    }
   }
 }
