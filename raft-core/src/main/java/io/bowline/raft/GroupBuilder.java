@@ -51,8 +51,8 @@ public final class GroupBuilder<C, R> {
   StorageOptions storageOptions = StorageOptions.defaults();
   RaftListener listener = new RaftListener() {};
   SnapshotConfig snapshots = SnapshotConfig.defaults();
-  int applicationLevel = 1;
-  int oldestApplicationLevel = 1;
+  @Nullable Integer applicationLevel;
+  @Nullable Integer oldestApplicationLevel;
   final NavigableMap<Integer, Codec<?>> legacyCommands = new TreeMap<>();
   @Nullable BiPredicate<Submitter, ? super C> admission;
   boolean quietStart;
@@ -159,7 +159,8 @@ public final class GroupBuilder<C, R> {
   /**
    * Declares the highest application level (version of commands and behavior) that the codecs and
    * state machine support. They must also support every lower level, down to {@link
-   * #oldestApplicationLevel}. See docs/guide/releases.md.
+   * #oldestApplicationLevel}. See docs/guide/releases.md. A {@code RocksService} sets both levels
+   * itself, and the group does not open if this builder sets others.
    *
    * @param level at least 1; by default 1. It is raised to the highest level of a typed command
    * @return this builder
@@ -191,7 +192,7 @@ public final class GroupBuilder<C, R> {
    * this node refuses each command that the codec cannot decode as {@link
    * io.bowline.raft.model.Refusal.Invalid}, because the command would halt the members that are not
    * upgraded yet. Call it once for each level that the group may still be at. With typed commands,
-   * pass {@code Command.codec} of the older types, so that a changed request is refused too.
+   * use {@link io.bowline.raft.model.CommandType#before} instead.
    *
    * @param level from 1 to one below {@link #applicationLevel}
    * @param codec must throw on every command that the older version could not apply. Only {@code

@@ -67,6 +67,7 @@ final class NodeOpener<C, R> {
   private @Nullable Codec<C> commands;
   private @Nullable Codec<R> replies;
   private int applicationLevel;
+  private int oldestApplicationLevel;
 
   /** With a factory, null until that has opened the state machine. */
   private @Nullable StateMachine<C, R> stateMachine;
@@ -93,7 +94,6 @@ final class NodeOpener<C, R> {
     this.stateMachine = settings.stateMachine;
     this.commands = settings.commands;
     this.replies = settings.replies;
-    this.applicationLevel = settings.applicationLevel;
   }
 
   RaftNode<C, R> open() throws RaftException {
@@ -282,20 +282,18 @@ final class NodeOpener<C, R> {
   @SuppressWarnings("unchecked")
   private void checkStateMachine(Problems problems) {
     problems.given("stateMachine", stateMachine, "pass the state machine to replicate");
-    problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
+    resolveLevels(problems);
     if (stateMachine instanceof QueryableStateMachine<C, R> typed
         && !typed.commandTypes().isEmpty()) {
       List<CommandType<?, ?>> types = typed.commandTypes();
       commands = commands != null ? commands : (Codec<C>) Command.codec(types);
       replies = replies != null ? replies : (Codec<R>) Reply.codec(types);
-      types.forEach(type -> applicationLevel = Math.max(applicationLevel, type.level()));
     }
     problems.given("commands", commands, "set the command codec");
     problems.unless(
-        settings.oldestApplicationLevel >= 1
-            && settings.oldestApplicationLevel <= Math.max(1, applicationLevel),
+        oldestApplicationLevel >= 1 && oldestApplicationLevel <= Math.max(1, applicationLevel),
         "oldestApplicationLevel=%d with applicationLevel=%d: pass a level from 1 to applicationLevel",
-        settings.oldestApplicationLevel,
+        oldestApplicationLevel,
         applicationLevel);
     for (int level : settings.legacyCommands.keySet()) {
       problems.unless(
@@ -310,6 +308,31 @@ final class NodeOpener<C, R> {
       tick = timed.tick();
       problems.given("tick()", tick, "return the command that the leader proposes at a deadline");
     }
+  }
+
+  /** Takes each level from the builder or the service. If both set it, they must agree. */
+  private void resolveLevels(Problems problems) {
+    ServiceDeclaration service =
+        stateMachine instanceof QueryableStateMachine<C, R> queryable
+            ? queryable.serviceDeclaration()
+            : ServiceDeclaration.implying(1);
+    int level = Objects.requireNonNullElse(settings.applicationLevel, service.supportedLevel());
+    problems.within("applicationLevel", level, 1, Integer.MAX_VALUE);
+    applicationLevel = Math.max(level, service.impliedLevel());
+    problems.unless(
+        service.applicationLevel() == 0 || applicationLevel == service.supportedLevel(),
+        "applicationLevel=%d, but the service sets %d: set it only on the service",
+        level,
+        service.applicationLevel());
+
+    int oldest = service.oldestApplicationLevel();
+    oldestApplicationLevel =
+        Objects.requireNonNullElse(settings.oldestApplicationLevel, Math.max(1, oldest));
+    problems.unless(
+        oldest == 0 || oldestApplicationLevel == oldest,
+        "oldestApplicationLevel=%d, but the service sets %d: set it only on the service",
+        oldestApplicationLevel,
+        oldest);
   }
 
   private GuardedEnvironment newEnvironment() {
@@ -462,7 +485,7 @@ final class NodeOpener<C, R> {
     boolean sendsFreshSnapshots =
         opened.snapshots() != null
             && (stateMachine instanceof DurableState
-                || (stateMachine instanceof Snapshottable && settings.oldestApplicationLevel > 1));
+                || (stateMachine instanceof Snapshottable && oldestApplicationLevel > 1));
     NodeSetup setup =
         new NodeSetup(
             group,
@@ -471,7 +494,7 @@ final class NodeOpener<C, R> {
                 opened.identity(),
                 host.services.quiesceAfterNanos(settings.config.electionTimeout(), usesSharedLog),
                 sendsFreshSnapshots,
-                settings.oldestApplicationLevel),
+                oldestApplicationLevel),
             InternalConfigFactory.toRuntimeConfig(settings.config, settings.snapshots),
             opened,
             environment,
@@ -498,6 +521,9 @@ final class NodeOpener<C, R> {
                   settings.admission),
               runtime,
               environment.log(CommandValidator.class));
+      if (stateMachine instanceof QueryableStateMachine<C, R> queryable) {
+        validator.warnOfMissingLegacyCommands(queryable.commandTypes());
+      }
       return new RaftNode<>(
           host,
           group,

@@ -82,6 +82,16 @@ record StateMachineAdapter<C, R>(
       }
 
       @Override
+      public @Nullable String checkStoredTables() {
+        return machine.checkStoredTables().orElse(null);
+      }
+
+      @Override
+      public @Nullable String tableProblem() {
+        return machine.tableProblem().orElse(null);
+      }
+
+      @Override
       public boolean isOutOfDiskSpace() {
         return machine.isOutOfDiskSpace();
       }

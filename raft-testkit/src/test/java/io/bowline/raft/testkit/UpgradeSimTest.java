@@ -16,11 +16,15 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.testkit.campaign.PlanFile;
+import io.bowline.raft.testkit.junit.SimCluster;
+import io.bowline.raft.testkit.junit.SimTest;
 import io.bowline.raft.testkit.simulation.RunObserver;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -200,6 +204,44 @@ class UpgradeSimTest {
     assertThat(run.apply(plan).failure()).hasMessageContaining("MODEL");
     assertThat(run.apply(plan.withUpgrade(true).withSeed(2)).failure())
         .hasMessageContaining("MODEL");
+  }
+
+  /** Run by the next test. */
+  static class ReleaseTests {
+    @SimTest(seeds = 1, nodes = 1, clients = 1, seconds = 1)
+    void lacksOption(SimCluster cluster) {
+      cluster.run(stock().upgradedFrom(stock()));
+    }
+
+    @SimTest(upgrade = true, firstSeed = 2, seeds = 1, nodes = 1, clients = 1, seconds = 1)
+    void lacksOddSeed(SimCluster cluster) {
+      cluster.run(stock().upgradedFrom(stock()));
+    }
+
+    @SimTest(upgrade = true, seeds = 2, nodes = 1, clients = 1, seconds = 1)
+    void isComplete(SimCluster cluster) {
+      cluster.run(stock().upgradedFrom(stock()));
+    }
+
+    private static ServiceUnderTest<String, Long, StockV1> stock() {
+      return ServiceUnderTest.of(StockV1::new, COMMANDS_V1, Codec.int64()).asking(random -> "+");
+    }
+  }
+
+  @Test
+  void simTestThatNeverRunsTheOlderVersionPassesWithAWarning() {
+    PrintStream console = System.err;
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(output, true, UTF_8));
+    try {
+      assertThat(NestedTestRun.run(ReleaseTests.class).failed()).isEmpty();
+    } finally {
+      System.setErr(console);
+    }
+
+    assertThat(output.toString(UTF_8))
+        .contains("lacksOption DID NOT TEST", "lacksOddSeed DID NOT TEST")
+        .doesNotContain("isComplete");
   }
 
   @Test

@@ -9,8 +9,9 @@ import io.bowline.raft.runtime.state.Applier;
 import java.util.Map;
 
 /**
- * Publishes the metrics of a durable state machine, and reports its write stalls as failing work.
- * It samples on the background executor, because a stall blocks the apply stage. Thread-safe.
+ * Publishes the metrics of a durable state machine, and reports its write stalls and table problems
+ * as failing work. It samples on the background executor, because a stall blocks the apply stage.
+ * Thread-safe.
  */
 final class DatabaseMetricsSampler {
   private static final long INTERVAL_NANOS = 5_000_000_000L;
@@ -19,6 +20,10 @@ final class DatabaseMetricsSampler {
   private final GuardedEnvironment environment;
   private final NodeMetrics metrics;
   private final WakeupTimer timer;
+
+  /** Keeps an older answer from overwriting a newer one, without making {@link #stop} wait. */
+  private final Object tableProblemLock = new Object();
+
   private boolean stopped;
 
   DatabaseMetricsSampler(
@@ -39,12 +44,24 @@ final class DatabaseMetricsSampler {
     Map<String, Long> values;
     try {
       values = Map.copyOf(database.databaseMetrics());
+      reportTableProblem();
     } catch (RuntimeException e) {
       onFailed(e);
       return;
     }
     if (!values.isEmpty()) {
       publish(values);
+    }
+  }
+
+  void reportTableProblem() {
+    synchronized (tableProblemLock) {
+      String problem = database.tableProblem();
+      synchronized (this) {
+        if (!stopped) {
+          environment.guard().failures().update(Work.TABLES, problem);
+        }
+      }
     }
   }
 

@@ -85,7 +85,8 @@ public final class DatabaseStore implements StateStore {
   /**
    * Loads the database's records. {@code initial} is the membership before the first entry.
    *
-   * @throws StorageException if they do not match the log, or are unreadable and cannot be healed
+   * @throws StorageException if they do not match the log, or are unreadable and cannot be healed,
+   *     or if the service does not declare a stored table
    */
   public DatabaseStore(StateContext context, DatabaseContext host, Membership initial)
       throws StorageException {
@@ -112,6 +113,11 @@ public final class DatabaseStore implements StateStore {
     this.records = loadRecords(context.storage(), initial);
     if (records.isRestoreIncomplete() || damage.isUnusable()) {
       replica.onContentInvalidated();
+    }
+    // Invalid content is about to be replaced, and is checked after that restore.
+    String refusal = replica.isContentValid() ? database.checkStoredTables() : null;
+    if (refusal != null) {
+      throw new StorageException(refusal);
     }
     this.snapshots = SnapshotStore.isSupported(context) ? newSnapshots(context, host) : LOG_ONLY;
   }
@@ -293,10 +299,26 @@ public final class DatabaseStore implements StateStore {
         position = damage.isUnusable() ? null : reopen(stage);
         condition.onReopeningEnded();
       }
-      return stage.resumeFrom(position != null ? position : restoreSnapshot(stage));
+      return position != null ? stage.resumeFrom(position) : restoreAndCheckTables(stage);
     } catch (Exception | Error e) {
       return onRestoreFailed(stage, e);
     }
+  }
+
+  /**
+   * A refused replica halts before it reports the snapshot as applied, so it is not promoted. Its
+   * restore is complete, so it needs no other snapshot, whichever version starts next.
+   */
+  private RestoreResult restoreAndCheckTables(ApplyStage stage) throws Exception {
+    SnapshotMeta restored = restoreSnapshot(stage);
+    if (restored != null) {
+      String refusal = database.checkStoredTables();
+      if (refusal != null) {
+        return new RestoreResult.Halt(/* wasReopening= */ false, new StorageException(refusal), "");
+      }
+      sampler.reportTableProblem();
+    }
+    return stage.resumeFrom(restored);
   }
 
   private RestoreResult onRestoreFailed(ApplyStage stage, Throwable thrown) {

@@ -62,6 +62,8 @@ public final class FailureTracker {
     TICK,
     /** Loading the transport's renewed certificates. */
     CERTIFICATE_RELOAD,
+    /** Using the database's tables, which do not match the service's declaration. */
+    TABLES,
     /** Reading the state machine's database, which is corrupt. */
     DATABASE_READ,
     /** Flushing or merging the database's files in time, so that it need not delay writes. */

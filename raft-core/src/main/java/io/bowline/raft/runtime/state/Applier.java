@@ -105,6 +105,16 @@ public interface Applier {
       return Map.of();
     }
 
+    /** Returns why this version of the service must not use the stored state, or null. */
+    default @Nullable String checkStoredTables() {
+      return null;
+    }
+
+    /** Returns a mismatch with the stored state that is only reported, or null. Thread-safe. */
+    default @Nullable String tableProblem() {
+      return null;
+    }
+
     /** Returns all stored records. */
     List<StateRecord> stored() throws Exception;
 

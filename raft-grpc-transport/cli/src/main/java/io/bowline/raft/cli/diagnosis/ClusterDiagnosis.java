@@ -117,15 +117,18 @@ public final class ClusterDiagnosis {
       }
     }
     for (List<Map.Entry<String, FailureView>> same : byCause.values()) {
+      boolean isTableMismatch = same.get(0).getValue().getWork().equals("tables");
       report(
-          Kind.WORK_FAILING,
+          isTableMismatch ? Kind.TABLE_MISMATCH : Kind.WORK_FAILING,
           host.getNode()
               + " of group "
               + same.get(0).getKey()
               + (same.size() == 1 ? "" : " and " + (same.size() - 1) + " more")
               + ": "
               + StatusNotes.formatFailure(same.get(0).getValue())
-              + ". See docs/operations/health.md#failing-work");
+              + (isTableMismatch
+                  ? ". See docs/guide/releases.md#table-checks"
+                  : ". See docs/operations/health.md#failing-work"));
     }
   }
 

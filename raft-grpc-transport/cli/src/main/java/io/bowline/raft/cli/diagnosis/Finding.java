@@ -26,6 +26,7 @@ public record Finding(Kind kind, String text) {
     ROOT_MISSING(Rank.CAUSE),
     CORRUPT_FILE(Rank.CAUSE),
     WORK_FAILING(Rank.CAUSE),
+    TABLE_MISMATCH(Rank.CAUSE),
     TLS_PROBLEM(Rank.CAUSE),
     CERTIFICATE_EXPIRED(Rank.CAUSE),
     CLUSTERS_DIFFER(Rank.CAUSE),
