@@ -12,6 +12,9 @@
   </dependencies></dependencyManagement>
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-rocksdb</artifactId></dependency>
+    <!-- JacksonCodec needs Jackson 2, and Spring Boot 4 brings only Jackson 3. -->
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-web</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><scope>runtime</scope></dependency>
@@ -21,6 +24,11 @@
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><configuration><parameters>true</parameters></configuration></plugin>
     <plugin><groupId>org.springframework.boot</groupId><artifactId>spring-boot-maven-plugin</artifactId><version>${spring-boot.version}</version>
       <configuration><mainClass>io.bowline.raft.examples.visits.BootService</mainClass><classifier>all</classifier></configuration>
-      <executions><execution><goals><goal>repackage</goal></goals></execution></executions></plugin>
+      <executions>
+        <execution><goals><goal>repackage</goal></goals>
+          <configuration><excludeGroupIds>org.rocksdb</excludeGroupIds></configuration></execution>
+        <execution><id>seats</id><goals><goal>repackage</goal></goals>
+          <configuration><mainClass>io.bowline.raft.examples.seats.SeatsApplication</mainClass><classifier>seats</classifier></configuration></execution>
+      </executions></plugin>
   </plugins></build>
 </project>

@@ -1,20 +1,24 @@
-# After `mvn package`, run in raft-examples: docker build -f spring-boot-service/kubernetes/Dockerfile -t bowline-visits:local .
+# After `mvn package`, run one of these in raft-examples:
+#   docker build -f spring-boot-service/kubernetes/Dockerfile --build-arg APP=seats --build-arg JAR=seats -t bowline-seats:local .
+#   docker build -f spring-boot-service/kubernetes/Dockerfile -t bowline-visits:local .
 FROM eclipse-temurin:25-jre
+ARG APP=visits
+ARG JAR=all
 RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists
-COPY spring-boot-service/target/raft-examples-spring-boot-service-*-all.jar /srv/build/visits.jar
+COPY spring-boot-service/target/raft-examples-spring-boot-service-*-${JAR}.jar /srv/build/${APP}.jar
 COPY tools/target/raft-examples-tools-*-all.jar /srv/tools.jar
 
 # Runs three members under load. On exit, n1 writes its classes and method profiles to an ahead-of-time cache,
 # which shortens the warm-up. The cache cannot hold classes from nested jars, so they are extracted first.
-RUN set -e; cd /srv/build; mkdir -p target/visits; \
-    java -Djarmode=tools -jar visits.jar extract --destination /srv --force; \
-    java -XX:AOTCacheOutput=/srv/visits.aot -jar /srv/visits.jar --bowline.node=n1 --server.port=8301 & n1=$!; \
-    java -jar /srv/visits.jar --bowline.node=n2 --server.port=8302 & n2=$!; \
-    java -jar /srv/visits.jar --bowline.node=n3 --server.port=8303 & n3=$!; \
+RUN set -e; cd /srv/build; mkdir -p target/${APP}; \
+    java -Djarmode=tools -jar ${APP}.jar extract --destination /srv --force; \
+    java -XX:AOTCacheOutput=/srv/${APP}.aot -jar /srv/${APP}.jar --bowline.node=n1 --server.port=8301 & n1=$!; \
+    java -jar /srv/${APP}.jar --bowline.node=n2 --server.port=8302 & n2=$!; \
+    java -jar /srv/${APP}.jar --bowline.node=n3 --server.port=8303 & n3=$!; \
     for port in 8301 8302 8303; do \
       curl -fs --retry 90 --retry-delay 2 --retry-all-errors localhost:$port/actuator/health/liveness; \
     done; \
     java -jar /srv/tools.jar admin bootstrap --nodes 127.0.0.1:7301 --plaintext; \
-    curl -fs --parallel -X POST 'localhost:8301/visits/guest[1-20000]' > /dev/null; \
-    kill $n1 $n2 $n3; wait; test -s /srv/visits.aot; rm -r /srv/build
+    curl -fs --parallel -X POST "localhost:8301/${APP}/key[1-20000]" > /dev/null; \
+    kill $n1 $n2 $n3; wait; test -s /srv/${APP}.aot; rm -r /srv/build
 USER 10001

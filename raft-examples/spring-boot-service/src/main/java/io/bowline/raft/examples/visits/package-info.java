@@ -3,7 +3,8 @@
  * Boot, and {@code PlainService} in plain Java.
  *
  * <p>{@code Visits} uses the low-level interfaces: plain commands and its own snapshots. For a new
- * service, declare a {@code RocksService} instead, as docs/spring-boot.md shows.
+ * service, start from the {@code seats} example instead. This one shows that released programs keep
+ * working.
  */
 @NullMarked
 package io.bowline.raft.examples.visits;

@@ -154,6 +154,8 @@ class VisitsServiceTest {
     assertThat((service + Files.readString(sources.resolve("Visits.java"))).lines())
         .hasSizeLessThanOrEqualTo(120);
     assertThat(Files.readString(Path.of("../../docs/spring-boot.md")))
-        .contains(Files.readString(Path.of("src/main/resources/application.properties")));
+        .contains(
+            Files.readString(Path.of("src/main/resources/application.properties"))
+                .replace("visits", "seats"));
   }
 }

@@ -185,6 +185,18 @@ class KubernetesManifestsTest {
         .subcommand();
   }
 
+  /** The other tests, and the rehearsal in pods.py, then hold for both manifests. */
+  @Test
+  void seatsManifestDiffersOnlyInItsNameAndTheNeedsOfRocksDb() throws IOException {
+    String seats = text(VISITS.replace("visits", "seats"));
+    String expected =
+        text(VISITS)
+            .replace("visits", "seats")
+            .replace("MaxRAMPercentage=60", "MaxRAMPercentage=35");
+
+    assertThat(read(seats)).isEqualTo(read(expected));
+  }
+
   @Test
   void rejectsMisspelledField() throws IOException {
     assertThatThrownBy(() -> read(text(VISITS).replace("preStop", "beforeStop")))

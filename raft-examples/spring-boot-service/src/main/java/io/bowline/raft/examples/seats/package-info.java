@@ -1,0 +1,5 @@
+/** A Spring Boot service on {@code RocksService} that reserves seats (docs/spring-boot.md). */
+@NullMarked
+package io.bowline.raft.examples.seats;
+
+import org.jspecify.annotations.NullMarked;
