@@ -79,7 +79,7 @@ public final class RocksTransaction extends RocksView {
   /** Inserts or replaces the key's value, which must not be null. */
   public <K, V> void put(Table<K, V> table, K key, V value) {
     requireUsable(table);
-    write(table.encodeKey(key), Optional.of(table.encodeValue(value)));
+    write(table.encodeKey(key), Optional.of(encodeChecked(table, value)));
   }
 
   /**

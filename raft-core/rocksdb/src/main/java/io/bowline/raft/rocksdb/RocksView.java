@@ -160,6 +160,19 @@ public sealed class RocksView permits RocksTransaction {
     }
   }
 
+  final <V> byte[] encodeChecked(Table<?, V> table, V value) {
+    byte[] encoded = table.encodeValue(value);
+    if (checker != null) {
+      try {
+        checker.onWrite(table, encoded);
+      } catch (IllegalStateException e) {
+        failure = e;
+        throw e;
+      }
+    }
+    return encoded;
+  }
+
   final void requireUsable() {
     if (finished) {
       throw new IllegalStateException(

@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.stream.Collectors;
 
 /**
- * Checks one database against the tables that its service declares. It finds three mistakes:
+ * Checks one database against the tables that its service declares. It finds four mistakes:
  *
  * <ol>
  *   <li>A stored table is not declared, as after a rename. The replica is refused.
@@ -30,6 +30,8 @@ import java.util.stream.Collectors;
  *       keep every node from starting after a power cut.
  *   <li>A handler uses an undeclared table. On disk this is only reported, because throwing on the
  *       upgraded members alone would make them diverge. In memory it fails the test.
+ *   <li>A handler writes a value that does not decode. This is checked only in memory, where it
+ *       fails the test.
  * </ol>
  *
  * <p>All reads are {@linkplain Engine#probe probes}, so the work depends on the number of tables
@@ -70,6 +72,19 @@ final class TableChecker {
     }
     if (usedUndeclared.size() < MAX_REPORTED_TABLES && usedUndeclared.add(id)) {
       LOG.warn(null, describeUse(List.of(id)) + "; see " + RUNBOOK);
+    }
+  }
+
+  /** Called for every value that a handler writes. */
+  void onWrite(Table<?, ?> table, byte[] value) {
+    if (failsOnUse) {
+      try {
+        table.decodeValue(value);
+      } catch (Exception e) { // Kotlin and Scala codecs throw checked exceptions too.
+        throw new IllegalStateException(
+            table + " cannot decode a value that it has just encoded. Fix its type or codec: " + e,
+            e);
+      }
     }
   }
 
