@@ -1,6 +1,7 @@
 package io.bowline.raft;
 
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.state.Applier;
 import java.util.List;
@@ -44,6 +45,9 @@ final class DecodingCommittedBatch<C, R> implements CommittedBatch<C, R> {
     cursor.setDecoding(true);
     C command = commands.decode(cursor.command());
     cursor.setDecoding(false);
+    if (command instanceof Command typed) {
+      cursor.setCommandType(typed.type());
+    }
     return command;
   }
 
@@ -56,6 +60,11 @@ final class DecodingCommittedBatch<C, R> implements CommittedBatch<C, R> {
               + ". Replies must not be null");
     }
     cursor.reply(reply);
+  }
+
+  @Override
+  public void endEarly() {
+    cursor.endEarly();
   }
 
   @Override

@@ -13,7 +13,7 @@ import java.util.List;
  */
 public final class HeapReserve {
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
-  private static final int BYTES = (int) Math.min(16 << 20, HEAP_BYTES / 16);
+  private static final int BYTES = (int) Math.min(16 << 20, HEAP_BYTES / 24);
 
   /** Together with the reserve, less than an eighth of the heap. */
   private static final long HEADROOM_BYTES = HEAP_BYTES / 32;

@@ -16,6 +16,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.threads.HeapReserve;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -3,6 +3,7 @@ package io.bowline.raft.codec;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.SnapshotCheckReport;
+import io.bowline.raft.threads.HeapReserve;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

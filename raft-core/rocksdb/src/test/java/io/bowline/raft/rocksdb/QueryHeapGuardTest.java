@@ -28,7 +28,7 @@ class QueryHeapGuardTest {
                 "-Xms128m",
                 "-Xmx128m",
                 "-XX:+ExitOnOutOfMemoryError",
-                "-XX:SoftRefLRUPolicyMSPerMB=0",
+                
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
@@ -42,7 +43,7 @@ final class ApplyCursor implements Applier.Commands {
   private final Applier applier;
   private final CompletionBatch outcomes;
   private final @Nullable Function<EntryBatch, List<StateRecord>> stored;
-  private final EntryBatch batch;
+
   private final ReplyHashes hashes;
 
   // Results, held until the whole batch is applied. The arrays are indexed by position in the
@@ -55,6 +56,12 @@ final class ApplyCursor implements Applier.Commands {
   private boolean awaitsReply;
   private boolean exhausted;
   private boolean decoding;
+  private @Nullable CommandType<?, ?> commandType;
+
+  /** Shrinks if the state machine ends the batch early. */
+  private EntryBatch batch;
+
+  private boolean endsEarly;
 
   /**
    * Whether the current command belongs to a session, in which case {@link #header} describes it.
@@ -98,7 +105,7 @@ final class ApplyCursor implements Applier.Commands {
   @Override
   public boolean next() {
     requireReplied();
-    while (entries.next()) {
+    while (!endsEarly && entries.next()) {
       EntryType type = entries.type();
       if (type == EntryType.COMMAND) {
         return beginCommand(false);
@@ -118,6 +125,7 @@ final class ApplyCursor implements Applier.Commands {
 
   private boolean beginCommand(boolean inSession) {
     hasSession = inSession;
+    commandType = null;
     decoding = false;
     awaitsReply = true;
     commands++;
@@ -257,6 +265,36 @@ final class ApplyCursor implements Applier.Commands {
   @Override
   public void setDecoding(boolean now) {
     decoding = now;
+  }
+
+  @Override
+  public void setCommandType(CommandType<?, ?> type) {
+    commandType = type;
+  }
+
+  @Override
+  public void endEarly() {
+    if (commands > 0 && !exhausted) {
+      endsEarly = true;
+      batch = batch.range(firstIndex, entries.index());
+    }
+  }
+
+  /** The type of the latest command, or null if it is a plain one. */
+  @Nullable CommandType<?, ?> commandType() {
+    return commandType;
+  }
+
+  /** The entries that this cursor covers. */
+  EntryBatch batch() {
+    return batch;
+  }
+
+  /** Describes the entry at {@link #failedAt}, with the name of its command if it has one. */
+  String describeFailedEntry() {
+    return "the entry at index "
+        + failedAt()
+        + (awaitsReply && commandType != null ? " (" + commandType + ")" : "");
   }
 
   @Override

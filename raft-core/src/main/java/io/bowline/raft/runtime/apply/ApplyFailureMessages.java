@@ -32,7 +32,7 @@ final class ApplyFailureMessages {
   private static String reasonAndFix(ApplyCursor cursor, Throwable thrown) {
     long index = cursor.failedAt();
     if (UserCodeGuard.isFatal(thrown)) {
-      return thrown + " while applying the entry at index " + index + ": " + remedy(thrown);
+      return thrown + " while applying " + cursor.describeFailedEntry() + ": " + remedy(thrown);
     }
     if (cursor.isDecoding()) {
       return "decoding the command at index "
@@ -42,12 +42,15 @@ final class ApplyFailureMessages {
           + ": no entry is skipped; give all members a codec that decodes it and restart; see"
           + " docs/operations/failing-command.md#undecodable-command";
     }
-    return "applying the entry at index "
-        + index
+    return "applying "
+        + cursor.describeFailedEntry()
         + " threw "
         + thrown
         + (thrown instanceof Rejection ? " (only a RocksService's handlers may throw this)" : "")
-        + ": no entry is skipped; fix the state machine and restart";
+        + ": no entry is skipped; fix the state machine and restart"
+        + (cursor.commandType() != null && thrown instanceof RuntimeException
+            ? ", or see the runbook for -Dbowline.rejectingExceptions"
+            : "");
   }
 
   /** Describes an exception thrown on the apply stage outside a batch. */

@@ -8,6 +8,7 @@ import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.observe.TimedEvent;
 import io.bowline.raft.runtime.request.Proposal;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +59,7 @@ public final class ApplyMonitor {
           "failed to encode a reply; the caller receives the outcome Unknown", failure);
     }
     if (tracing && proposals != null) {
-      for (Proposal proposal : proposals) {
+      for (Proposal proposal : Arrays.copyOf(proposals, batch.count())) {
         if (proposal != null && proposal.trace != null) {
           proposal.trace.onApplied(beganNanos, nowNanos);
         }

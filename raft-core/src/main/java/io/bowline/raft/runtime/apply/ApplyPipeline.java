@@ -39,6 +39,7 @@ import io.bowline.raft.runtime.state.SnapshotPurpose;
 import io.bowline.raft.runtime.state.StateContext;
 import io.bowline.raft.runtime.state.StateStore;
 import io.bowline.raft.storage.RaftStorage;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -627,7 +628,24 @@ public final class ApplyPipeline extends Actor implements ApplyStage {
       return false;
     }
     @Nullable Proposal @Nullable [] proposals = pending.claim(batch, outcomes);
-    ApplyCursor cursor = state.cursor(batch, proposals, outcomes);
+    // The state machine may end a batch early. The rest follows at once, because its proposals are
+    // already claimed.
+    EntryBatch rest = batch;
+    while (applyPrefix(rest, proposals)) {
+      if (lastApplied == batch.lastIndex()) {
+        return true;
+      }
+      rest = batch.range(lastApplied + 1, batch.lastIndex());
+      if (proposals != null) {
+        proposals =
+            Arrays.copyOfRange(proposals, proposals.length - rest.count(), proposals.length);
+      }
+    }
+    return false;
+  }
+
+  private boolean applyPrefix(EntryBatch offered, @Nullable Proposal @Nullable [] proposals) {
+    ApplyCursor cursor = state.cursor(offered, proposals, outcomes);
     cursor.sendSignalsTo(watches);
     long began = environment.nanoTime();
     delayEstimator.onCallStarted(began);
@@ -636,11 +654,12 @@ public final class ApplyPipeline extends Actor implements ApplyStage {
       state.apply(cursor);
     } catch (Exception | Error e) {
       completeAsUnknown(proposals);
-      if (!store.onBatchFailed(batch, cursor.failedAt(), e)) {
+      if (!store.onBatchFailed(offered, cursor.failedAt(), e)) {
         haltAtFailedCommand(cursor, e);
       }
       return false;
     }
+    EntryBatch batch = cursor.batch();
     monitor.onBatchApplied(batch, cursor, proposals, environment.nanoTime());
     boolean raisesLevel = state.settings().applicationLevel() > levels.application();
     levels.update(state.settings());

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.state;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.StateRecord;
 import java.io.Closeable;
 import java.io.InputStream;
@@ -53,6 +54,12 @@ public interface Applier {
      * on the user's codec instead of the state machine.
      */
     void setDecoding(boolean decoding);
+
+    /** Names this command, for the message of a halt. */
+    void setCommandType(CommandType<?, ?> type);
+
+    /** Makes this command the last of the batch. */
+    void endEarly();
 
     /** Sets the reply to this command. Must be called exactly once per command. */
     void reply(Object reply);
