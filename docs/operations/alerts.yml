@@ -10,6 +10,22 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} has no leader and cannot accept writes'
           runbook: docs/operations/no-leader.md
+      - alert: BowlineNodeHalted
+        expr: bowline_halted == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Node {{ $labels.node }} of group {{ $labels.group }} has halted or has failed to open; see its log'
+          runbook: docs/operations/health.md#halted-nodes
+      - alert: BowlineCertificateExpires
+        # A short-lived certificate counts only in the last fifth of its lifetime.
+        expr: bowline_certificate_left_days < 14 unless bowline_certificate_left_days > bowline_certificate_lifetime_days / 5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The certificate chain of {{ $labels.instance }} expires in {{ $value | printf "%.1f" }} days'
+          runbook: docs/operations/security.md#renew-certificates
       - alert: BowlineMemberMissing
         # Only the leader's member count is current. Members that are still joining do not count.
         expr: >-
@@ -52,7 +68,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'A handler of group {{ $labels.group }} threw an unexpected exception; see the log for its stack trace'
+          summary: 'A handler of group {{ $labels.group }} threw an unexpected exception or exceeded maxWriteBytes; see the log for its stack trace'
           runbook: docs/operations/failing-command.md#rejected-by-an-exception
       - alert: BowlineLeaderFlaps
         # A rolling restart causes up to one election per member.

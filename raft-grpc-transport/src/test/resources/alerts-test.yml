@@ -2,6 +2,24 @@
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
+  - name: a node halts, and two of three certificates are near their end
+    interval: 1m
+    input_series:
+      - {series: 'bowline_halted{instance="a"}', values: 0 1x9}
+      - {series: 'bowline_halted{instance="b"}', values: 0x10}
+      - {series: 'bowline_certificate_left_days{instance="a"}', values: 13x10}
+      - {series: 'bowline_certificate_left_days{instance="b"}', values: 0.5x10}
+      - {series: 'bowline_certificate_lifetime_days{instance="b"}', values: 1x10}
+      - {series: 'bowline_certificate_left_days{instance="c"}', values: 0.1x10}
+      - {series: 'bowline_certificate_lifetime_days{instance="c"}', values: 1x10}
+    promql_expr_test:
+      - expr: count by (alertname, instance, severity) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BowlineNodeHalted", instance="a", severity="critical"}', value: 1}
+          - {labels: '{alertname="BowlineCertificateExpires", instance="a", severity="warning"}', value: 1}
+          - {labels: '{alertname="BowlineCertificateExpires", instance="c", severity="warning"}', value: 1}
+
   - name: a removed node keeps running
     interval: 1m
     input_series:

@@ -18,6 +18,7 @@ import io.bowline.raft.storage.shared.SharedLog;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.SortedSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
@@ -163,18 +164,30 @@ public final class HostDirectory {
     }
 
     @Override
-    public void resume(GroupId group, boolean quiet) throws RaftException {
-      describe(group).quietStart(quiet).resume();
+    public void resume(GroupId group, boolean quiet) throws Exception {
+      open(group, () -> describe(group).quietStart(quiet).resume());
     }
 
     @Override
     public void bootstrapOrResume(GroupId group, Membership initial, boolean quiet)
-        throws RaftException {
-      describe(group).quietStart(quiet).bootstrapOrResume(initial);
+        throws Exception {
+      open(group, () -> describe(group).quietStart(quiet).bootstrapOrResume(initial));
+    }
+
+    private void open(GroupId group, Callable<?> opening) throws Exception {
+      try {
+        opening.call();
+      } catch (Exception | Error e) {
+        if (log.holds(group)) {
+          host.metrics.onOpenFailed(group);
+        }
+        throw e;
+      }
     }
 
     @Override
     public void destroyed(GroupId group) throws Exception {
+      host.metrics.clearFailedOpen(group);
       BlockedCallDetector.Call call = watch(group);
       try {
         factory.destroyed(host, group);

@@ -190,6 +190,10 @@ final class NodeOpener<C, R> {
       return host.rebuilder.open(
           new DirectoryRebuilder.Target(directory, group, addresses(hints), layout), opener);
     } catch (HostException e) {
+      // Applications probe for a missing directory, and a host directory reports its own groups.
+      if (e.reason() != HostException.Reason.NO_DIRECTORY && !settings.isPlaced) {
+        host.metrics.onOpenFailed(group);
+      }
       throw RaftException.of(e);
     }
   }
@@ -510,6 +514,7 @@ final class NodeOpener<C, R> {
       }
       NodeRuntime runtime = new NodeRuntime(setup);
       if (stateMachine instanceof QueryableStateMachine<C, R> queryable) {
+        queryable.attachGroup(group);
         queryable.attachClock(runtime::estimateReplicatedTime);
       }
       CommandValidator<C> validator =

@@ -5,6 +5,7 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.HostCallbacks;
 import io.bowline.raft.host.HostDrainer;
+import io.bowline.raft.host.HostLiveness;
 import io.bowline.raft.host.HostReplacementCall;
 import io.bowline.raft.host.InboundRouter;
 import io.bowline.raft.host.LogIndexLimiter;
@@ -88,7 +89,8 @@ public final class RaftHost implements AutoCloseable {
   private final NodeId node;
   private final Transport transport;
   private final NodeEnvironment environment;
-  private final @Nullable RaftMetrics metrics;
+  final HostMetrics metrics;
+  private final HostLiveness liveness;
   private final @Nullable Tracer tracer;
   private final boolean ownsEnvironment;
   private final int maxMessageBytes;
@@ -113,12 +115,13 @@ public final class RaftHost implements AutoCloseable {
     this.transport = transport;
     this.environment = environment;
     this.ownsEnvironment = builder.environment == null;
-    this.metrics = builder.metrics;
     this.tracer = builder.tracer;
     this.maxMessageBytes = builder.maxMessageBytes;
     this.compareInterval = builder.compareInterval;
     this.nodes = new GroupRegistry(node);
     this.groups = nodes.open;
+    this.metrics = new HostMetrics(builder.metrics, node, environment, nodes);
+    this.liveness = new HostLiveness(nodes);
     this.indexLimiter = new LogIndexLimiter(nodes, environment);
     this.drainer = new HostDrainer(node, environment, nodes);
     this.scrubber =
@@ -378,6 +381,19 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
+   * Returns whether this process should fail its liveness probe, because a node has halted for lack
+   * of memory or one of Bowline's threads has died. Thread-safe, and does not block.
+   *
+   * <p>A failure that a restart would repeat does not count: a handler's exception, or a lack of
+   * memory before a node has applied the entries that its log held at startup.
+   *
+   * @return true if a restart is likely to cure this host
+   */
+  public boolean needsRestart() {
+    return liveness.needsRestart();
+  }
+
+  /**
    * Pauses or resumes autopilot on all hosts, which learn of it from this one within about a
    * second. A change that has started still finishes. The hosts remind each other of a pause, so it
    * outlasts a rolling restart, but it is not stored. Safe to repeat.
@@ -486,7 +502,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   NodeMetrics metricsOf(GroupId group, UserCodeGuard guard) {
-    return MetricsAdapter.of(metrics, group, node, guard);
+    return metrics.forNode(group, guard);
   }
 
   /**
@@ -509,6 +525,7 @@ public final class RaftHost implements AutoCloseable {
     scrubber.stop();
     services.stop();
     drainer.stop();
+    metrics.close();
     boolean all = nodes.close(timeout, () -> directories.forEach(ReplicaDirectory::close));
     try {
       transport.close();

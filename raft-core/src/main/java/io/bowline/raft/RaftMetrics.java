@@ -10,7 +10,8 @@ import io.bowline.raft.model.NodeId;
  */
 public interface RaftMetrics {
   /**
-   * Creates the sink for a node that is being opened.
+   * Creates the sink for a node that is being opened. A node that fails to open gets a sink for
+   * {@code bowline.halted}, which is closed before the group's next sink is created.
    *
    * @param group the value of the {@code group} tag
    * @param node the value of the {@code node} tag
@@ -74,8 +75,8 @@ public interface RaftMetrics {
     void time(String name, long nanos);
 
     /**
-     * Called when the node has closed or halted. No more calls follow, so its metrics can be
-     * unregistered.
+     * Called when the node is closed, which a halt alone does not do. No more calls follow, so its
+     * metrics can be unregistered.
      */
     default void close() {}
   }

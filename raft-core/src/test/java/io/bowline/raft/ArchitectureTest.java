@@ -121,6 +121,7 @@ class ArchitectureTest {
           RAFT + ".storage.directory",
           RAFT + ".storage.shared..",
           RAFT + ".storage.snapshot",
+          RAFT + ".threads",
           RAFT + ".transport",
           RAFT + ".watch");
 

@@ -56,6 +56,9 @@ final class ClientLoop {
 
   private boolean terminated;
 
+  /** The error that closed the client, or null. */
+  volatile @Nullable Throwable abortCause;
+
   ClientLoop(
       ClientLimits limits,
       ClientTransport transport,
@@ -201,6 +204,7 @@ final class ClientLoop {
 
   /** Closes the client after a bug in it or in the transport, so that no caller waits forever. */
   private void abort(Throwable failure) {
+    abortCause = failure;
     LOG.error(failure, "client loop failed and the client was closed: open a new client");
     try {
       dispatchers.abort("client loop failed: " + failure);

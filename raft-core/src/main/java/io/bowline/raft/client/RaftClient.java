@@ -17,6 +17,7 @@ import io.bowline.raft.watch.WatchPublisher;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -476,6 +477,16 @@ public final class RaftClient<C, R> implements AutoCloseable {
    */
   public Stats stats() {
     return counters.snapshot(budget.requests());
+  }
+
+  /**
+   * Returns the error, such as an {@link OutOfMemoryError}, after which this client closed itself.
+   * All later calls are refused as {@code Closed}, so open a new client or restart the process.
+   *
+   * @return empty while the client works, and after a plain {@link #close}
+   */
+  public Optional<Throwable> failure() {
+    return Optional.ofNullable(loop.abortCause);
   }
 
   /**

@@ -30,11 +30,13 @@ public final class InboundRouter implements TransportHandler {
   private final NodeId self;
   private final OpenGroups groups;
   private final MultiGroupServices services;
+  private final HostLiveness liveness;
 
   public InboundRouter(NodeId self, OpenGroups groups, MultiGroupServices services) {
     this.self = self;
     this.groups = groups;
     this.services = services;
+    this.liveness = new HostLiveness(groups);
   }
 
   private @Nullable NodeRuntime runtime(GroupId group) {
@@ -101,6 +103,11 @@ public final class InboundRouter implements TransportHandler {
   @Override
   public void onHostMessage(NodeId from, Payload message) {
     services.onMessage(from, HostMessageCodec.decode(message));
+  }
+
+  @Override
+  public boolean needsRestart() {
+    return liveness.needsRestart();
   }
 
   @Override

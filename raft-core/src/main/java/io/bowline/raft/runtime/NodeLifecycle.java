@@ -9,6 +9,7 @@ import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.runtime.peer.PeerAddresses;
@@ -75,6 +76,7 @@ public final class NodeLifecycle {
   private final DeadlineTimer disconnectTimer;
   private final CompletableFuture<@Nullable Void> logClosed = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> applyStopped = new CompletableFuture<>();
+  private final CompletableFuture<@Nullable Void> closeRequested = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> closed;
   private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
 
@@ -122,7 +124,9 @@ public final class NodeLifecycle {
     this.electionTimeoutNanos = config.electionTimeoutNanos();
     this.closeTimer = new DeadlineTimer(environment, mailbox::execute, this::closeNow);
     this.disconnectTimer = new DeadlineTimer(environment, mailbox::execute, peers::disconnectAll);
-    this.closed = CompletableFuture.allOf(logClosed, applyStopped).thenRun(metrics::close);
+    // A halted node keeps its metrics until it is closed, because an alert needs a series.
+    this.closed =
+        CompletableFuture.allOf(logClosed, applyStopped, closeRequested).thenRun(metrics::close);
   }
 
   void onBootstrapped(FoundingId id) {
@@ -191,6 +195,7 @@ public final class NodeLifecycle {
     } else {
       closeNow();
     }
+    closeRequested.complete(null);
     return closed.copy();
   }
 
@@ -272,6 +277,11 @@ public final class NodeLifecycle {
     return stop == null ? null : stop.haltReason();
   }
 
+  boolean hasHaltedForMemory() {
+    StopReason stop = stopReason.get();
+    return stop != null && UserCodeGuard.isCausedByOutOfMemory(stop.cause());
+  }
+
   /** Cancels the timers when the node stops. Runs on the Raft stage. */
   void cancelTimers() {
     closeTimer.cancel();
@@ -300,6 +310,8 @@ public final class NodeLifecycle {
     if (!applyStopped.isDone()) {
       return "its state machine has not returned from its last call";
     }
-    return closed.isDone() ? null : "its metrics sink has not returned from close()";
+    return closed.isDone() || !closeRequested.isDone()
+        ? null
+        : "its metrics sink has not returned from close()";
   }
 }

@@ -343,7 +343,9 @@ final class NodeLoop extends Actor {
     lifecycle.halt(
         "the Raft stage threw "
             + cause
-            + ": keep the data directory, report this bug, and restart the process",
+            + (cause instanceof OutOfMemoryError
+                ? ": give the process more memory and restart it"
+                : ": keep the data directory, report this bug, and restart the process"),
         cause);
   }
 

@@ -26,6 +26,7 @@ import io.bowline.raft.runtime.apply.StateHasher;
 import io.bowline.raft.runtime.compare.ReplicaComparator;
 import io.bowline.raft.runtime.database.DatabaseContext;
 import io.bowline.raft.runtime.database.DatabaseStore;
+import io.bowline.raft.runtime.exec.Actor;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
@@ -81,6 +82,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -134,6 +136,8 @@ public final class NodeRuntime {
 
   /** The log prefix that a snapshot or a durable state machine covered at startup, if any. */
   private final @Nullable SnapshotMeta committedAtStart;
+
+  private final long lastIndexAtStart;
 
   /** The last request ID given to a batch of proposals or reads. Owned by the Raft stage. */
   private long lastTicket;
@@ -202,6 +206,7 @@ public final class NodeRuntime {
     this.apply = newApplyStage(context, tail, pending);
     long compactedAtStart = storage.log().before().index();
     this.committedAtStart = state.committedAtStartup(storage);
+    this.lastIndexAtStart = storage.log().last().index();
     this.repairer = newRepairer();
 
     // Create the request trackers. The core refuses proposals and reads with the same effect, so
@@ -943,6 +948,17 @@ public final class NodeRuntime {
   /** Why the node halted, or null if it is running or was closed normally. */
   public @Nullable String haltedBecause() {
     return lifecycle.haltReason();
+  }
+
+  /** Whether a lack of memory has halted this node, or has broken one of its stages. */
+  public boolean hasRunOutOfMemory() {
+    return lifecycle.hasHaltedForMemory()
+        || Stream.of(loop, writer, apply, handshake).anyMatch(Actor::lackedMemoryToHalt);
+  }
+
+  /** Whether the applied index has reached the end of the log with which this node started. */
+  public boolean hasAppliedStartupLog() {
+    return lastApplied() >= lastIndexAtStart;
   }
 
   /** Whether no task or timer of this node is running or scheduled, as required after closing. */

@@ -74,6 +74,14 @@ public interface TransportHandler {
    */
   default void onCredentialsReloaded(@Nullable String error) {}
 
+  /**
+   * Returns {@code RaftHost.needsRestart()}. A transport with a health service should fail its
+   * liveness check while this is true.
+   */
+  default boolean needsRestart() {
+    return false;
+  }
+
   /** Receives a batch of client requests. Each is answered once, in any order and on any thread. */
   void requests(List<ClientRequest> batch, ReplySink replies);
 

@@ -16,6 +16,8 @@ final class Visits {
 
   static final RocksService SERVICE =
       RocksService.create()
+          .rejectingExceptions() // A handler that throws fails only its command.
+          .maxWriteBytes(16 << 20) // So does one that writes too much.
           .command(VISIT, (guest, tx) -> tx.merge(COUNTS, guest, 1L, Long::sum))
           .lookup(COUNT, (view, guest) -> view.get(COUNTS, guest).orElse(0L));
 

@@ -16,8 +16,13 @@ import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.transport.TransportHandler;
 import io.grpc.InsecureServerCredentials;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
@@ -88,7 +93,9 @@ final class GrpcListener {
             .addService(admin.define(context, admission))
             .addService(
                 ServerInterceptors.intercept(
-                    health.getHealthService(), new HealthCheckLimiter(admission)))
+                    health.getHealthService(),
+                    new LivenessUpdater(health, context.handler),
+                    new HealthCheckLimiter(admission)))
             .build();
     try {
       server.start();
@@ -97,6 +104,19 @@ final class GrpcListener {
       throw cannotListen(listen, e);
     }
     return new GrpcListener(server, health);
+  }
+
+  /** Asks the host before each health call whether it needs a restart. */
+  private record LivenessUpdater(HealthStatusManager health, TransportHandler host)
+      implements ServerInterceptor {
+    @Override
+    public <A, B> ServerCall.Listener<A> interceptCall(
+        ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
+      if (host.needsRestart()) {
+        health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
+      }
+      return next.startCall(call, headers);
+    }
   }
 
   private static ServerChannel newServerChannel(TransportContext context) {

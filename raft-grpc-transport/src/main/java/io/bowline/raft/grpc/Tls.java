@@ -82,6 +82,11 @@ public final class Tls {
     return context.daysLeft();
   }
 
+  /** Returns the days for which the certificate that {@link #daysLeft} describes was issued. */
+  public double lifetimeDays() {
+    return context.lifetimeDays();
+  }
+
   TlsContext context() {
     return context;
   }

@@ -9,6 +9,8 @@ final class MetricDescriptions {
           Map.entry(
               "bowline.founding.complete", "1 if this node has completed bootstrap, otherwise 0"),
           Map.entry("bowline.serving", "1 if the node is healthy, otherwise 0"),
+          Map.entry(
+              "bowline.halted", "1 if the node has halted or has failed to open, otherwise 0"),
           Map.entry("bowline.failing.work", "Kinds of background work whose latest attempt failed"),
           Map.entry(
               "bowline.autopilot.actions.total", "Steps that autopilot has finished, by action"),
@@ -78,7 +80,7 @@ final class MetricDescriptions {
               "bowline.database.pending.merge.bytes", "Bytes that the database still has to merge"),
           Map.entry(
               "bowline.database.handler.exceptions",
-              "Exceptions that rejectingExceptions() has caught since the database was opened"),
+              "Handlers that threw or exceeded maxWriteBytes since the database was opened"),
           Map.entry("bowline.database.stalled", "1 while the database delays or stops writes"),
           Map.entry("bowline.snapshot.bytes", "Size of the newest usable snapshot on this node"),
           Map.entry("bowline.snapshot.seconds", "Time to write and verify one snapshot"),

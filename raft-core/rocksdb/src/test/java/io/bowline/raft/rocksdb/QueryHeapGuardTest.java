@@ -28,7 +28,6 @@ class QueryHeapGuardTest {
                 "-Xms128m",
                 "-Xmx128m",
                 "-XX:+ExitOnOutOfMemoryError",
-                
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),

@@ -36,6 +36,7 @@ public abstract class Actor implements Runnable {
   private final Executor executor;
   private volatile long iterations;
   private volatile int state = IDLE;
+  private volatile boolean outOfMemory;
   private volatile Runnable whenRetired = () -> {};
 
   public Actor(Executor executor) {
@@ -120,7 +121,9 @@ public abstract class Actor implements Runnable {
     try {
       onFailure(cause);
     } catch (Throwable e) {
-      if (e != cause) { // keep the first failure as the primary one
+      if (e instanceof OutOfMemoryError) {
+        outOfMemory = true;
+      } else if (e != cause) { // keep the first failure as the primary one
         cause.addSuppressed(e);
       }
     }
@@ -159,6 +162,14 @@ public abstract class Actor implements Runnable {
   public final boolean isAwake() {
     int current = state;
     return current != IDLE && current != RETIRED;
+  }
+
+  /**
+   * Whether {@link #onFailure} ran out of memory, so that it may not have halted the node.
+   * Thread-safe.
+   */
+  public final boolean lackedMemoryToHalt() {
+    return outOfMemory;
   }
 
   /** The number of finished iterations. Thread-safe. */

@@ -3,6 +3,7 @@ package io.bowline.raft.runtime.exec;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.threads.DaemonThreadFactory;
 import io.bowline.raft.threads.DeferredWakeups;
+import io.bowline.raft.threads.ThreadDeaths;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -345,6 +346,15 @@ final class StageExecutor implements Executor {
 
     @Override
     public void run() {
+      try {
+        runTasks();
+      } catch (Throwable e) { // This worker keeps its slot, so its stage may never run again.
+        ThreadDeaths.record();
+        throw e;
+      }
+    }
+
+    private void runTasks() {
       while (!exited) {
         Runnable task = queue.poll();
         if (task == null) {

@@ -74,6 +74,7 @@ public final class NodeMetrics {
     set(LEADER_KNOWN, 0);
     set(LEADING, 0);
     setServing(false);
+    setHalted(false);
     setSnapshotBytes(0);
     countElections(0);
     countFollowerLosses(0);
@@ -116,6 +117,10 @@ public final class NodeMetrics {
 
   void setServing(boolean serving) {
     set("bowline.serving", serving ? 1 : 0);
+  }
+
+  public void setHalted(boolean halted) {
+    set("bowline.halted", halted ? 1 : 0);
   }
 
   public void setTerm(long term) {

@@ -194,6 +194,7 @@ public final class NodeObserver {
    */
   public void onStopped(@Nullable String haltReason, @Nullable Throwable cause, long lastApplied) {
     if (haltReason != null) {
+      metrics.setHalted(true);
       log.error(cause, "node halted: " + haltReason, "health", HealthState.Problem.ENDED.code());
       feed.publish(RaftEvent.Kind.HEALTH, "halted: " + haltReason);
     } else {

@@ -103,8 +103,8 @@ public final class BowlineAutoConfiguration {
   }
 
   @Bean
-  GroupHealth bowlineGroupHealth() {
-    return new GroupHealth();
+  GroupHealth bowlineGroupHealth(ConfigurableListableBeanFactory beans) {
+    return new GroupHealth(() -> LivenessAutoConfiguration.clientFailure(beans));
   }
 
   @Bean

@@ -6,6 +6,7 @@ import io.bowline.raft.model.NodeId;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +19,14 @@ final class GroupHealth {
   private volatile Leader leader = new Leader("none", 0);
   private volatile @Nullable String stopReason;
 
+  private final Supplier<Optional<Throwable>> clientFailure;
+
+  GroupHealth(Supplier<Optional<Throwable>> clientFailure) {
+    this.clientFailure = clientFailure;
+  }
+
   boolean isServing() {
-    return serving;
+    return serving && clientFailure.get().isEmpty();
   }
 
   Map<String, Object> details() {
@@ -31,6 +38,7 @@ final class GroupHealth {
     if (why != null) {
       details.put("ended", why);
     }
+    clientFailure.get().ifPresent(failure -> details.put("client", "closed after " + failure));
     return details;
   }
 

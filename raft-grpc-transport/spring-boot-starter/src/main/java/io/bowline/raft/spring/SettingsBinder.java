@@ -97,6 +97,7 @@ final class SettingsBinder {
         names.stream()
             .filter(name -> ROOT.isAncestorOf(name) && !MEMBERS.isAncestorOf(name))
             .filter(name -> known.stream().noneMatch(key -> bindsTo(name, key, source)))
+            .filter(name -> !isJvmSwitch(name))
             .forEach(name -> unknown.add(name.toString()));
       }
     }
@@ -115,5 +116,14 @@ final class SettingsBinder {
     return name.equals(canonical)
         || (name.toString().equals(key.replace('-', '.') + listIndex)
             && source.getConfigurationProperty(canonical) != null);
+  }
+
+  /** Returns whether the name is one that raft-rocksdb reads, and is set where it looks. */
+  private static boolean isJvmSwitch(ConfigurationPropertyName name) {
+    return Stream.of("bowline.rejectingExceptions", "bowline.allowUndeclaredTables")
+        .anyMatch(
+            key ->
+                System.getProperty(key) != null
+                    && name.equals(ConfigurationPropertyName.adapt(key, '.')));
   }
 }

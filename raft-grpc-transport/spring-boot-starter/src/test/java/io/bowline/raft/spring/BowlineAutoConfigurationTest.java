@@ -15,6 +15,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.RaftSettings;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateMachineFactory;
+import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
@@ -26,6 +27,8 @@ import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Reply;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,6 +45,8 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -81,6 +86,9 @@ class BowlineAutoConfigurationTest {
 
     @Override
     public Long query(Long divisor) {
+      if (divisor == Long.MAX_VALUE) {
+        throw new OutOfMemoryError("injected");
+      }
       return 60 / divisor;
     }
 
@@ -462,7 +470,59 @@ class BowlineAutoConfigurationTest {
                 assertThat(String.valueOf(indicator.health().getDetails().get("ended")))
                     .contains("halted", "by zero");
               });
+      assertThat(liveness(context)).isEqualTo(LivenessState.CORRECT);
     }
+  }
+
+  @Test
+  void livenessBreaksAfterAHaltForLackOfMemory() throws IOException {
+    try (ConfigurableApplicationContext context = node("bowline.start=bootstrap")) {
+      @SuppressWarnings("unchecked")
+      RaftNode<Long, Long> node = context.getBean(RaftNode.class);
+      await().atMost(TIMEOUT).until(node::isLeader);
+
+      node.propose(Long.MAX_VALUE).join();
+
+      await().atMost(TIMEOUT).until(() -> liveness(context) == LivenessState.BROKEN);
+    }
+  }
+
+  @Test
+  void failedClientBreaksHealthAndLiveness() throws IOException {
+    ClientTransport failing =
+        (ClientTransport)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {ClientTransport.class},
+                (proxy, method, arguments) ->
+                    switch (method.getName()) {
+                      case "connect" -> throw new OutOfMemoryError("injected");
+                      case "close" -> null;
+                      default ->
+                          method.isDefault()
+                              ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                              : method.invoke(this, arguments);
+                    });
+    try (var context =
+        application("bowline.start=bootstrap")
+            .initializers(
+                (GenericApplicationContext beans) ->
+                    beans.registerBean(ClientTransport.class, () -> failing))
+            .run()) {
+      @SuppressWarnings("unchecked")
+      RaftClient<Long, Long> client = context.getBean(RaftClient.class);
+
+      client.submit(1L).join();
+
+      assertThat(liveness(context)).isEqualTo(LivenessState.BROKEN);
+      var health = context.getBean(HealthIndicator.class).health();
+      assertThat(health.getStatus()).isEqualTo(Status.DOWN);
+      assertThat(health.getDetails().get("client")).asString().contains("OutOfMemoryError");
+    }
+  }
+
+  private static LivenessState liveness(ConfigurableApplicationContext context) {
+    return context.getBean(ApplicationAvailability.class).getLivenessState();
   }
 
   @Test

@@ -26,6 +26,8 @@ final class Bank {
       QueryType.of("balance", Codec.int64(), Codec.int64());
   static final RocksService BANK =
       RocksService.create() // Every replica applies the commands, in log order.
+          .rejectingExceptions() // A handler that throws fails only its command.
+          .maxWriteBytes(16 << 20) // So does one that writes too much.
           .command(DEPOSIT, (in, tx) -> tx.merge(CENTS, in.account(), in.cents(), Long::sum))
           .lookup(BALANCE, (view, account) -> view.get(CENTS, account).orElse(0L));
 

@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc.internal.net;
 
 import io.bowline.raft.threads.DaemonThreadFactory;
+import io.bowline.raft.threads.ThreadDeaths;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -34,6 +35,7 @@ public final class NettyEventLoops {
   public final EventLoopGroup acceptor;
   public final EventLoopGroup workers;
   public final ExecutorService handshakes;
+  private volatile boolean closed;
 
   public NettyEventLoops(ThrottledWarnings warnings) {
     this.acceptor = group(1, threads("bowline-grpc-acceptor", warnings));
@@ -43,7 +45,19 @@ public final class NettyEventLoops {
         Executors.newSingleThreadExecutor(threads("bowline-grpc-handshakes", warnings));
   }
 
-  private static EventLoopGroup group(int size, ThreadFactory threads) {
+  /** Netty logs the error that ends an event loop, and never restarts the loop. */
+  private void runLoop(Runnable loop) {
+    try {
+      loop.run();
+    } finally {
+      if (!closed) {
+        ThreadDeaths.record();
+      }
+    }
+  }
+
+  private EventLoopGroup group(int size, ThreadFactory factory) {
+    ThreadFactory threads = loop -> factory.newThread(() -> runLoop(loop));
     return EPOLL ? new EpollEventLoopGroup(size, threads) : new NioEventLoopGroup(size, threads);
   }
 
@@ -83,6 +97,7 @@ public final class NettyEventLoops {
    */
   @SuppressWarnings("FutureReturnValueIgnored")
   public void close() {
+    closed = true;
     acceptor.shutdownGracefully(0, 5, TimeUnit.SECONDS);
     workers.shutdownGracefully(1, 5, TimeUnit.SECONDS);
     handshakes.shutdown();

@@ -91,7 +91,7 @@ public final class TlsContext {
   }
 
   /** Returns the days for which the certificate that expires first was issued. */
-  double lifetimeDays() {
+  public double lifetimeDays() {
     X509Certificate first = current.firstToExpire();
     return first == null ? Double.POSITIVE_INFINITY : lifetime(first).toSeconds() / DAY_SECONDS;
   }

@@ -1,0 +1,162 @@
+package io.bowline.raft.examples.recipes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
+import io.bowline.raft.RaftNode;
+import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.KeyCodec;
+import io.bowline.raft.rocksdb.RocksService;
+import io.bowline.raft.rocksdb.Table;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Sends requests that throw or need much memory to a real node. */
+@Timeout(90)
+class FailingRequestTest {
+  private static final String PROPERTY = "bowline.rejectingExceptions";
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Table<Long, Long> COUNTS =
+      Table.of("counts", KeyCodec.int64(), Codec.int64());
+  private static final Table<Long, byte[]> BLOBS =
+      Table.of("blobs", KeyCodec.int64(), Codec.bytes());
+  private static final CommandType<Long, Long> DIVIDE =
+      CommandType.of("divide", Codec.int64(), Codec.int64());
+  private static final CommandType<Long, Long> FILL =
+      CommandType.of("fill", Codec.int64(), Codec.int64());
+  private static final QueryType<Long, Long> EXPORT =
+      QueryType.of("export", Codec.int64(), Codec.int64())
+          .waitingOn(any -> "", (any, reply) -> true);
+
+  private final BlockingQueue<String> halts = new LinkedBlockingQueue<>();
+  private final Map<Integer, Integer> fillsByTransaction = new ConcurrentHashMap<>();
+  private final RocksService service =
+      RocksService.create()
+          .command(DIVIDE, (divisor, tx) -> 60 / divisor)
+          .command(
+              FILL,
+              (key, tx) -> {
+                fillsByTransaction.merge(System.identityHashCode(tx), 1, Integer::sum);
+                tx.put(BLOBS, 0L, new byte[9 << 20]);
+                return tx.merge(COUNTS, 0L, 1L, Long::sum);
+              })
+          .scan(
+              EXPORT,
+              (view, any) -> {
+                throw new OutOfMemoryError("Java heap space");
+              });
+
+  @TempDir Path directory;
+  private RaftHost host;
+  private RaftNode<Command, Reply> node;
+
+  @BeforeEach
+  void start() throws Exception {
+    host =
+        RaftHost.builder()
+            .cluster(ClusterId.of("test"))
+            .node(NodeId.of("n1"))
+            .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
+            .open();
+    open();
+    await().atMost(TIMEOUT).until(node::isLeader);
+  }
+
+  private void open() throws Exception {
+    node =
+        host.group(GroupId.of("failing"), service)
+            .directory(directory)
+            .listener(
+                new RaftListener() {
+                  @Override
+                  public void halted(String reason) {
+                    halts.add(reason);
+                  }
+                })
+            .bootstrapOrResume(Membership.of(Member.voter(host.node(), host.address())));
+  }
+
+  @AfterEach
+  void stop() {
+    System.clearProperty(PROPERTY);
+    host.close();
+  }
+
+  @Test
+  void haltNamesTheCommandAndThePropertyEndsItOnlyForTheListedGroups() throws Exception {
+    node.propose(DIVIDE.command(0L)).join();
+    assertThat(halts.take()).contains("command 'divide'", PROPERTY);
+
+    node.close();
+    System.setProperty(PROPERTY, "failing-too");
+    open();
+    assertThat(halts.take()).contains("by zero");
+
+    node.close();
+    System.setProperty(PROPERTY, "failing-too, failing");
+    open();
+    try (var client = node.clientBuilder().timeout(TIMEOUT).open()) {
+      assertThat(client.submitAndWait(DIVIDE, 0L).toString()).contains("the handler threw");
+      assertThat(client.submitAndWait(DIVIDE, 5L).orElseThrow()).isEqualTo(12);
+    }
+  }
+
+  @Test
+  void queryOrWatchThatRunsOutOfMemoryFailsAlone() throws Exception {
+    try (var client = node.openClient()) {
+      assertThat(
+              List.of(
+                  client.read(EXPORT, 0L),
+                  client.await(EXPORT, 0L, Duration.ofSeconds(5)),
+                  node.read(EXPORT, 0L)))
+          .allSatisfy(
+              call ->
+                  assertThat(call.join().toString())
+                      .contains("Invalid", "query 'export'", "in pages"));
+      assertThat(client.submitAndWait(DIVIDE, 5L).orElseThrow()).isEqualTo(12);
+    }
+  }
+
+  @Test
+  void batchWithLargeWritesEndsEarlyAndAppliesEachCommandOnce() throws Exception {
+    try (var client = node.clientBuilder().timeout(TIMEOUT).open()) {
+      // Quick commands make the node choose large batches.
+      LongStream.range(1, 500)
+          .mapToObj(n -> client.submit(DIVIDE, n))
+          .toList()
+          .forEach(call -> call.join().orElseThrow());
+      var calls = LongStream.range(0, 9).mapToObj(key -> client.submit(FILL, key)).toList();
+
+      assertThat(calls)
+          .map(call -> call.join().orElseThrow())
+          .containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L, 9L);
+      assertThat(fillsByTransaction.values()).allMatch(fills -> fills <= 2);
+      node.close();
+      open();
+      assertThat(client.submitAndWait(FILL, 0L).orElseThrow()).isEqualTo(10);
+    }
+  }
+}
