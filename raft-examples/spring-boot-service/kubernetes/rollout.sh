@@ -98,3 +98,7 @@ while true; do
   done
 done
 echo "no pod is outdated"
+
+# With this backup, a restore to any later time needs only the release that runs now.
+kubectl exec "deployment/$app-archiver" -- java -Xmx64m -jar /srv/tools.jar archive request-backup /mnt/archive ||
+  echo "warning: the archive has no backup of this release yet; check the archiver, and run this script again" >&2

@@ -160,13 +160,13 @@ spec:
           imagePullPolicy: IfNotPresent
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ ALL ] } }
           # It waits up to an hour for the group to be formed.
-          command: [ java, -Xmx256m, -jar, /srv/tools.jar, admin, archive, /mnt/archive, --group, main, --keep, 7d, --within, 1h ]
+          command: [ java, -Xmx256m, -jar, /srv/tools.jar, admin, archive, /mnt/archive, --group, main, --keep, 7d, --backup-after, 512MiB, --within, 1h ]
           env:
             - { name: BOWLINE_NODES, value: "seats-1.seats-peers:4000,seats-2.seats-peers:4000,seats-3.seats-peers:4000" }
             - { name: BOWLINE_TLS, value: /mnt/tls }
           resources: { requests: { cpu: 100m, memory: 768Mi }, limits: { memory: 768Mi } }
-          readinessProbe: # Alert if this pod is not ready.
-            exec: { command: [ java, -Xmx128m, -XX:TieredStopAtLevel=1, -jar, /srv/tools.jar, archive, list, /mnt/archive, --max-age, 5m ] }
+          readinessProbe: # Exit code 3 is a past gap, which would otherwise hide new problems for a week.
+            exec: { command: [ sh, -c, "java -Xmx128m -XX:TieredStopAtLevel=1 -jar /srv/tools.jar archive list /mnt/archive --max-age 5m || [ $? = 3 ]" ] }
             periodSeconds: 60
             timeoutSeconds: 30
           volumeMounts:

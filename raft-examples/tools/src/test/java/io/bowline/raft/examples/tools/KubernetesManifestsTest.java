@@ -165,8 +165,9 @@ class KubernetesManifestsTest {
     Container container = pod.getContainers().get(0);
     Path volume = Path.of(container.getVolumeMounts().get(0).getMountPath());
     CommandLine.ParseResult run = subcommand(container.getCommand());
-    CommandLine.ParseResult probe =
-        subcommand(container.getReadinessProbe().getExec().getCommand());
+    String[] script =
+        container.getReadinessProbe().getExec().getCommand().get(2).split(" \\|\\| ", 2);
+    CommandLine.ParseResult probe = subcommand(List.of(script[0].split(" ", -1)));
 
     assertThat(archiver.getStrategy().getType()).isEqualTo("Recreate");
     assertThat(pod.getVolumes().get(0).getPersistentVolumeClaim().getClaimName())
@@ -175,6 +176,8 @@ class KubernetesManifestsTest {
     assertThat(List.of(run, probe))
         .allMatch(command -> command.matchedPositionalValue(0, Path.of("")).equals(volume));
     assertThat(probe.hasMatchedOption("--max-age")).isTrue();
+    assertThat(script[1]).as("accepts a gap").isEqualTo("[ $? = 3 ]");
+    assertThat(run.hasMatchedOption("--backup-after")).isTrue();
   }
 
   private static CommandLine.ParseResult subcommand(List<String> java) {

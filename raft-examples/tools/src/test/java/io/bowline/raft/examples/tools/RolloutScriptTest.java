@@ -41,6 +41,7 @@ class RolloutScriptTest {
           'get pods'*) for pod in seats-*; do printf '%s ' "$(< $pod)"; done ;;
           delete*) printf "$TARGET" > "$3" ;;
           exec*doctor*) echo "$REPORT"; return 1 ;;
+          exec*request-backup*) echo "no backup from $2"; return 1 ;;
         esac
       }
       source "$0"
@@ -127,5 +128,11 @@ class RolloutScriptTest {
 
     assertThat(rollOut("2")).isEqualTo("exit 1, pods 111");
     assertThat(output).contains("OnDelete");
+  }
+
+  @Test
+  void endsByRequestingABackupAndOnlyWarnsIfThatFails() throws Exception {
+    assertThat(rollOut("2", "--skip-checks")).isEqualTo("exit 0, pods 222");
+    assertThat(output).containsSubsequence("no backup from deployment/seats-archiver", "warning");
   }
 }
