@@ -150,6 +150,8 @@ class KubernetesManifestsTest {
 
     assertThat(((StatefulSet) all.get(4)).getSpec().getUpdateStrategy().getType())
         .isEqualTo("OnDelete");
+    // Without the null, the API server refuses to change an existing StatefulSet's strategy.
+    assertThat(text(VISITS)).contains("rollingUpdate: null");
     assertThat(text(VISITS.replace("visits.yaml", "rollout.sh")))
         .contains(
             "app=${APP:-visits}",
