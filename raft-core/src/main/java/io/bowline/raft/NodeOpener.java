@@ -370,6 +370,9 @@ final class NodeOpener<C, R> {
       @Nullable Membership given,
       BootstrapMode mode)
       throws HostException {
+    if (!settings.isPlaced) {
+      host.directories.forEach(directory -> directory.cancelRetries(group));
+    }
     if (settings.factory == null) {
       return openNode(call, found, opener, given, mode);
     }

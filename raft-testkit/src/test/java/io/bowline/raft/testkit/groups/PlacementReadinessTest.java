@@ -432,4 +432,22 @@ class PlacementReadinessTest {
     assertThat(attempts).hasSize(1);
     assertThat(failures(3)).isEmpty();
   }
+
+  @Test
+  void replicaThatTheApplicationOpenedAndClosedIsNotRetried() {
+    form(1);
+    GroupId group = failFirstOpenOnN3();
+    var machine = cluster.host(3);
+
+    machine.attempt(
+        () ->
+            machine
+                .describe(machine.host(), group)
+                .storage(cluster.lastDirectory.place(group))
+                .resume());
+    cluster.hosts.get(machine.node(group)::closeAsync);
+    cluster.run(35);
+
+    assertThat(machine.runs(group)).isFalse();
+  }
 }
