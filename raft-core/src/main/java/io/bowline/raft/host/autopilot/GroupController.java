@@ -220,6 +220,7 @@ final class GroupController {
       attempts.clear();
       publish(null, null);
     } else {
+      settledInputs = List.of(); // or undoing an edit of the list would leave its step published
       isBusy = true;
       runtime.statusOnRaftStage(core -> host.execute(() -> onStatus(core)));
     }

@@ -274,4 +274,17 @@ class AutopilotTest {
       assertThat(cluster.plan().blockedBy()).isPresent();
     }
   }
+
+  @Test
+  void undoingAnEditOfTheListClearsItsBlockedStep() {
+    cluster.form().run(5);
+    cluster.list(1, 2, 3, 4);
+    cluster.run(3);
+    assertThat(cluster.plan().blockedBy()).isPresent();
+
+    cluster.list(1, 2, 3);
+    cluster.run(3);
+
+    assertThat(cluster.plan().nextStep()).isEmpty();
+  }
 }
