@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.cli.diagnosis.ClusterDiagnosis;
-import io.bowline.raft.cli.diagnosis.Finding;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
@@ -55,10 +54,9 @@ class DoctorTlsTest {
       Survey survey = Survey.only(admin, List.of(node.host.address()), "", Duration.ofSeconds(30));
 
       assertThat(ClusterDiagnosis.of(survey).findings())
-          .map(Finding::text)
           .singleElement()
           .asString()
-          .contains("check its certificate chain");
+          .contains("check its certificate chain", "[certificate_rejected]");
       assertThat(doctor(node)).contains("the certificate of node 'n1'");
     }
   }
