@@ -70,6 +70,13 @@ groups:
         annotations:
           summary: 'A handler of group {{ $labels.group }} threw an unexpected exception or exceeded maxWriteBytes; see the log for its stack trace'
           runbook: docs/operations/failing-command.md#rejected-by-an-exception
+      - alert: BowlineUndeclaredTable
+        expr: max by (job, group) (bowline_database_undeclared_tables) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Group {{ $labels.group }} uses an undeclared table, so its nodes may refuse their next start; run bowline doctor'
+          runbook: docs/guide/releases.md#table-checks
       - alert: BowlineLeaderFlaps
         # A rolling restart causes up to one election per member.
         expr: >-

@@ -185,6 +185,16 @@ tests:
         exp_samples: [{labels: '{group="late"}', value: 1}]
       - {expr: 'ALERTS{alertname="BowlineHandlerThrows"}', eval_time: 39m, exp_samples: []}
 
+  - name: a service begins to use an undeclared table
+    interval: 1m
+    input_series:
+      - {series: 'bowline_database_undeclared_tables{group="g",node="n1"}', values: 0x3 1x3}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="BowlineUndeclaredTable"}', eval_time: 2m, exp_samples: []}
+      - expr: count by (group) (ALERTS{alertname="BowlineUndeclaredTable"})
+        eval_time: 5m
+        exp_samples: [{labels: '{group="g"}', value: 1}]
+
   - name: work fails briefly on one node and persistently on another
     interval: 1m
     input_series:

@@ -16,6 +16,7 @@ final class Visits {
 
   static final RocksService SERVICE =
       RocksService.create()
+          .tables(COUNTS)
           .rejectingExceptions() // A handler that throws fails only its command.
           .maxWriteBytes(16 << 20) // So does one that writes too much.
           .command(VISIT, (guest, tx) -> tx.merge(COUNTS, guest, 1L, Long::sum))

@@ -81,6 +81,9 @@ final class MetricDescriptions {
           Map.entry(
               "bowline.database.handler.exceptions",
               "Handlers that threw or exceeded maxWriteBytes since the database was opened"),
+          Map.entry(
+              "bowline.database.undeclared.tables",
+              "Undeclared tables that the service has used since the database was opened"),
           Map.entry("bowline.database.stalled", "1 while the database delays or stops writes"),
           Map.entry("bowline.snapshot.bytes", "Size of the newest usable snapshot on this node"),
           Map.entry("bowline.snapshot.seconds", "Time to write and verify one snapshot"),

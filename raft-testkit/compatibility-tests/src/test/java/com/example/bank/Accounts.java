@@ -25,6 +25,7 @@ class Accounts {
 
   static final RocksService SERVICE =
       RocksService.create()
+          .tables(CENTS)
           .command(DEPOSIT, (in, tx) -> tx.merge(CENTS, in.account(), in.cents(), Long::sum))
           .lookup(GET, (view, account) -> view.get(CENTS, account).orElse(0L))
           .scan(

@@ -45,7 +45,7 @@ class AccountsTest {
     }
   }
 
-  @SimTest(upgrade = true, seeds = 2, nodes = 3, clients = 1, seconds = 5)
+  @SimTest(upgrade = true, nodes = 3, clients = 1, seconds = 5)
   void survivesItsRelease(SimCluster cluster) {
     var released =
         ServiceUnderTest.of(Accounts.SERVICE::inMemory)

@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks what docs/guide/releases.md says about its recipes, old clients and rollbacks. */
+/** Checks that preview 6's recipes for a release, with the levels on the builder, keep working. */
 @Tag("slow")
 class WalletReleaseTest {
   /** Counts an owner's rows in the index, or returns -1 until the back-fill has ended. */

@@ -11,7 +11,7 @@ import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.rocksdb.Table;
 import java.util.Objects;
 
-/** The first version of the wallet in docs/guide/releases.md. */
+/** Version 1 of the wallet as preview 6 taught it, without a declaration. */
 final class WalletV1 {
   record Open(String id, String owner, long cents) {
     Open {

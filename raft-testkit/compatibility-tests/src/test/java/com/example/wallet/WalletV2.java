@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The second version of the wallet, which makes each change of docs/guide/releases.md. */
+/** Version 2 of the wallet as preview 6 taught it, without a declaration. */
 final class WalletV2 {
   record Open(String id, String owner, long cents) {
     Open {

@@ -54,6 +54,7 @@ public final class NodeMetrics {
           "bowline.database.bytes",
           "bowline.database.cache.bytes",
           "bowline.database.handler.exceptions",
+          "bowline.database.undeclared.tables",
           "bowline.database.pending.merge.bytes",
           "bowline.database.stalled");
 

@@ -22,14 +22,14 @@ final class Bank {
   static final Table<Long, Long> CENTS = Table.of("cents", KeyCodec.int64(), Codec.int64());
   static final CommandType<Deposit, Long> DEPOSIT =
       CommandType.of("deposit", JacksonCodec.stable(Deposit.class), Codec.int64());
-  static final QueryType<Long, Long> BALANCE =
-      QueryType.of("balance", Codec.int64(), Codec.int64());
+  static final QueryType<Long, Long> FUNDS = QueryType.of("funds", Codec.int64(), Codec.int64());
   static final RocksService BANK =
       RocksService.create() // Every replica applies the commands, in log order.
+          .tables(CENTS)
           .rejectingExceptions() // A handler that throws fails only its command.
           .maxWriteBytes(16 << 20) // So does one that writes too much.
           .command(DEPOSIT, (in, tx) -> tx.merge(CENTS, in.account(), in.cents(), Long::sum))
-          .lookup(BALANCE, (view, account) -> view.get(CENTS, account).orElse(0L));
+          .lookup(FUNDS, (view, account) -> view.get(CENTS, account).orElse(0L));
 
   public static void main(String[] args) throws Exception {
     var hosts = AutopilotConfig.of("n1=127.0.0.1:7201,n2=127.0.0.1:7202,n3=127.0.0.1:7203");
@@ -41,7 +41,7 @@ final class Bank {
     var node = host.group(GroupId.of("bank"), BANK).directory(Path.of(args[0])).open();
     try (var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
       client.submitAndWait(DEPOSIT, new Deposit(42, 5)).orElseThrow();
-      System.out.println("balance: " + client.readAndWait(BALANCE, 42L).orElseThrow());
+      System.out.println("balance: " + client.readAndWait(FUNDS, 42L).orElseThrow());
     }
     Thread.currentThread().join(); // Serves until Ctrl-C.
   }

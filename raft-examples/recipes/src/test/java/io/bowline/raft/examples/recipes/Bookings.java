@@ -40,6 +40,7 @@ final class Bookings {
 
   static final RocksService SERVICE =
       RocksService.create()
+          .tables(GUESTS, EVENTS)
           .command(HOLD, Bookings::hold)
           .command(BOOK, Bookings::book)
           .timers(HOLDS, Bookings::expire)
