@@ -11,9 +11,11 @@ import io.bowline.raft.SyncableState;
 import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
@@ -25,6 +27,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,6 +74,9 @@ public sealed class RocksStateMachine<C, R>
 
   /** By table name. Cleared whenever the tables may differ from the last transaction's view. */
   private final Map<String, TimerGaps> timerGaps = new ConcurrentHashMap<>();
+
+  /** Created when a unit test first calls the service. */
+  private @Nullable DirectCaller directCaller;
 
   /** Not null during {@link #apply}. */
   private volatile @Nullable OpenTransaction applying;
@@ -150,6 +156,55 @@ public sealed class RocksStateMachine<C, R>
       throw new IllegalStateException("afterCrash needs a state machine from inMemory, not open");
     }
     return create(memory.afterCrash(), application);
+  }
+
+  /**
+   * Applies one command without a node, for a unit test. The request and the reply pass through
+   * their codecs, and the application level is the highest that the service supports. Not
+   * thread-safe.
+   *
+   * <pre>{@code
+   * var visits = Visits.SERVICE.inMemory();
+   * assertEquals(1, visits.call(Visits.VISIT, "ada"));
+   * }</pre>
+   *
+   * @throws io.bowline.raft.model.Rejection if the command is rejected
+   * @throws IllegalArgumentException if the service has no such command
+   * @throws IllegalStateException unless this state machine is from {@link RocksService#inMemory},
+   *     and no node has used it
+   */
+  public <Q, A> A call(CommandType<Q, A> type, Q request) {
+    return directCaller().call(type, request);
+  }
+
+  /** Like {@link #call(CommandType, Object)}, for a query. */
+  public <Q, A> A call(QueryType<Q, A> type, Q request) {
+    return directCaller().call(type, request);
+  }
+
+  /**
+   * Advances the replicated time of {@link #call(CommandType, Object)}, which starts at zero, and
+   * fires each timer at its deadline.
+   *
+   * @throws IllegalArgumentException if the duration is negative
+   */
+  public void letPass(Duration duration) {
+    directCaller().letPass(duration);
+  }
+
+  @SuppressWarnings("unchecked") // A TypedApplication fixes both types.
+  private DirectCaller directCaller() {
+    if (!(engine instanceof MemoryEngine)
+        || !(application instanceof TypedApplication typed)
+        || !stored().isEmpty()) {
+      throw new IllegalStateException(
+          "call and letPass bypass the log: use them only on a RocksService.inMemory() that has no node");
+    }
+    if (directCaller == null) {
+      directCaller = new DirectCaller((RocksStateMachine<Command, Reply>) this, typed);
+      attachClock(directCaller::timeNanos);
+    }
+    return directCaller;
   }
 
   /**

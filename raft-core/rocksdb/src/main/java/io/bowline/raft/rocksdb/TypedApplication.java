@@ -7,17 +7,21 @@ import io.bowline.raft.logging.ControlCharacters;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.ServiceHandlers.CommandHandler;
 import io.bowline.raft.rocksdb.ServiceHandlers.TimerHandler;
 import io.bowline.raft.runtime.exec.TimerFailedException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the handlers of a {@link RocksService} for one replica, on its apply stage. */
@@ -34,6 +38,11 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
   private final ServiceHandlers handlers;
   final RejectionPolicy rejections;
   private final Set<String> reportedTimerTables = new HashSet<>();
+
+  /** By command name, and absent until first counted, because a host may have many groups. */
+  private final Map<String, OutcomeCounts> outcomes = new ConcurrentHashMap<>();
+
+  private record OutcomeCounts(LongAdder succeeded, LongAdder rejected, LongAdder failed) {}
 
   TypedApplication(
       ServiceHandlers handlers,
@@ -54,7 +63,14 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
 
   /** Thread-safe. */
   Map<String, Long> metrics() {
-    return rejections.metrics();
+    Map<String, Long> metrics = new HashMap<>(rejections.metrics());
+    outcomes.forEach(
+        (name, counts) -> {
+          metrics.put("succeeded/" + name, counts.succeeded().sum());
+          metrics.put("rejected/" + name, counts.rejected().sum());
+          metrics.put("failed/" + name, counts.failed().sum());
+        });
+    return metrics;
   }
 
   @Override
@@ -77,10 +93,19 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
     CommandHandler<?, ?> handler =
         requireNonNull(
             handlers.commands().get(command.type().name()), "the command has no handler");
+    OutcomeCounts counts =
+        outcomes.computeIfAbsent(
+            handler.type().name(),
+            name -> new OutcomeCounts(new LongAdder(), new LongAdder(), new LongAdder()));
     try {
-      return tx.runLimited(
-          handler.type(), rejections.maxWriteBytes(tx), () -> handler.apply(command, tx));
+      Reply reply =
+          tx.runLimited(
+              handler.type(), rejections.maxWriteBytes(tx), () -> handler.apply(command, tx));
+      counts.succeeded().increment();
+      return reply;
     } catch (RuntimeException e) {
+      boolean isIntended = e instanceof Rejection && tx.limitExceeded == null;
+      (isIntended ? counts.rejected() : counts.failed()).increment();
       return handler.type().rejection(rejections.rejectOrThrow(e, handler.type().toString(), tx));
     }
   }

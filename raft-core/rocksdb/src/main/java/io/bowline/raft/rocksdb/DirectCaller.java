@@ -1,0 +1,122 @@
+package io.bowline.raft.rocksdb;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Rejection;
+import io.bowline.raft.model.Reply;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+
+/** Stands in for the node in a unit test, and serves as each batch of one command. */
+final class DirectCaller implements CommittedBatch<Command, Reply> {
+  private final RocksStateMachine<Command, Reply> machine;
+  private final TypedApplication application;
+  private long index;
+  private long timeNanos;
+  private Command command = Command.tick();
+  private Reply reply = Reply.tick();
+  private boolean awaitsReply;
+
+  DirectCaller(RocksStateMachine<Command, Reply> machine, TypedApplication application) {
+    this.machine = machine;
+    this.application = application;
+  }
+
+  <Q, A> A call(CommandType<Q, A> type, Q request) {
+    apply(transfer(request, type.requests(), Command.codec(machine.commandTypes())));
+    if (reply.rejection().isPresent()) {
+      throw new Rejection(reply.rejection().get());
+    }
+    return transfer(reply, Reply.codec(machine.commandTypes()), type.replies());
+  }
+
+  <Q, A> A call(QueryType<Q, A> type, Q request) {
+    for (QueryType.Handler<?, ?> handler : machine.queryHandlers()) {
+      if (handler.type().name().equals(type.name())) {
+        return answer(handler, type, request);
+      }
+    }
+    throw new IllegalArgumentException(
+        "the service has no " + type + ": add it with lookup or scan");
+  }
+
+  private static <Q, A, P, B> A answer(
+      QueryType.Handler<P, B> handler, QueryType<Q, A> type, Q request) {
+    P received = transfer(request, type.requests(), handler.type().requests());
+    B answer = unchecked(() -> handler.answerer().answer(received));
+    return transfer(answer, handler.type().replies(), type.replies());
+  }
+
+  void letPass(Duration duration) {
+    if (duration.isNegative()) {
+      throw new IllegalArgumentException("duration=" + duration + ": pass zero or more");
+    }
+    long end = Math.addExact(timeNanos, duration.toNanos());
+    var due = machine.inspect(application::nextDeadline);
+    while (due.isPresent() && due.getAsLong() <= end) {
+      timeNanos = Math.max(timeNanos, due.getAsLong());
+      apply(Command.tick());
+      due = machine.inspect(application::nextDeadline);
+    }
+    timeNanos = end;
+  }
+
+  private void apply(Command next) {
+    command = next;
+    awaitsReply = true;
+    index++;
+    var unused =
+        unchecked(
+            () -> {
+              machine.apply(this);
+              return reply;
+            });
+  }
+
+  private static <S, T> T transfer(S value, Codec<S> sender, Codec<T> receiver) {
+    return receiver.decode(ByteBuffer.wrap(sender.encode(value)).asReadOnlyBuffer());
+  }
+
+  private static <T> T unchecked(Callable<T> handler) {
+    try {
+      return handler.call();
+    } catch (Exception e) {
+      throw e instanceof RuntimeException thrown ? thrown : new IllegalStateException(e);
+    }
+  }
+
+  @Override
+  public boolean next() {
+    return awaitsReply;
+  }
+
+  @Override
+  public long index() {
+    return index;
+  }
+
+  @Override
+  public long timeNanos() {
+    return timeNanos;
+  }
+
+  @Override
+  public int applicationLevel() {
+    return machine.serviceDeclaration().supportedLevel();
+  }
+
+  @Override
+  public Command command() {
+    return command;
+  }
+
+  @Override
+  public void reply(Reply given) {
+    reply = given;
+    awaitsReply = false;
+  }
+}
