@@ -139,6 +139,9 @@ public interface DurableState extends Snapshottable {
    * stalled}, which is 1 while the database delays writes and otherwise 0. Any may be missing, and
    * other keys are ignored.
    *
+   * <p>The keys {@code succeeded/NAME}, {@code rejected/NAME} and {@code failed/NAME} give the
+   * running totals of the {@code bowline.commands} counters for one command name.
+   *
    * <p>Called when the node starts, and then every five seconds until it returns an empty map. It
    * runs on any thread, and a last call may overlap the closing of the node.
    *

@@ -27,6 +27,15 @@ final class MetricDescriptions {
           Map.entry("bowline.commit.index", "Highest index known to be committed"),
           Map.entry("bowline.apply.index", "Highest index applied to the state machine"),
           Map.entry("bowline.apply.commands.total", "Commands applied to the state machine"),
+          Map.entry(
+              "bowline.commands.succeeded.total",
+              "A RocksService's commands whose handler returned, by command; includes replays"),
+          Map.entry(
+              "bowline.commands.rejected.total",
+              "Commands whose handler threw a Rejection, by command"),
+          Map.entry(
+              "bowline.commands.failed.total",
+              "Commands whose handler threw another exception or wrote too much, by command"),
           Map.entry("bowline.apply.seconds", "Time to apply one batch"),
           Map.entry(
               "bowline.replication.seconds",

@@ -5,6 +5,7 @@ import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +59,18 @@ public final class NodeMetrics {
           "bowline.database.pending.merge.bytes",
           "bowline.database.stalled");
 
+  private static final Map<String, String> COMMAND_COUNTERS =
+      Map.of(
+          "succeeded",
+          "bowline.commands.succeeded.total",
+          "rejected",
+          "bowline.commands.rejected.total",
+          "failed",
+          "bowline.commands.failed.total");
+
+  /** The database's last count for each key of the form {@code OUTCOME/COMMAND}. */
+  private final Map<String, Long> commandCounts = new ConcurrentHashMap<>();
+
   private final @Nullable Sink sink;
   private final UserCodeGuard guard;
 
@@ -106,6 +119,18 @@ public final class NodeMetrics {
       Long value = values.get(name.split("\\.", 3)[2]);
       if (value != null) {
         set(name, value);
+      }
+    }
+    values.forEach(this::countCommands);
+  }
+
+  private void countCommands(String key, long total) {
+    String[] parts = key.split("/", 2);
+    String counter = COMMAND_COUNTERS.get(parts[0]);
+    if (counter != null && parts.length == 2) {
+      Long before = commandCounts.put(key, total);
+      if (before == null || total > before) {
+        add(counter, "command", parts[1], before == null ? total : total - before);
       }
     }
   }
