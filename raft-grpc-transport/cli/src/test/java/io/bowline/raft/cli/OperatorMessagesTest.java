@@ -45,7 +45,7 @@ class OperatorMessagesTest {
   void versionAndStatusNameTheRelease() {
     assertThat(BowlineMain.commandLine().getCommandSpec().version()[0])
         .containsPattern("^bowline .*preview \\d+");
-    awaitOutput("status", "^Bowline .*preview \\d+\\)? runs on n1, n2, n3$");
+    awaitOutput("status", "(?m)^Bowline .*preview \\d+\\)? runs on n1, n2, n3$");
   }
 
   @Test
