@@ -69,15 +69,18 @@ class SeatsTest {
         SeatsApplication.application()
             .run(
                 "--bowline.node=n1",
-                "--bowline.advertise=" + address,
-                "--bowline.autopilot.hosts=n1=" + address,
-                "--bowline.autopilot.bootstrap=true",
+                "--spring.config.name=none", // The example's file lists three members.
+                "--management.endpoints.web.exposure.include=health,prometheus",
+                "--bowline.cluster=seats",
+                "--bowline.plaintext=true",
+                "--bowline.members.n1=" + address,
+                "--bowline.start=bootstrap",
                 "--bowline.timeout=1m",
                 "--bowline.directory=" + directory.resolve("n1"),
                 "--server.port=0",
                 "--logging.level.root=ERROR")) {
       httpPort = context.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
-      awaitResponse("/actuator/health/readiness", "200 ");
+      awaitResponse("/actuator/health", "200 ");
 
       assertThat(send("POST", "/seats/7a?id=" + ID)).startsWith("200");
       assertThat(send("POST", "/seats/7a")).isEqualTo("409 the seat or the ID is taken\n");
