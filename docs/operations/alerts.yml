@@ -113,6 +113,14 @@ groups:
         annotations:
           summary: 'Autopilot replaced two lost replicas of group {{ $labels.group }} within an hour; check that the volumes are mounted'
           runbook: docs/operations/autopilot.md#a-lost-disk
+      - alert: BowlineDatabaseLossesRepeat
+        # A loss at startup precedes the first scrape. The range keeps it in view after a restart.
+        expr: count by (job, group) (max by (job, group, node) (max_over_time(bowline_database_loss_timestamp[1h]) > 0) > time() - 3600) >= 2
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Two members of group {{ $labels.group }} lost or healed their databases within an hour; stop any rollout and check the volumes'
+          runbook: docs/operations/damaged-database.md#lost-databases
       - alert: BowlineAutopilotBlocked
         # Longer than drop-after, for which autopilot waits after every scale-down.
         expr: max by (job, group) (bowline_autopilot_blocked) == 1

@@ -209,6 +209,23 @@ tests:
               summary: Background work of node n2 in group g keeps failing; run bowline doctor
               runbook: docs/operations/health.md#failing-work
 
+  - name: two members lose their databases before their first scrapes, and one member does so twice
+    interval: 1m
+    input_series:
+      - {series: 'bowline_database_loss_timestamp{group="g",node="n1"}', values: _x5 290x5 0x60}
+      - {series: 'bowline_database_loss_timestamp{group="g",node="n2"}', values: _x20 1190x50}
+      - {series: 'bowline_database_loss_timestamp{group="g",node="n3"}', values: 0x70}
+      - {series: 'bowline_database_loss_timestamp{group="other",node="n1",instance="a"}', values: _x5 290x5}
+      - {series: 'bowline_database_loss_timestamp{group="other",node="n1",instance="b"}', values: _x15 890x55}
+    alert_rule_test:
+      - {eval_time: 19m, alertname: BowlineDatabaseLossesRepeat, exp_alerts: []}
+      - {eval_time: 66m, alertname: BowlineDatabaseLossesRepeat, exp_alerts: []}
+    promql_expr_test:
+      - expr: count by (alertname, group) (ALERTS{alertstate="firing"})
+        eval_time: 21m
+        exp_samples:
+          - {labels: '{alertname="BowlineDatabaseLossesRepeat",group="g"}', value: 1}
+
   - name: two leaders each replace a replica, and autopilot is blocked briefly in another group
     interval: 1m
     input_series:

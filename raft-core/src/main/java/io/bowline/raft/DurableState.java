@@ -85,6 +85,19 @@ public interface DurableState extends Snapshottable {
   }
 
   /**
+   * Returns whether the node may call {@link #reopenDatabase} after an {@linkplain
+   * StorageException#unreadable unreadable} block has failed a batch or a sync. It does so only
+   * while no leader can heal the database, and a failure of that call does not halt it. Called
+   * between batches; it must not throw.
+   *
+   * @return true only if {@code reopenDatabase} discards every effect of the failed batch, and
+   *     keeps failing after a failed fsync; false by default
+   */
+  default boolean reopensAfterReadError() {
+    return false;
+  }
+
+  /**
    * Closes the database and opens it again. Like a crash, this may lose the newest writes, so also
    * discard anything in memory that was derived from them. The node calls this after a backoff,
    * while no view is open. It then calls {@link #stored}, and applies the lost entries again.

@@ -13,6 +13,7 @@ import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.observe.HealthState;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
+import io.bowline.raft.runtime.state.StateStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -65,6 +66,8 @@ record NodeStatusAssembler(
     NodeObserver observer = runtime.observer();
     NodeObserver.CommitTimes times = observer.commitTimes();
     Optional<HealthState.Problem> problem = Optional.ofNullable(observer.problem());
+    StateStore.Losses losses = runtime.store().losses();
+    Duration sinceLoss = Duration.ofNanos(Math.max(0, nowNanos - losses.lastNanos()));
     return new ServiceStatus(
         problem.map(HealthState.Problem::description),
         observer.sessionCount(),
@@ -79,7 +82,9 @@ record NodeStatusAssembler(
         runtime.guard().failures().current().stream().map(this::failure).toList(),
         Optional.ofNullable(autopilot),
         runtime.comparator().versionDifferences(),
-        problem.map(HealthState.Problem::code));
+        problem.map(HealthState.Problem::code),
+        losses.count(),
+        losses.count() == 0 ? Optional.empty() : Optional.of(sinceLoss));
   }
 
   private ServiceStatus.Failure failure(FailureTracker.Failure failure) {

@@ -29,6 +29,9 @@ import java.util.Optional;
  *     differed from this replica's, each with a description (docs/operations/diverged.md)
  * @param troubleCode the stable code of {@code trouble}, such as {@code no_leader}; empty while the
  *     node is healthy. Later releases may add codes
+ * @param databaseLosses how often the database was lost or healed since this replica started
+ *     (docs/operations/damaged-database.md)
+ * @param sinceDatabaseLoss the time since the latest of those events; empty if there was none
  */
 public record ServiceStatus(
     Optional<String> trouble,
@@ -42,9 +45,11 @@ public record ServiceStatus(
     List<Failure> failures,
     Optional<AutopilotStatus> autopilot,
     Map<NodeId, String> versionDifferences,
-    Optional<String> troubleCode) {
+    Optional<String> troubleCode,
+    int databaseLosses,
+    Optional<Duration> sinceDatabaseLoss) {
   /**
-   * Creates a status without a trouble code.
+   * Creates a status without a trouble code or database losses.
    *
    * @param trouble see the record
    * @param sessions see the record
@@ -82,6 +87,8 @@ public record ServiceStatus(
         failures,
         autopilot,
         versionDifferences,
+        Optional.empty(),
+        0,
         Optional.empty());
   }
 

@@ -72,6 +72,11 @@ record StateMachineAdapter<C, R>(
       }
 
       @Override
+      public boolean reopensAfterReadError() {
+        return machine.reopensAfterReadError();
+      }
+
+      @Override
       public void reopen() throws Exception {
         machine.reopenDatabase();
       }

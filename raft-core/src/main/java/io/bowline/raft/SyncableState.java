@@ -31,7 +31,8 @@ public interface SyncableState extends DurableState {
    * so it must not hold resources. If it throws, nothing is compacted and the node halts, because a
    * database may lose writes after a failed fsync even if the next one succeeds. The exception is
    * {@link io.bowline.raft.disk.StorageException#full}, which states that no write was lost: the
-   * node then syncs again later.
+   * node then syncs again later. Instead of halting, the node may also {@linkplain #needsReopening
+   * reopen} the database, or heal it after a failed checksum or read.
    *
    * @return the task, whose result is ignored; not null
    * @throws Exception if the transaction cannot be committed; the node then halts

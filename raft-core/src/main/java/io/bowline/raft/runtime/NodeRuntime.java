@@ -320,6 +320,7 @@ public final class NodeRuntime {
             setup.host().rebuildsFromPeers(),
             setup.startup().healingIndex(),
             peers::membership,
+            () -> view().leader() != null,
             writer::isDiskFull,
             writer::onDatabaseSpaceChanged,
             (damaged, wants) -> mailbox.post(new Input.DatabaseDamaged(damaged, wants)));

@@ -93,6 +93,12 @@ final class MetricDescriptions {
           Map.entry(
               "bowline.database.undeclared.tables",
               "Undeclared tables that the service has used since the database was opened"),
+          Map.entry(
+              "bowline.database.losses",
+              "Times that the database was lost or healed since the replica started"),
+          Map.entry(
+              "bowline.database.loss.timestamp",
+              "Unix time in seconds of the latest loss or healing, or 0"),
           Map.entry("bowline.database.stalled", "1 while the database delays or stops writes"),
           Map.entry("bowline.snapshot.bytes", "Size of the newest usable snapshot on this node"),
           Map.entry("bowline.snapshot.seconds", "Time to write and verify one snapshot"),

@@ -346,6 +346,11 @@ public sealed class RocksStateMachine<C, R>
   }
 
   @Override
+  public boolean reopensAfterReadError() {
+    return true;
+  }
+
+  @Override
   public void reopenDatabase() {
     timerGaps.clear();
     engine.reopen();

@@ -1,6 +1,5 @@
 package io.bowline.raft.rocksdb;
 
-
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -174,6 +173,30 @@ class ScrubTest {
       }
     }
     scrub();
+  }
+
+  @Test
+  void compactionsStayPausedAcrossAReopening() throws Exception {
+    create(new FileDisk());
+    assertFindsFlip(table, 10);
+
+    state.reopenDatabase();
+
+    assertThat(overwriteUntilMerged()).isFalse();
+    scrub();
+    assertThat(overwriteUntilMerged()).isTrue();
+  }
+
+  @Test
+  void databaseWhoseCompactionMetCorruptionDoesNotReopen() throws Exception {
+    create(new FileDisk());
+    flipBit(table, table.length() / 2);
+    assertThatThrownBy(this::overwriteUntilMerged).hasMessageContaining("checksum");
+
+    assertThatThrownBy(state::reopenDatabase).hasMessageContaining("checksum");
+
+    state.replaceDamagedDatabase();
+    overwriteAndFlush();
   }
 
   @Test

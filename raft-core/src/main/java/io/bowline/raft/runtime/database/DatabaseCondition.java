@@ -27,11 +27,12 @@ final class DatabaseCondition {
         case READ_FAILED_MAY_HEAL -> isUnusable() ? UNUSABLE_REQUESTING : REQUESTING;
         case CORRUPTED -> wantsSnapshot() ? UNUSABLE_REQUESTING : UNUSABLE;
         case REPLACED -> INTACT;
+        case RETRIED -> REQUESTING;
       };
     }
 
     boolean allows(Event event) {
-      return event != Event.REPLACED || isDamaged();
+      return isDamaged() || (event != Event.REPLACED && event != Event.RETRIED);
     }
 
     boolean isDamaged() {
@@ -51,7 +52,9 @@ final class DatabaseCondition {
     READ_FAILED,
     READ_FAILED_MAY_HEAL,
     CORRUPTED,
-    REPLACED
+    REPLACED,
+    /** The database has reopened after a failed read. That does not prove every block readable. */
+    RETRIED
   }
 
   private final Consumer<String> onBug;

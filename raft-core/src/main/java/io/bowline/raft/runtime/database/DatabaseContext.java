@@ -12,7 +12,8 @@ import java.util.function.Supplier;
  * @param minSnapshotIndex for a database that could not be opened, the commit index when its
  *     healing was approved, and otherwise 0. Today's code may apply the commands after an older
  *     snapshot differently than the other replicas once did (protocol.md rule 43)
- * @param onSpaceChanged receives false when the node must accept no more entries, and true
+ * @param onSpaceChanged receives false when the node must act as if its log were full: it refuses
+ *     proposals, drops new entries from the leader, and does not campaign. It receives true
  *     afterwards
  */
 public record DatabaseContext(
@@ -20,10 +21,15 @@ public record DatabaseContext(
     boolean rebuildsFromPeers,
     long minSnapshotIndex,
     Supplier<Membership> membership,
+    BooleanSupplier hasLeader,
     BooleanSupplier isLogFull,
     Consumer<Boolean> onSpaceChanged,
     DamageListener damageListener) {
-  /** Tells the Raft stage to avoid leading, and to ask for a snapshot. It must not block. */
+  /**
+   * Tells the Raft stage of damage, and must not block. A damaged leader transfers its leadership
+   * to an intact voter, if there is one. A damaged follower declines such transfers, but can still
+   * win an election.
+   */
   public interface DamageListener {
     void onChanged(boolean damaged, boolean wantsSnapshot);
   }

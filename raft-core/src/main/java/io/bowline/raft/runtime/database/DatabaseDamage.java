@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  *       <em>unusable</em>. The replica stops applying until it has healed, and halts if it may not.
  * </ul>
  *
- * <p>A restore ends both states. Neither is stored, because a restarted node finds the same errors
- * again. Thread-safe.
+ * <p>A restore ends both states, and a successful retry makes an unusable database merely damaged.
+ * Neither is stored, because a restarted node finds the same errors again. Thread-safe.
  */
 final class DatabaseDamage {
   static final String RUNBOOK = "docs/operations/damaged-database.md";
@@ -52,6 +52,9 @@ final class DatabaseDamage {
 
   /** The latest read of the current database that the device has failed. Set by any thread. */
   private volatile @Nullable StorageException badSector;
+
+  /** Whether a checksum of the current database has failed. Set by any thread. */
+  private volatile boolean isCorrupt;
 
   /** Confined to the apply stage. */
   private int badSectorHealings;
@@ -186,11 +189,20 @@ final class DatabaseDamage {
     }
   }
 
-  /** Records that a snapshot has replaced the whole database. */
+  /**
+   * Whether the data may be intact, because the device has failed reads but no checksum has failed.
+   */
+  boolean mayBeIntact() {
+    return badSector != null && !isCorrupt;
+  }
+
+  void onRetried() {
+    update(Event.RETRIED);
+  }
+
+  /** Records that a snapshot has replaced the damaged database. */
   void onRecreated() {
-    if (!isDamaged()) {
-      return;
-    }
+    isCorrupt = false;
     if (badSector != null) {
       badSector = null;
       badSectorHealings++;
@@ -221,6 +233,9 @@ final class DatabaseDamage {
     StorageException cause = requireNonNull(storageError(error));
     if (cause.isUnreadable()) {
       badSector = cause;
+    }
+    if (CorruptFileException.caused(cause)) {
+      isCorrupt = true;
     }
     String text =
         "the database is "

@@ -57,6 +57,13 @@ import org.jspecify.annotations.Nullable;
  * and answers no read below its {@linkplain ReplicaCondition#replayIndex earlier index}. Both need
  * a storage with snapshots.
  *
+ * <p>The proposals of a failed batch end as {@code Unknown}, although they are committed. Until the
+ * replay has ended, new reads are refused, so that clients ask another member. A healing also
+ * reports the state as lost: a leader steps down, and the replica only votes and stores entries.
+ *
+ * <p>A healing may need a leader, and there is none if all voters have stopped applying. A replica
+ * without a leader therefore {@linkplain #retry retries} a database that was only unreadable.
+ *
  * <p>{@link StateStore} gives each method's thread.
  */
 public final class DatabaseStore implements StateStore {
@@ -72,6 +79,8 @@ public final class DatabaseStore implements StateStore {
   private final DatabaseSyncer syncer;
   private final DatabaseSpaceMonitor space;
   private final DatabaseMetricsSampler sampler;
+  private final DatabaseRetryTimer retryTimer;
+  private final DatabaseLossTracker lossTracker;
 
   /** A {@link SnapshotStore}, or {@link #LOG_ONLY} on a custom storage without snapshots. */
   private final StateStore snapshots;
@@ -110,6 +119,8 @@ public final class DatabaseStore implements StateStore {
     this.space =
         new DatabaseSpaceMonitor(database, environment, context.wake(), host.onSpaceChanged());
     this.sampler = new DatabaseMetricsSampler(database, environment, context.metrics());
+    this.retryTimer = new DatabaseRetryTimer(environment, context.wake(), host.hasLeader());
+    this.lossTracker = new DatabaseLossTracker(context);
     this.records = loadRecords(context.storage(), initial);
     if (records.isRestoreIncomplete() || damage.isUnusable()) {
       replica.onContentInvalidated();
@@ -200,6 +211,10 @@ public final class DatabaseStore implements StateStore {
   @Override
   public void start(Membership bootstrap, @Nullable SnapshotMeta persistedPrefix) {
     sampler.sample();
+    lossTracker.start();
+    if (syncer.canSync() && replica.isContentValid()) {
+      lossTracker.checkPosition(persistedPrefix == null ? 0 : persistedPrefix.last().index());
+    }
     snapshots.start(bootstrap, persistedPrefix);
   }
 
@@ -265,6 +280,9 @@ public final class DatabaseStore implements StateStore {
       replica.onHealingStarted(stage.lastApplied());
       stage.requestRestore();
       stage.reportStateLost();
+      if (damage.mayBeIntact() && database.reopensAfterReadError()) {
+        retryTimer.start();
+      }
     } else {
       node.halt(
           "the database's disk keeps failing reads, although the replica has healed repeatedly: "
@@ -288,6 +306,11 @@ public final class DatabaseStore implements StateStore {
     return (!replica.isContentValid() && damage.isDamaged()) || condition.mustReopen();
   }
 
+  @Override
+  public Losses losses() {
+    return lossTracker.losses();
+  }
+
   // ---- reopening and restoring
 
   @Override
@@ -298,6 +321,8 @@ public final class DatabaseStore implements StateStore {
         replica.onRewinding(stage.lastApplied());
         position = damage.isUnusable() ? null : reopen(stage);
         condition.onReopeningEnded();
+      } else if (!condition.hasReplacement() && retryTimer.takeRetry() && damage.mayBeIntact()) {
+        position = retry(stage);
       }
       return position != null ? stage.resumeFrom(position) : restoreAndCheckTables(stage);
     } catch (Exception | Error e) {
@@ -355,6 +380,36 @@ public final class DatabaseStore implements StateStore {
       }
       throw e;
     }
+    return continueFrom(reloaded, stage);
+  }
+
+  /**
+   * Reopens a database that was given up after a failed read, and returns its position, or null if
+   * it still fails (durability.md rule P8). It stays damaged, and heals once a leader can help.
+   */
+  private @Nullable SnapshotMeta retry(ApplyStage stage) {
+    SnapshotRestorer.Restored reloaded;
+    try {
+      database.reopen();
+      reloaded = records.reload();
+    } catch (Exception e) {
+      environment.guard().reportFailure("the unreadable database cannot be reopened", e);
+      damage.markUnusable(e); // a failed checksum rules out the next retry
+      retryTimer.start();
+      return null;
+    } finally {
+      UserCodeGuard.clearInterrupt("the state machine's reopenDatabase");
+    }
+    environment
+        .log(DatabaseStore.class)
+        .info("reopened the unreadable database, because no leader can replace it");
+    corruptBatchEnd = 0; // this is no new database, so the same batch may fail again
+    replica.onContentRestored();
+    damage.onRetried();
+    return continueFrom(reloaded, stage);
+  }
+
+  private SnapshotMeta continueFrom(SnapshotRestorer.Restored reloaded, ApplyStage stage) {
     syncer.onReopened();
     stage.load(reloaded.meta(), reloaded.sessions());
     restorable().creator().onRestored(reloaded.meta());
@@ -401,12 +456,16 @@ public final class DatabaseStore implements StateStore {
     }
     restorer.setMarker(false);
     replica.onContentRestored();
-    damage.onRecreated();
+    if (damage.isDamaged()) {
+      lossTracker.count();
+      damage.onRecreated();
+    }
     restorable().creator().onRestored(restored.meta());
     return restored.meta();
   }
 
   private void overwrite(InputStream state) throws Exception {
+    retryTimer.reset();
     restorable().restorer().setMarker(true);
     if (damage.isDamaged()) {
       // Only now is the replacement verified, and certain to be restored after a crash
@@ -436,7 +495,7 @@ public final class DatabaseStore implements StateStore {
     return minSnapshotIndex;
   }
 
-  // ---- disk space
+  // ---- waiting for disk space or a retry
 
   @Override
   public void afterIteration() {
@@ -445,12 +504,17 @@ public final class DatabaseStore implements StateStore {
 
   @Override
   public boolean isPollDue() {
-    return space.isPollDue();
+    return space.isPollDue() || retryTimer.isPollDue();
   }
 
   @Override
   public void poll() {
-    space.poll();
+    if (space.isPollDue()) {
+      space.poll();
+    }
+    if (retryTimer.poll()) {
+      replica.onRestoreNeeded();
+    }
   }
 
   @Override
@@ -472,6 +536,7 @@ public final class DatabaseStore implements StateStore {
 
   @Override
   public void onApplied(EntryBatch batch, boolean hasCommands, boolean raisesLevel) {
+    lossTracker.onApplied(batch);
     // After a raise, a sync does the job of a snapshot (durability.md rule F9).
     snapshots.onApplied(batch, hasCommands, raisesLevel && !syncer.canSync());
     if (syncer.canSync() && hasCommands) { // other entries would make an idle group sync for ever
@@ -556,6 +621,7 @@ public final class DatabaseStore implements StateStore {
     syncer.stop();
     snapshots.stop();
     space.stop();
+    retryTimer.stop();
     sampler.stop();
   }
 }

@@ -135,6 +135,14 @@ public final class NodeMetrics {
     }
   }
 
+  /**
+   * Both are gauges, because a loss at startup precedes the first scrape, and shows no increase.
+   */
+  public void setDatabaseLosses(int count, long lastEpochSeconds) {
+    set("bowline.database.losses", count);
+    set("bowline.database.loss.timestamp", lastEpochSeconds);
+  }
+
   // ---- group
 
   public void setBootstrapped(boolean complete) {

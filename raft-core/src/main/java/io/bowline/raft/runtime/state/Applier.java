@@ -136,6 +136,11 @@ public interface Applier {
       return false;
     }
 
+    /** Whether {@link #reopen} may also follow a failed read. */
+    default boolean reopensAfterReadError() {
+      return false;
+    }
+
     /** Returns the database to what a restart would find. */
     default void reopen() throws Exception {}
   }

@@ -28,6 +28,13 @@ import org.jspecify.annotations.Nullable;
 public interface StateStore {
   StateStore LOG_ONLY = new StateStore() {};
 
+  /**
+   * How often a database was lost or healed since the start, and when last, on the node's clock.
+   */
+  record Losses(int count, long lastNanos) {
+    public static final Losses NONE = new Losses(0, 0);
+  }
+
   // ---- called before the apply stage runs
 
   /** Describes the last entry that the state machine itself had persisted at startup, if any. */
@@ -115,13 +122,21 @@ public interface StateStore {
     return true;
   }
 
-  /** Handles an exception from a call that only reads. Returns whether it was a storage error. */
+  /**
+   * Handles an exception from a call that only reads. Runs on the thread that read. Returns whether
+   * it was a storage error; a query is then refused as {@code Unconfirmed}, so that its client asks
+   * another member.
+   */
   default boolean onReadFailed(Throwable thrown) {
     return false;
   }
 
   default boolean isDamaged() {
     return false;
+  }
+
+  default Losses losses() {
+    return Losses.NONE;
   }
 
   /** Whether a failed database is being replaced or reopened. */

@@ -18,12 +18,12 @@ class DatabaseConditionTest {
   @CsvSource(
       textBlock =
           """
-          # from,              READ_FAILED READ_FAILED_MAY_HEAL CORRUPTED           REPLACED
-          INTACT,              DAMAGED     REQUESTING           UNUSABLE            INTACT!
-          DAMAGED,             DAMAGED     REQUESTING           UNUSABLE            INTACT
-          REQUESTING,          DAMAGED     REQUESTING           UNUSABLE_REQUESTING INTACT
-          UNUSABLE,            UNUSABLE    UNUSABLE_REQUESTING  UNUSABLE            INTACT
-          UNUSABLE_REQUESTING, UNUSABLE    UNUSABLE_REQUESTING  UNUSABLE_REQUESTING INTACT
+          # from,              READ_FAILED READ_FAILED_MAY_HEAL CORRUPTED           REPLACED RETRIED
+          INTACT,              DAMAGED     REQUESTING           UNUSABLE            INTACT!  REQUESTING!
+          DAMAGED,             DAMAGED     REQUESTING           UNUSABLE            INTACT   REQUESTING
+          REQUESTING,          DAMAGED     REQUESTING           UNUSABLE_REQUESTING INTACT   REQUESTING
+          UNUSABLE,            UNUSABLE    UNUSABLE_REQUESTING  UNUSABLE            INTACT   REQUESTING
+          UNUSABLE_REQUESTING, UNUSABLE    UNUSABLE_REQUESTING  UNUSABLE_REQUESTING INTACT   REQUESTING
           """)
   void databaseFollowsItsTable(State from, String next) {
     assertThat(

@@ -3,20 +3,32 @@ package io.bowline.raft.runtime.database;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.ManuallySteppedNode;
+import io.bowline.raft.runtime.NodeSetup;
 import io.bowline.raft.runtime.apply.CountingApplier;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.SnapshotThrottle;
 import io.bowline.raft.runtime.state.Applier;
+import io.bowline.raft.runtime.state.CompatibilityLevels;
+import io.bowline.raft.runtime.state.ReplicaCondition;
+import io.bowline.raft.runtime.state.StateContext;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests what a node with a durable state machine trusts, repeats and counts after a restart. */
@@ -24,7 +36,7 @@ class DurableRestartTest {
   private final ManualEnvironment environment = new ManualEnvironment();
 
   /** A counter that outlives its node, with the library's records. */
-  private static final class Database extends CountingApplier implements Applier.Durable {
+  private static class Database extends CountingApplier implements Applier.Durable {
     final Map<byte[], StateRecord> records = new TreeMap<>(Arrays::compare);
 
     /** The records that a snapshot of the whole database brings with it. */
@@ -57,6 +69,36 @@ class DurableRestartTest {
     public void store(List<StateRecord> changes) {
       changes.forEach(change -> records.put(change.key(), change));
       records.values().removeIf(record -> record.value() == null);
+    }
+  }
+
+  /** A database whose first sync fails. */
+  private static class FailingSync extends Database implements Applier.Syncable {
+    private final StorageException error;
+    private int syncs;
+
+    FailingSync(StorageException error) {
+      this.error = error;
+    }
+
+    @Override
+    public Syncable syncable() {
+      return this;
+    }
+
+    @Override
+    public Callable<?> beginSync() {
+      return () -> {
+        if (++syncs == 1) {
+          throw error;
+        }
+        return null;
+      };
+    }
+
+    @Override
+    public long estimatedSnapshotBytes() {
+      return 0;
     }
   }
 
@@ -139,6 +181,19 @@ class DurableRestartTest {
     start(afterCrash);
 
     assertThat(afterCrash.count).isEqualTo(2);
+  }
+
+  @Test
+  void restoreIsRepeatedIfItsSyncLackedSpace() throws StorageException {
+    snapshotTwoCommands();
+    Database database = new FailingSync(StorageException.full("no room to flush"));
+
+    ManuallySteppedNode node = start(database);
+    environment.advance(10 * ManualEnvironment.SECOND);
+
+    assertThat(node.runtime.haltedBecause()).isNull();
+    assertThat(database.restores).isEqualTo(2);
+    assertThat(node.runtime.store().losses().count()).as("as after restoring a backup").isZero();
   }
 
   @Test

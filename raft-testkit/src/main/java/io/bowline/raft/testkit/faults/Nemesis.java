@@ -69,7 +69,9 @@ public final class Nemesis {
         .map(FaultSchedule.Strike::fault)
         .anyMatch(
             fault ->
-                fault instanceof CorruptionFault || fault instanceof SnapshotFault.CorruptDatabase);
+                fault instanceof CorruptionFault
+                    || fault instanceof SnapshotFault.CorruptDatabase
+                    || fault instanceof SnapshotFault.UnreadableDatabases);
   }
 
   /** Returns whether the schedule has an action of autopilot's operator. */
@@ -84,6 +86,7 @@ public final class Nemesis {
         .anyMatch(
             fault ->
                 fault instanceof SnapshotFault.CorruptDatabase
+                    || fault instanceof SnapshotFault.UnreadableDatabases
                     || fault instanceof SnapshotFault.StarvedDatabase
                     || fault instanceof SnapshotFault.FullDatabase);
   }

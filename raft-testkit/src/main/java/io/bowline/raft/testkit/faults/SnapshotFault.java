@@ -13,13 +13,12 @@ import io.bowline.raft.testkit.disk.SnapshotStep;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** Faults that affect taking, sending, installing or storing snapshots. */
 sealed interface SnapshotFault extends Fault {
-  /** Returns the target node. */
-  NodeId node();
-
   /**
    * Keeps a node out of replication until it needs a snapshot to catch up.
    *
@@ -305,17 +304,44 @@ sealed interface SnapshotFault extends Fault {
       if (database == null || cluster.size() <= 2 || !cluster.mayCorruptDisk(slot)) {
         return () -> {};
       }
-      var budget = cluster.protocol().corruptionBudget();
-      database.corrupt(
-          part,
-          () -> {
-            cluster.node(slot).checks().syncedPosition().checkRecreate();
-            budget.lostState(slot);
-          });
-      budget.lacksStateWhile(
-          slot, () -> database.isCorrupt() && database.equals(cluster.service().database(slot)));
-      cluster.node(slot).disk().counts().snapshotsCorrupted++;
+      database.corrupt(part, expectHealing(cluster, slot, database));
       return () -> {};
+    }
+  }
+
+  /** Counts the database as damaged, and returns the check to run before its node discards it. */
+  private static Runnable expectHealing(
+      Cluster cluster, int slot, SimulatedDatabase<?, ?> database) {
+    var budget = cluster.protocol().corruptionBudget();
+    budget.lacksStateWhile(
+        slot, () -> database.isCorrupt() && database.equals(cluster.service().database(slot)));
+    cluster.node(slot).disk().counts().snapshotsCorrupted++;
+    return () -> {
+      cluster.node(slot).checks().syncedPosition().checkRecreate();
+      budget.lostState(slot);
+    };
+  }
+
+  /** Fails the reads of all simulated databases at once, as an outage of shared storage does. */
+  record UnreadableDatabases() implements SnapshotFault {
+    @Override
+    public FaultArea area() {
+      return FaultArea.DISK;
+    }
+
+    @Override
+    public Runnable strike(Cluster cluster) {
+      List<Runnable> endings = new ArrayList<>();
+      if (cluster.size() > 2
+          && IntStream.range(0, cluster.size()).allMatch(cluster::mayCorruptDisk)) {
+        for (int slot = 0; slot < cluster.size(); slot++) {
+          SimulatedDatabase<?, ?> database = cluster.service().database(slot);
+          if (database != null) {
+            endings.add(database.failReads(expectHealing(cluster, slot, database)));
+          }
+        }
+      }
+      return () -> endings.forEach(Runnable::run);
     }
   }
 

@@ -30,7 +30,13 @@ final class SnapshotFaultGenerator {
     if (usesDatabase) {
       generator.injectRepeatedly(oneIn(2), randomNanos(5, 30), this::lostDatabase, 0.1, 5);
       generator.injectOnce(true, randomNanos(3, 15), this::raise, 1, 6);
-      generator.injectRepeatedly(rebuilds, randomNanos(3, 15), this::corruptDatabase, 0.1, 1);
+      // Never both, because a node halts if a batch fails again after a healing.
+      if (oneIn(3)) {
+        generator.injectOnce(
+            rebuilds, randomNanos(3, 15), SnapshotFault.UnreadableDatabases::new, 2, 12);
+      } else {
+        generator.injectRepeatedly(rebuilds, randomNanos(3, 15), this::corruptDatabase, 0.1, 1);
+      }
       generator.injectRepeatedly(oneIn(3), randomNanos(10, 60), this::fullDatabase, 1, 15);
       generator.injectRepeatedly(oneIn(2), randomNanos(3, 20), this::starvedDatabase, 0.1, 5);
     }

@@ -61,6 +61,9 @@ class DamagedDatabaseTest {
   private long scrubBytesPerSecond = 4 << 20;
   private long snapshotBytesPerSecond = 64 << 20;
   private int recreations;
+  private int initialWrites = 24;
+  private boolean failsEveryBatch;
+  private int failedBatches;
 
   /** The count at which {@code apply} reports corruption, whatever the database. */
   private long poisonedCount = -1;
@@ -85,6 +88,10 @@ class DamagedDatabaseTest {
     public void apply(CommittedBatch<String, Long> batch) throws StorageException {
       if (slot == failsToReplay && recreations > 0 && batch.next()) {
         throw new IllegalStateException("fails only in the replay");
+      }
+      if (failsEveryBatch) {
+        failedBatches++;
+        throw badSector();
       }
       StorageException error = nextErrors.remove(slot);
       if (error != null) {
@@ -154,7 +161,7 @@ class DamagedDatabaseTest {
     cluster.groupOptions = group -> group.snapshots(snapshots).listener(listener);
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
-    for (int i = 0; i < 24; i++) {
+    for (int i = 0; i < initialWrites; i++) {
       writeHalfAnInterval();
     }
     cluster.awaitHealthy();
@@ -399,6 +406,130 @@ class DamagedDatabaseTest {
 
   private static StorageException badSector() {
     return StorageException.unreadable(BAD_SECTOR, new IOException("Input/output error"));
+  }
+
+  private List<Integer> losses() {
+    return cluster.machines.stream().map(one -> status(one).service().databaseLosses()).toList();
+  }
+
+  private void stopAllAtTheNextWrite() {
+    Machine leader = cluster.leader(GROUP);
+    cluster.get(() -> leader.node(GROUP).propose("meets the error"));
+    cluster.await(
+        "all have failed", () -> cluster.machines.stream().noneMatch(one -> errors(one).isEmpty()));
+  }
+
+  private void assertAllWaitWithoutHealing() {
+    cluster.simulation.run(Duration.ofMinutes(3));
+    for (Machine machine : cluster.machines) {
+      assertThat(status(machine).haltedBecause()).isNull();
+      assertThat(cluster.get(() -> machine.node(GROUP).read("count", ReadMode.anyMember())))
+          .isInstanceOf(Outcome.NotCommitted.class);
+    }
+    assertThat(losses()).containsOnly(0);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void groupRecoversAfterReadErrorsOnAllMembers(Layout layout) {
+    start(layout);
+    List<Runnable> endings =
+        databases.values().stream().map(one -> one.failReads(() -> {})).toList();
+    stopAllAtTheNextWrite();
+    assertAllWaitWithoutHealing();
+
+    endings.forEach(Runnable::run);
+
+    awaitHealed();
+  }
+
+  @Test
+  void batchThatFailsAgainAfterEachRetryBacksOffAndNeverHalts() {
+    start(Layout.GROUP_DIRECTORY);
+    failsEveryBatch = true;
+    stopAllAtTheNextWrite();
+    assertAllWaitWithoutHealing();
+    assertThat(failedBatches).isBetween(3 * 5, 3 * 10);
+
+    failsEveryBatch = false;
+
+    awaitHealed();
+  }
+
+  @Test
+  void databaseWithAFailedChecksumIsNotRetriedAfterALaterReadError() {
+    start(Layout.GROUP_DIRECTORY);
+    cluster.machines.forEach(machine -> corrupt(machine, Corruption.TABLE));
+    for (Machine machine : cluster.machines) {
+      cluster.get(() -> machine.node(GROUP).read("count", ReadMode.anyMember()));
+    }
+    cluster.awaitHealthy();
+    failsEveryBatch = true;
+
+    stopAllAtTheNextWrite();
+
+    assertAllWaitWithoutHealing();
+    assertThat(failedBatches).isEqualTo(3);
+  }
+
+  @Test
+  void replicaWithALeaderWaitsForItsSnapshotInsteadOfRetrying() {
+    start(Layout.GROUP_DIRECTORY);
+    cluster.machines.forEach(machine -> failsToCopy.add(machine.slot));
+    Machine damaged = follower();
+    nextErrors.put(damaged.slot, badSector());
+
+    cluster.write(GROUP, "meets the bad sector");
+    cluster.simulation.run(Duration.ofMinutes(1));
+
+    assertThat(status(damaged).lastApplied()).isLessThan(status(damaged).commitIndex());
+    failsToCopy.clear();
+    awaitHealed();
+    assertThat(losses()).containsExactlyInAnyOrder(1, 0, 0);
+  }
+
+  private void restartWithoutDatabase(Machine machine) {
+    machine.crash();
+    databases.remove(machine.slot);
+    machine.start();
+    cluster.awaitHealthy();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void lostDatabaseIsReportedAfterItsRepairButAReplayIsNot(Layout layout) {
+    start(layout);
+    Machine machine = follower();
+    machine.crash();
+    requireNonNull(databases.get(machine.slot)).loseUnsynced();
+    machine.start();
+    cluster.awaitHealthy();
+    assertThat(status(machine).service().sinceDatabaseLoss()).isEmpty();
+
+    restartWithoutDatabase(machine);
+    cluster.simulation.run(Duration.ofMinutes(1));
+
+    assertThat(losses()).containsExactlyInAnyOrder(1, 0, 0);
+    assertThat(status(machine).service().sinceDatabaseLoss().orElseThrow())
+        .isBetween(Duration.ofSeconds(59), Duration.ofSeconds(90));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 0", "61, 1"})
+  void replayOfTheWholeLogIsALossOnlyIfItsCommandsMustHaveBeenSynced(int minutes, int expected) {
+    initialWrites = 0;
+    scrubBytesPerSecond = 0;
+    start(Layout.HOST_DIRECTORY);
+    cluster.write(GROUP, "first");
+    cluster.simulation.run(Duration.ofMinutes(minutes));
+    cluster.write(GROUP, "second");
+    cluster.awaitHealthy();
+    Machine machine = follower();
+
+    restartWithoutDatabase(machine);
+
+    assertThat(status(machine).snapshots().newest()).isNull();
+    assertThat(status(machine).service().databaseLosses()).isEqualTo(expected);
   }
 
   @ParameterizedTest

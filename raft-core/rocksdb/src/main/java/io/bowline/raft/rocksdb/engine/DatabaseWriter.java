@@ -222,6 +222,25 @@ final class DatabaseWriter {
     }
   }
 
+  /**
+   * Throws if a failed checksum, write or fsync has stopped RocksDB in the background. The node may
+   * have seen only a failed read, and a new instance would forget the worse error.
+   */
+  void requireReopenable() throws StorageException {
+    try {
+      if (db.hasInstance() || db.hasOpenFailedToSync()) {
+        requireRunning(); // without an instance, this throws the error of the open
+      }
+    } catch (RocksDBException e) {
+      StorageException error = RocksErrors.permanent(db.describe(e), e);
+      if (!error.isUnreadable()
+          && !RocksErrors.isTemporary(e)
+          && !RocksErrors.lacksDescriptors(e)) {
+        throw error;
+      }
+    }
+  }
+
   /** Looks at each place in the order in which writes pass through, so that it misses none. */
   private boolean isFlushed() throws RocksDBException {
     return deferred.isEmpty()

@@ -64,17 +64,10 @@ final class GuardedDatabase {
     this.absence = notOpen();
   }
 
-  /**
-   * Opens or creates the database. Any earlier instance must be closed.
-   *
-   * @param claims false if the directory is known to be Bowline's. The check can mistake a passing
-   *     lack of descriptors for corruption
-   */
-  void open(boolean claims) throws StorageException {
+  /** Opens or creates the database. Any earlier instance must be closed. */
+  void open() throws StorageException {
     try {
-      if (claims) {
-        DatabaseOwnership.claim(directory);
-      }
+      DatabaseOwnership.claim(directory);
       openInstance();
       DatabaseOwnership.onOpened(directory);
     } catch (RocksDBException | IOException e) {
@@ -92,6 +85,9 @@ final class GuardedDatabase {
   }
 
   private void openInstance() throws RocksDBException, IOException {
+    // A compaction could otherwise start at once, and meet the damage of the previous instance.
+    engineOptions.tables.setDisableAutoCompactions(mergesPaused.get());
+    engineOptions.records.setDisableAutoCompactions(mergesPaused.get());
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     database =
         RocksDB.open(
@@ -105,7 +101,6 @@ final class GuardedDatabase {
             handles);
     records = handles.get(1);
     tables = handles.get(2);
-    mergesPaused.set(false);
     absence = null;
   }
 
@@ -125,6 +120,13 @@ final class GuardedDatabase {
     return absence == null;
   }
 
+  /** Whether the last open failed in an fsync, which RocksDB reports only as text. */
+  boolean hasOpenFailedToSync() {
+    StorageException reason = absence;
+    return reason != null
+        && String.valueOf(reason.getMessage()).matches("(?s).*While f(data)?sync.*");
+  }
+
   private <T> T live(T handle) {
     StorageException reason = absence;
     if (reason != null) {
@@ -137,6 +139,7 @@ final class GuardedDatabase {
   void recreateTables() throws RocksDBException {
     ColumnFamilyHandle old = tables();
     database.dropColumnFamily(old);
+    engineOptions.tables.setDisableAutoCompactions(mergesPaused.get());
     tables = database.createColumnFamily(new ColumnFamilyDescriptor(TABLES, engineOptions.tables));
     database.destroyColumnFamilyHandle(old);
   }
@@ -182,15 +185,16 @@ final class GuardedDatabase {
     try {
       requireOpen();
       return call.run();
-    } catch (RocksDBException e) {
-      UncheckedIOException failure = failure(e);
+    } catch (RocksDBException | IOException e) {
+      UncheckedIOException failure =
+          e instanceof IOException other
+              ? new UncheckedIOException(other)
+              : failure((RocksDBException) e);
       if (failure.getCause() instanceof StorageException error
           && (error.isCorrupt() || error.isUnreadable())) {
         setMergesPaused(true);
       }
       throw failure;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     } finally {
       held.unlock();
     }
@@ -202,7 +206,7 @@ final class GuardedDatabase {
    * caller must hold the lock.
    */
   void setMergesPaused(boolean paused) {
-    if (!hasInstance() || mergesPaused.getAndSet(paused) == paused) {
+    if (mergesPaused.getAndSet(paused) == paused || !hasInstance()) {
       return;
     }
     var options = MutableColumnFamilyOptions.builder().setDisableAutoCompactions(paused).build();

@@ -107,7 +107,7 @@ public final class RocksEngine implements Engine {
     // Read twice, because a faulty cable or memory can garble one read of intact data.
     for (int attempt = 1; !db.hasInstance() && healing == null; attempt++) {
       try {
-        db.open(/* claims= */ true);
+        db.open();
       } catch (StorageException e) {
         if (gate == null || !(e.isCorrupt() || e.isUnreadable())) {
           throw e;
@@ -222,6 +222,7 @@ public final class RocksEngine implements Engine {
               healing = null;
             }
             DatabaseOwnership.discard(directory);
+            db.setMergesPaused(false);
           } catch (IOException e) {
             throw StorageException.of("cannot delete the database in " + directory, e);
           }
@@ -230,6 +231,7 @@ public final class RocksEngine implements Engine {
 
   @Override
   public void reopen() {
+    db.run(writer::requireReopenable);
     replaceInstance(() -> {});
   }
 
@@ -245,7 +247,7 @@ public final class RocksEngine implements Engine {
           writer.discardDeferred();
           db.closeInstance();
           whileClosed.run();
-          db.open(/* claims= */ false);
+          db.open();
         });
   }
 

@@ -30,6 +30,7 @@ public final class ClusterDiagnosis {
   private static final int MIN_CERTIFICATE_DAYS = 14;
   private static final long MAX_LAG_BYTES = 16 << 20;
   private static final long MAX_APPLY_LAG_ENTRIES = 100_000;
+  private static final long RECENT_LOSS_MILLIS = 3_600_000;
   private static final long MIN_FREE_DISK_BYTES = 1 << 30;
 
   // What a group needs to compact its log without copying its database.
@@ -132,6 +133,44 @@ public final class ClusterDiagnosis {
     }
   }
 
+  /** Names only the latest, because the databases of a host usually share a volume. */
+  private void noteDatabaseLosses(HostView host) {
+    List<GroupView> lost =
+        host.getGroupsList().stream()
+            .filter(group -> group.getDatabaseLosses() > 0)
+            .sorted(Comparator.comparingLong(GroupView::getDatabaseLossAgeMillis))
+            .toList();
+    if (!lost.isEmpty()) {
+      report(
+          Kind.DATABASE_REPLACED,
+          host.getNode()
+              + " of group "
+              + lost.get(0).getGroup()
+              + (lost.size() == 1 ? "" : " and " + (lost.size() - 1) + " more")
+              + ": "
+              + StatusNotes.formatDatabaseLosses(lost.get(0))
+              + ". Unless you replaced it, check its disk and its mount");
+    }
+  }
+
+  private void checkRepeatedLosses(String id, List<Survey.Seen> all) {
+    List<String> nodes =
+        all.stream()
+            .filter(seen -> seen.group().getDatabaseLosses() > 0)
+            .filter(seen -> seen.group().getDatabaseLossAgeMillis() < RECENT_LOSS_MILLIS)
+            .map(seen -> seen.host().getNode())
+            .distinct()
+            .toList();
+    reportIf(
+        Kind.DATABASE_LOSSES_REPEAT,
+        nodes.size() > 1,
+        "the databases of group %s on %s were lost or healed in the last hour: stop any rollout, and "
+            + "check that their volumes are mounted, persistent and healthy. See "
+            + "docs/operations/damaged-database.md#lost-databases",
+        id,
+        String.join(" and ", nodes));
+  }
+
   private void reportUnreachable(Survey.Answer answer, List<GroupCondition> groups) {
     String remedy;
     if (StatusCodes.isUntrusted(answer)) {
@@ -164,6 +203,7 @@ public final class ClusterDiagnosis {
             .forEach(problem -> report(Kind.TLS_PROBLEM, host.getNode() + ": " + problem));
         checkFiles(host.getNode(), host.getScrub());
         checkFailingWork(host);
+        noteDatabaseLosses(host);
         if (host.getDrained() && drainedHosts.add(host.getNode())) {
           report(
               Kind.DRAINED,
@@ -303,6 +343,7 @@ public final class ClusterDiagnosis {
     checkAvailability(id, group);
     Divergence.reportedIn(group).finding().ifPresent(findings::add);
     checkVersionDifferences(id, all);
+    checkRepeatedLosses(id, all);
     checkApplicationLevel(group);
     all.forEach(seen -> checkReplica(group, seen));
     // A halt already explains why a node has no leader.

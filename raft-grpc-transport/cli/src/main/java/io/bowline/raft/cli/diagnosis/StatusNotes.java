@@ -45,6 +45,14 @@ public final class StatusNotes {
         + failure.getLastError();
   }
 
+  public static String formatDatabaseLosses(GroupView view) {
+    return "the database was lost or healed "
+        + view.getDatabaseLossAgeMillis() / 1_000
+        + " s ago (times since the start: "
+        + view.getDatabaseLosses()
+        + ")";
+  }
+
   public static String formatTrouble(GroupView view) {
     return withCode(view.getTrouble(), view.getTroubleCode());
   }

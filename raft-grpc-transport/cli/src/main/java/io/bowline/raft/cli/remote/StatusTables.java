@@ -107,6 +107,9 @@ final class StatusTables {
     GroupView view = seen.group();
     String label = view.getGroup() + " " + seen.host().getNode();
     StatusNotes.formatNextStep(view).ifPresent(step -> notes.add(label + ": " + step));
+    if (view.getDatabaseLosses() > 0) {
+      notes.add(label + ": " + StatusNotes.formatDatabaseLosses(view));
+    }
     view.getFailuresList()
         .forEach(failure -> notes.add(label + ": " + StatusNotes.formatFailure(failure)));
     view.getSnapshotWorkList()

@@ -230,6 +230,27 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void databaseLossesOfOneMemberAreOnlyANote() {
+    assertOnlyNote(
+        "lost or healed 7 s ago (times since the start: 2)",
+        host -> host.getGroupsBuilder(0).setDatabaseLosses(2).setDatabaseLossAgeMillis(7_000));
+  }
+
+  @Test
+  void databaseLossesOfTwoMembersAreAFindingForAnHour() {
+    SurveyFixture cluster = SurveyFixture.threeVoters();
+    cluster.replica("n1").setDatabaseLosses(1);
+    cluster.replica("n3").setDatabaseLosses(1).setDatabaseLossAgeMillis(3_599_000);
+    assertThat(ClusterDiagnosis.of(cluster.survey()).findings())
+        .singleElement()
+        .asString()
+        .contains("n1 and n3", "[database_losses_repeat]");
+
+    cluster.replica("n3").setDatabaseLossAgeMillis(3_600_000);
+    assertThat(ClusterDiagnosis.of(cluster.survey()).findings()).isEmpty();
+  }
+
+  @Test
   void reportsCorruptAndRepairedFiles() {
     assertHostFinding(
         "n1: /data/peers is corrupt",

@@ -95,6 +95,8 @@ final class StatusCodec {
         .setTimedCommits(service.timedCommits())
         .setCommitNanos(service.commitTime().toNanos())
         .setApplicationLevel(service.applicationLevel());
+    view.setDatabaseLosses(service.databaseLosses());
+    service.sinceDatabaseLoss().ifPresent(age -> view.setDatabaseLossAgeMillis(age.toMillis()));
     service.divergedFrom().forEach((peer, what) -> view.putDivergedFrom(peer.value(), what));
     service
         .versionDifferences()

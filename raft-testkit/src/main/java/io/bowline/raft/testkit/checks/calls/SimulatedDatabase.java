@@ -79,6 +79,12 @@ public final class SimulatedDatabase<C, R>
   private boolean failsAsUnreadable;
   private boolean isFull;
   private boolean lacksDescriptors;
+  private boolean failsReads;
+
+  /**
+   * Whether the running node has met a read error, and therefore takes the database for damaged.
+   */
+  private boolean hasFailedRead;
 
   /** Whether a write has met a lack of descriptors. All writes then fail until a reopening. */
   private boolean hasStopped;
@@ -108,8 +114,24 @@ public final class SimulatedDatabase<C, R>
     beforeRecreate = check;
   }
 
+  /** Fails batches and reopenings with {@code EIO} until the action runs, or the files are new. */
+  public Runnable failReads(Runnable check) {
+    failsReads = true;
+    beforeRecreate = check;
+    return () -> failsReads = false;
+  }
+
+  private void requireReadable() throws StorageException {
+    if (failsReads) {
+      hasFailedRead = true;
+      throw StorageException.unreadable(
+          "injected read error", new IOException("Input/output error"));
+    }
+  }
+
+  /** Whether the database is corrupt, or seems so to its node. */
   public boolean isCorrupt() {
-    return corruption != null;
+    return corruption != null || failsReads || hasFailedRead;
   }
 
   public boolean failsQueries() {
@@ -150,6 +172,11 @@ public final class SimulatedDatabase<C, R>
   }
 
   @Override
+  public boolean reopensAfterReadError() {
+    return true;
+  }
+
+  @Override
   public boolean needsReopening(StorageException error) {
     return NO_DESCRIPTORS.equals(error.getMessage());
   }
@@ -157,6 +184,7 @@ public final class SimulatedDatabase<C, R>
   /** Rewinds the state machine in place, because the node keeps using its query handlers. */
   @Override
   public void reopenDatabase() throws Exception {
+    requireReadable();
     hasStopped = false;
     requireRunning();
     loseUnsynced();
@@ -178,6 +206,8 @@ public final class SimulatedDatabase<C, R>
   public void replaceDamagedDatabase() {
     beforeRecreate.run();
     corruption = null;
+    failsReads = false;
+    hasFailedRead = false;
     unsynced.clear();
     durableRecords.clear();
     durableState = null;
@@ -186,6 +216,7 @@ public final class SimulatedDatabase<C, R>
   @Override
   public void apply(CommittedBatch<C, R> batch) throws Exception {
     machine.apply(batch);
+    requireReadable();
     commit(((Snapshottable) machine).snapshot(), batch.records());
   }
 
@@ -327,6 +358,7 @@ public final class SimulatedDatabase<C, R>
     }
     machine = emptyMachine.get();
     hasStopped = false;
+    hasFailedRead = false;
     if (committed != null) {
       load(committed);
     }

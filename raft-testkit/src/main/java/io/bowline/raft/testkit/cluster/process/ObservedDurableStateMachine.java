@@ -123,6 +123,11 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
   }
 
   @Override
+  public boolean reopensAfterReadError() {
+    return state.reopensAfterReadError();
+  }
+
+  @Override
   public boolean needsReopening(StorageException error) {
     return state.needsReopening(error);
   }
