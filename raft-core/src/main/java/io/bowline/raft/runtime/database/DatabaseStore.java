@@ -108,7 +108,7 @@ public final class DatabaseStore implements StateStore {
     this.damage =
         new DatabaseDamage(
             environment,
-            host.rebuildsFromPeers(),
+            host.rebuildsFromPeers() && SnapshotStore.isSupported(context),
             host.membership(),
             error -> canRestore() && database.needsReopening(error),
             host.damageListener());
@@ -233,7 +233,7 @@ public final class DatabaseStore implements StateStore {
       return true;
     }
     // If the same entries fail in a new database, another healing would not help either.
-    if (canRestore() && batch.firstIndex() > corruptBatchEnd && damage.tryHeal(thrown)) {
+    if (batch.firstIndex() > corruptBatchEnd && damage.tryHeal(thrown)) {
       corruptBatchEnd = batch.lastIndex();
     } else {
       String error = FailureTracker.describe(thrown) + DatabaseDamage.remedy(thrown);

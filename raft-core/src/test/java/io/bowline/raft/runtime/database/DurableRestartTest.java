@@ -197,6 +197,56 @@ class DurableRestartTest {
   }
 
   @Test
+  void corruptSyncHaltsANodeThatCannotRestoreASnapshot() throws StorageException {
+    Database database =
+        new FailingSync(StorageException.corrupt("a bad block")) {
+          @Override
+          public @Nullable Snapshots snapshots() {
+            return null;
+          }
+        };
+    ManuallySteppedNode node = start(new Database());
+    NodeSetup setup = node.setup;
+    List<String> halts = new ArrayList<>();
+    Membership three =
+        Membership.of(
+            Stream.of("n1", "n2", "n3")
+                .map(id -> Member.voter(NodeId.of(id), id + ":1"))
+                .toArray(Member[]::new));
+    DatabaseStore store =
+        new DatabaseStore(
+            new StateContext(
+                setup.environment(),
+                setup.storage(),
+                database,
+                setup.config(),
+                new CompatibilityLevels(1),
+                new ReplicaCondition(environment::reportBug),
+                new SnapshotThrottle(environment, 1 << 30, () -> true),
+                node.runtime.snapshots(),
+                setup.metrics(),
+                (index, mayRetain) -> {},
+                () -> {},
+                (reason, cause) -> halts.add(reason)),
+            new DatabaseContext(
+                setup.host().syncLimiter(),
+                /* rebuildsFromPeers= */ true,
+                0,
+                () -> three,
+                () -> true,
+                () -> false,
+                hasSpace -> {},
+                (damaged, wants) -> {}),
+            three);
+
+    store.onApplied(setup.storage().read(1, 1), /* hasCommands= */ false, /* raisesLevel= */ true);
+    store.betweenBatches(/* stage= */ null, store.initialSessions(three.settings()));
+    environment.run();
+
+    assertThat(halts).singleElement().asString().contains("failed to sync", "a bad block");
+  }
+
+  @Test
   void rebuildDistrustsStateWithoutRecords() throws StorageException {
     ManuallySteppedNode node = start(new Database());
     node.propose(1);
