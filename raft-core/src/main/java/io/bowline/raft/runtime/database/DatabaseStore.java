@@ -347,7 +347,7 @@ public final class DatabaseStore implements StateStore {
   }
 
   private RestoreResult onRestoreFailed(ApplyStage stage, Throwable thrown) {
-    boolean isShortage = DatabaseDamage.shortage(thrown) != null;
+    boolean isShortage = DatabaseDamage.shortage(thrown) != null && !syncer.lostWritesIn(thrown);
     if ((damage.tryReopen(thrown) || (isShortage && condition.mustReopen()))
         && !stage.isStopped()) {
       space.backOff();

@@ -142,6 +142,11 @@ final class DatabaseSyncer {
     beginSync().call();
   }
 
+  /** Whether a sync threw this error, and may have lost writes even if space was the cause. */
+  boolean lostWritesIn(Throwable thrown) {
+    return thrown.equals(failure);
+  }
+
   /** Forgets a failure, because the writes that it lost will be repeated. No sync is pending. */
   void onReopened() {
     failure = null;

@@ -197,6 +197,16 @@ class DurableRestartTest {
   }
 
   @Test
+  void failedFsyncAfterARestoreHaltsEvenIfSpaceWasShort() throws StorageException {
+    snapshotTwoCommands();
+    var error = new StorageException("fsync failed", new IOException("No space left on device"));
+
+    ManuallySteppedNode node = start(new FailingSync(error));
+
+    assertThat(node.runtime.haltedBecause()).contains("fsync failed");
+  }
+
+  @Test
   void corruptSyncHaltsANodeThatCannotRestoreASnapshot() throws StorageException {
     Database database =
         new FailingSync(StorageException.corrupt("a bad block")) {
