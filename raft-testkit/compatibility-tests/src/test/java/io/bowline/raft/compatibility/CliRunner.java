@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs the CLI of one build in a working directory. Spaces separate a command's arguments. */
 record CliRunner(String classPath, Path directory) {
-  record Result(int exitCode, String output) {}
+  private record Result(int exitCode, String output) {}
 
   static CliRunner ofThisBuild(Path directory) {
     return new CliRunner(System.getProperty("java.class.path"), directory);
@@ -32,7 +32,7 @@ record CliRunner(String classPath, Path directory) {
         .start();
   }
 
-  Result run(String command) throws IOException, InterruptedException {
+  private Result run(String command) throws IOException, InterruptedException {
     Path log = Files.createTempFile(directory, "cli", ".log");
     Process process = start(command, log);
     try {

@@ -50,6 +50,7 @@ class MixedPlacementTest {
       Ports.freeForLongRun(4).stream().map(port -> "127.0.0.1:" + port).toList();
   private final Map<Integer, NodeProcess> hosts = new TreeMap<>();
   private final Map<Version, NodeProcess> clients = new EnumMap<>(Version.class);
+  private final Map<Version, NodeProcess> clis = new EnumMap<>(Version.class);
   private final List<String> groups = new ArrayList<>();
   private MixedProcesses processes;
   private boolean hasOrders;
@@ -67,6 +68,9 @@ class MixedPlacementTest {
   void operatorUpgradesAndRollsBackWithEitherCliWhileAnArchiverRuns() throws Exception {
     processes = new MixedProcesses(ReleasedBuild.LATEST, directory);
     hasOrders = true;
+    for (Version version : Version.values()) {
+      clis.put(version, processes.start(version, "cli-" + version, CliProcess.class.getName()));
+    }
     startReleasedCluster();
     restartArchiver(RELEASED);
     assertBothDoctorsPass(false);
@@ -74,7 +78,7 @@ class MixedPlacementTest {
     for (Version version : List.of(CURRENT, RELEASED)) {
       for (int id = 0; id < 3; id++) {
         for (Version cli : Version.values()) {
-          processes.cli(cli).repeatUntilSuccess("admin can-stop n" + id + " --wait" + connection());
+          repeatUntilSuccess(cli, "admin can-stop n" + id + " --wait");
         }
         if (id == 1) {
           // Each archiver continues the other's files, and follows hosts of both versions.
@@ -142,6 +146,15 @@ class MixedPlacementTest {
     awaitSettled("the first start");
   }
 
+  private String runCli(Version version, String command) {
+    return processes.ask(clis.get(version), command + connection());
+  }
+
+  private String repeatUntilSuccess(Version version, String command) {
+    return eventually(command)
+        .until(() -> runCli(version, command), answer -> answer.startsWith("exit 0:"));
+  }
+
   private String connection() {
     return " --plaintext --nodes " + String.join(",", addresses.subList(0, hosts.size()));
   }
@@ -160,8 +173,7 @@ class MixedPlacementTest {
 
   private void assertBothDoctorsPass(boolean isMixed) {
     for (Version version : Version.values()) {
-      String report =
-          processes.cli(version).repeatUntilSuccess("doctor --compare-state" + connection());
+      String report = repeatUntilSuccess(version, "doctor --compare-state");
       if (isMixed) {
         assertThat(report).contains("the versions differ", BuildVersion.TEXT);
       } else {
@@ -171,11 +183,11 @@ class MixedPlacementTest {
     assertThat(archiver.isAlive()).as("the archiver runs; logs are in %s", directory).isTrue();
   }
 
-  private void assertBothClisRefuseToStop(String node) throws Exception {
+  private void assertBothClisRefuseToStop(String node) {
     for (Version version : Version.values()) {
-      CliRunner.Result result = processes.cli(version).run("admin can-stop " + node + connection());
-      assertThat(result.exitCode()).as(result.output()).isEqualTo(1);
-      assertThat(result.output()).contains(OrderNode.GROUP);
+      assertThat(runCli(version, "admin can-stop " + node))
+          .startsWith("exit 1:")
+          .contains(OrderNode.GROUP);
     }
   }
 
