@@ -342,8 +342,12 @@ public final class Archive {
               + " has lost its last segment"
               + nearest(List.of(this), Long.MAX_VALUE, Range::firstIndex, Range::lastIndex));
     }
+    return locate(lastIndex());
+  }
+
+  long lastIndex() {
     long lastBackup = backups.isEmpty() ? 0 : backups.get(backups.size() - 1).last().index();
-    return locate(segments.stream().mapToLong(ArchiveSegment::last).reduce(lastBackup, Math::max));
+    return segments.stream().mapToLong(ArchiveSegment::last).reduce(lastBackup, Math::max);
   }
 
   private void requireIntactEnd() throws StorageException {

@@ -42,6 +42,10 @@ public final class ArchiveCheck {
       List<Archive> folders, @Nullable Duration maxAge, Instant since, Instant now)
       throws IOException {
     ArchiveCheck check = new ArchiveCheck(now, since);
+    Duration latestKeep = ArchivePolicy.DEFAULT_KEEP;
+    for (Archive folder : folders) {
+      latestKeep = keepOf(folder, latestKeep);
+    }
     for (Archive folder : folders) {
       Archive successor = folder.successorIn(folders);
       Instant end = now;
@@ -56,10 +60,15 @@ public final class ArchiveCheck {
         check.checkCurrent(folder, maxAge);
       }
       if (maxAge != null) {
-        check.checkWindow(folder, end);
+        check.checkWindow(folder, keepOf(folder, latestKeep), end);
       }
     }
     return check.problems;
+  }
+
+  private static Duration keepOf(Archive folder, Duration fallback) {
+    FolderManifest manifest = folder.manifest();
+    return manifest == null ? fallback : manifest.keep();
   }
 
   private void checkCurrent(Archive folder, Duration maxAge) {
@@ -85,10 +94,9 @@ public final class ArchiveCheck {
   }
 
   /** Checks the part of the window that belongs to a folder, which was in use until {@code end}. */
-  private void checkWindow(Archive folder, Instant end) throws IOException {
+  private void checkWindow(Archive folder, Duration keep, Instant end) throws IOException {
     FolderManifest manifest = folder.manifest();
-    Instant start =
-        later(since, now.minus(manifest == null ? ArchivePolicy.DEFAULT_KEEP : manifest.keep()));
+    Instant start = later(since, now.minus(keep));
     if (end.isBefore(start)) {
       return;
     }

@@ -23,6 +23,8 @@ public record ArchivePolicy(
   /** A shorter retention is probably a slip, such as {@code 1M} for a month. */
   private static final Duration MIN_UNCONFIRMED_KEEP = Duration.ofHours(1);
 
+  private static final Duration MAX_PRUNING_DELAY = Duration.ofMinutes(2);
+
   /** Creates a policy that takes backups only by time. */
   public ArchivePolicy(Duration backupEvery, @Nullable Duration keep) {
     this(backupEvery, Long.MAX_VALUE, keep, false);
@@ -32,15 +34,17 @@ public record ArchivePolicy(
    * Returns the retention for a folder.
    *
    * @param stored the folder's own or inherited retention, if any
-   * @param backups the folder's backups, oldest first
    */
-  Duration chooseKeep(@Nullable Duration stored, List<ArchivedBackup> backups, Instant now) {
+  Duration chooseKeep(@Nullable Duration stored, Archive folder, Instant now) {
+    List<ArchivedBackup> backups = folder.backups();
     if (keep != null) {
-      // Without a stored value, the files show the retention: at most one backup is older than it.
+      // Without a stored value, the files show the retention: at most one backup was older than
+      // it when the previous archiver last pruned.
+      Instant pruned = folder.lastDate().minus(MAX_PRUNING_DELAY);
       boolean shortens =
           stored != null
               ? keep.compareTo(stored) < 0
-              : backups.size() > 1 && backups.get(1).date().isBefore(now.minus(keep));
+              : backups.size() > 1 && backups.get(1).date().isBefore(pruned.minus(keep));
       if (!shortens || confirmed || keep.compareTo(MIN_UNCONFIRMED_KEEP) >= 0) {
         return keep;
       }

@@ -13,6 +13,9 @@ import java.util.Objects;
 
 /** Finds the target of a restore among the folders of one group. */
 public final class ArchiveSearch {
+  /** The number of elections that a new group may plausibly hold before its first backup. */
+  private static final long BOOTSTRAP_TERMS = 20;
+
   /** The last entry that an archive dates at or before some time. */
   private record Match(Archive archive, long index, boolean estimated) {}
 
@@ -28,7 +31,11 @@ public final class ArchiveSearch {
   public static Archive currentHistory(List<Archive> archives) throws IOException {
     Archive newest = archives.get(archives.size() - 1);
     for (Archive other : archives.subList(0, archives.size() - 1)) {
-      if (!newest.mayShareClusterWith(other) || newest.firstTerm() <= other.highestTerm()) {
+      // A mistaken bootstrap can overtake a stable group's term, but it has a shorter log. A rewind
+      // skips far more terms, and a recovery continues the log.
+      long minTerm = newest.lastIndex() < other.lastIndex() ? BOOTSTRAP_TERMS : 0;
+      if (!newest.mayShareClusterWith(other)
+          || newest.firstTerm() <= Math.max(minTerm, other.highestTerm())) {
         throw severalHistories(archives);
       }
     }

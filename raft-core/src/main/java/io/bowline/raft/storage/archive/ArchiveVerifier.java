@@ -3,6 +3,7 @@ package io.bowline.raft.storage.archive;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.storage.archive.ArchiveFolder.Content;
+import io.bowline.raft.storage.snapshot.BackupFormat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -71,6 +72,9 @@ public final class ArchiveVerifier {
   /** Returns the damage that shows without reading the backups and the sealed segments. */
   List<String> findEvidentDamage() throws IOException {
     List<String> problems = new ArrayList<>();
+    for (ArchivedBackup backup : archive.backups()) {
+      check(backup.file(), () -> BackupFormat.verifyLength(folder.disk(), backup.file()), problems);
+    }
     for (ArchiveSegment segment : archive.segments()) {
       Path file = archive.fileOf(segment);
       check(

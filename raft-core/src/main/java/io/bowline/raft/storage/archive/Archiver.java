@@ -63,8 +63,8 @@ public final class Archiver implements Closeable {
   private long idleRecordMillis;
   private boolean hasWarnedOfClock;
 
-  /** The manifest of the folder that was open last, which may have been moved away since. */
-  private @Nullable FolderManifest previousManifest;
+  /** The folder that was open last, which may have been moved away or lost since. */
+  private @Nullable LockedFolder previousFolder;
 
   /** The node's clock in the last reply. */
   private long nodeClock;
@@ -101,7 +101,8 @@ public final class Archiver implements Closeable {
     Disk disk = folder.files().disk();
     try (Closeable lock = lock(disk, folder.folder(), folder.group())) {
       FolderManifest manifest = FolderManifest.read(disk, folder.folder());
-      if (manifest != null) {
+      // A diverged folder lacks the group's last state, so its check must keep failing.
+      if (manifest != null && manifest.state() == FolderManifest.State.FOLLOWING) {
         manifest.withState(FolderManifest.State.DESTROYED).write(disk, folder.folder());
       }
     }
@@ -322,10 +323,18 @@ public final class Archiver implements Closeable {
 
   private FolderManifest chooseManifest(ArchiveFolder files, long now) throws IOException {
     FolderManifest stored = FolderManifest.read(disk, files.path());
-    List<ArchivedBackup> backups = files.backups();
+    if (stored == null
+        && previousFolder != null
+        && previousFolder.files.equals(files)
+        && !previousFolder.hasDiverged()) {
+      // A new manifest would promise a new window, and so hide the loss of the folder's files.
+      stored = previousFolder.manifest;
+    }
+    Archive archive = new Archive(files, group);
+    List<ArchivedBackup> backups = archive.backups();
     // A folder with backups inherits nothing, because it may have been kept for longer.
     Duration before = stored != null ? stored.keep() : backups.isEmpty() ? inheritedKeep() : null;
-    Duration keep = policy.chooseKeep(before, backups, Instant.ofEpochMilli(now));
+    Duration keep = policy.chooseKeep(before, archive, Instant.ofEpochMilli(now));
     long created = backups.isEmpty() ? now : backups.get(0).date().toEpochMilli();
     FolderManifest manifest =
         stored != null
@@ -346,7 +355,7 @@ public final class Archiver implements Closeable {
    * Returns the retention of this cluster's and group's latest folder, or null if there is none.
    */
   private @Nullable Duration inheritedKeep() throws IOException {
-    FolderManifest latest = previousManifest;
+    FolderManifest latest = previousFolder == null ? null : previousFolder.manifest;
     for (ArchiveFolder other : Archive.folders(disk, directory, group)) {
       FolderManifest found = FolderManifest.read(disk, other.path());
       if (found != null
@@ -541,7 +550,7 @@ public final class Archiver implements Closeable {
     LockedFolder folder = open;
     open = null;
     if (folder != null) {
-      previousManifest = folder.manifest;
+      previousFolder = folder;
       folder.lock.close();
     }
   }

@@ -25,15 +25,20 @@ public record RestoreSpace(Archive archive, ArchivedBackup backup, long lastInde
   /** Throws a {@link StorageException} only if the restore is certain to fill the volume. */
   public void requireMinimum(Disk disk, Path directory) throws IOException {
     if (freeBytes(disk, directory) < recommendedBytes()) {
-      long entryBytes = 0;
-      Archive.Cursor cursor = archive.read(backup.last().index() + 1, lastIndex);
-      for (DatedEntries dated = cursor.next(); dated != null; dated = cursor.next()) {
-        entryBytes += dated.entries().byteLength();
-      }
       // The backup's temporary copy is deleted before the entries are written.
       long backupBytes = archive.files().size(backup.file());
-      require(backupBytes + Math.max(backupBytes, entryBytes), disk, directory);
+      require(backupBytes + Math.max(backupBytes, readEntryBytes()), disk, directory);
     }
+  }
+
+  /** Reads the entries to restore, and returns their size. Throws if one is corrupt. */
+  public long readEntryBytes() throws IOException {
+    long bytes = 0;
+    Archive.Cursor cursor = archive.read(backup.last().index() + 1, lastIndex);
+    for (DatedEntries dated = cursor.next(); dated != null; dated = cursor.next()) {
+      bytes += dated.entries().byteLength();
+    }
+    return bytes;
   }
 
   private void require(long bytes, Disk disk, Path directory) throws IOException {

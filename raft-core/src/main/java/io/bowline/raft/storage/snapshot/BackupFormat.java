@@ -144,6 +144,19 @@ public final class BackupFormat {
     }
   }
 
+  /** Checks only a backup's header, and that the file has the length that the header gives. */
+  public static void verifyLength(Disk disk, Path backup) throws IOException {
+    try (DiskFile file = disk.open(backup)) {
+      long snapshotBytes = length(littleEndian(readExactly(streamOf(file), HEADER_BYTES)));
+      long expected = HEADER_BYTES + snapshotBytes + Integer.BYTES;
+      if (file.size() != expected) {
+        throw new StorageException("it has " + file.size() + " bytes instead of " + expected);
+      }
+    } catch (StorageException e) {
+      throw new StorageException(backup + " is corrupt: " + e.getMessage(), e);
+    }
+  }
+
   /**
    * Returns a reader of the snapshot inside a backup file, which the caller keeps open and closes.
    * Call {@link #verify} first, because the reader checks only the chunks that it reads.

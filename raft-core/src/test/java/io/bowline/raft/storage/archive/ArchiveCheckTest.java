@@ -88,7 +88,7 @@ class ArchiveCheckTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"MANIFEST", ".entries"})
+  @ValueSource(strings = {"MANIFEST", ".entries", ".backup"})
   void truncatedFileIsFoundWithoutAFullRead(String suffix) throws IOException {
     restart();
     Path file = fixture.files(suffix).get(0);
@@ -96,6 +96,44 @@ class ArchiveCheckTest {
     disk.overwrite(file, Arrays.copyOf(disk.content(file), 50));
 
     assertFails(1_000, file + " is corrupt");
+  }
+
+  @Test
+  void folderThatLosesAllFilesUnderTheArchiverFailsUntilAcknowledged() throws IOException {
+    for (Path file : fixture.files("")) {
+      disk.lose(file);
+    }
+    assertThatIOException().isThrownBy(() -> fixture.mark(10, 2_000));
+
+    fixture.begin(12, 3_000);
+
+    assertFails(3_000, "lost the backup");
+    assertThat(check(3_000, 3_000)).isEmpty();
+  }
+
+  @Test
+  void folderWithoutAManifestIsCheckedForTheRetentionOfTheLatestOne() throws IOException {
+    fixture.archiver.skipGap();
+    fixture.begin(20, 9_000);
+    disk.lose(fixture.files("MANIFEST").get(0));
+    ArchivePolicy month = new ArchivePolicy(Duration.ofHours(1), Duration.ofDays(30));
+
+    new ArchiveFixture(disk, "shop", month)
+        .archiver.append(
+            new Committed<>(new FoundingId(1, 2), 5, new AppliedEntries(EntryBatch.EMPTY, HOUR, 0)),
+            HOUR);
+
+    assertThat(check(0, Duration.ofDays(10).toMillis())).anyMatch(ArchiveCheck.Problem::isGap);
+  }
+
+  @Test
+  void destructionDoesNotHideAnotherHistory() throws IOException {
+    assertThatIOException().isThrownBy(() -> fixture.archiver.compareHistory(entry(10, 3, 77)));
+    fixture.archiver.close();
+
+    Archiver.recordDestruction(fixture.archive());
+
+    assertFails(1_000, "another history");
   }
 
   @Test

@@ -78,6 +78,20 @@ class ArchivePolicyTest {
   }
 
   @Test
+  void unchangedShortRetentionNeedsNoConfirmationAfterAnUpgrade() throws IOException {
+    Duration keep = Duration.ofMinutes(30);
+    ArchiveFixture old = start("shop", keep, false).begin(1, HOUR).begin(1, 2 * HOUR);
+    old.mark(1, 2 * HOUR + keep.toMillis() + 30_000); // before the next pruning
+    old.archiver.close();
+    disk.lose(FOLDER.resolve("MANIFEST"));
+    ArchiveFixture upgraded = start("shop", keep, false);
+
+    upgraded.mark(1, 3 * HOUR);
+
+    assertThat(upgraded.archiver.describePolicy()).contains("keeping 30 minutes");
+  }
+
+  @Test
   void shorterRetentionFreesAFullDisk() throws IOException {
     archiveTwentyDays();
     disk.limitTo(disk.used());

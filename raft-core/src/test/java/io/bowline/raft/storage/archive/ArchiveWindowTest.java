@@ -115,7 +115,7 @@ class ArchiveWindowTest {
     }
 
     void beginHistory(long index) throws IOException {
-      live = new History(1 + histories.size());
+      live = new History(1 + 1_000_000L * histories.size());
       histories.put(FoundingId.of(live.members), live);
       write(index);
       catchUp();
@@ -148,6 +148,7 @@ class ArchiveWindowTest {
         }
         case 8 -> now += HOUR;
         case 9 -> live.compacted = live.log.lastKey();
+        case 10 -> loseInLiveFolder(random.nextInt(4) == 0 ? "" : FolderManifest.NAME);
         default -> {}
       }
       catchUp();
@@ -166,6 +167,16 @@ class ArchiveWindowTest {
       if (!files.isEmpty()) {
         disk.lose(files.get(random.nextInt(files.size())));
         hasLoss = true;
+      }
+    }
+
+    void loseInLiveFolder(String prefix) throws IOException {
+      Path folder = DIRECTORY.resolve("orders." + FoundingId.of(live.members));
+      for (String name : disk.list(folder)) {
+        if (name.startsWith(prefix)) {
+          disk.lose(folder.resolve(name));
+          hasLoss |= !name.equals(FolderManifest.NAME);
+        }
       }
     }
 

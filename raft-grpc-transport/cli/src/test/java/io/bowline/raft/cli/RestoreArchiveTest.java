@@ -247,7 +247,10 @@ class RestoreArchiveTest {
   }
 
   private void corruptEntry(long index) throws IOException {
-    Path segment = file(".open");
+    corruptEntry(file(".open"), index);
+  }
+
+  private static void corruptEntry(Path segment, long index) throws IOException {
     byte[] bytes = Files.readAllBytes(segment);
     bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("row-" + index)] ^= 1;
     Files.write(segment, bytes);
@@ -279,7 +282,12 @@ class RestoreArchiveTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"shop, 3, ''", "staging, 9, ''", "staging, 9, --until=2027-01-05T09:01:00Z"})
+  @CsvSource({
+    "shop, 3, ''",
+    "shop, 4, ''",
+    "staging, 9, ''",
+    "staging, 9, --until=2027-01-05T09:01:00Z"
+  })
   void refusesToGuessBetweenHistories(String cluster, long term, String target) throws IOException {
     addHistory(cluster, term);
 
@@ -326,6 +334,25 @@ class RestoreArchiveTest {
     assertThat(restore(archive, "orders", "--dry-run").out()).contains("needs", "64.0 MiB");
     assertThat(data).doesNotExist();
     assertThat(archive).isDirectoryNotContaining("glob:**.restored");
+  }
+
+  @Test
+  void dryRunFindsACorruptEntryInAnEarlierSegment() throws IOException {
+    try (Archiver restarted =
+        new Archiver(
+            new FileDisk(),
+            archive,
+            "shop",
+            GroupId.of("orders"),
+            new ArchivePolicy(Duration.ofDays(1), null))) {
+      append(restarted, 16, command(16, "put"));
+    }
+    corruptEntry(file(".entries"), 13);
+
+    CommandOutput refused = restore(archive, "orders", "--dry-run");
+
+    assertThat(refused.err()).contains("is corrupt after entry 12");
+    assertThat(refused.exit()).isEqualTo(1);
   }
 
   @Test

@@ -170,10 +170,12 @@ public final class RestoreCommand implements Callable<Integer> {
   private ResultFields dryRun(Archive.Target chosen) throws IOException {
     RestoreSpace space = new RestoreSpace(chosen.archive(), chosen.backup(), chosen.last().index());
     space.requireRecommended(disk, directory);
+    spec.commandLine().getErr().println("verifying the entries");
     return new ResultFields()
         .add("backup", chosen.backup().file())
         .add("index", chosen.last().index())
         .add("date", chosen.date())
+        .add("entries", Table.formatBytes(space.readEntryBytes()))
         .add("needs", Table.formatBytes(space.recommendedBytes()))
         .add("next", "nothing was written: repeat the command without --dry-run");
   }
