@@ -16,8 +16,10 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.InputStream;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -156,6 +158,20 @@ class ApplicationLevelTest {
     }
   }
 
+  /** Keeps an idle log from recording its commit index, as if the node had stopped before that. */
+  private static RaftStorage withoutIdleCommitIndex(RaftStorage storage) {
+    return (RaftStorage)
+        Proxy.newProxyInstance(
+            RaftStorage.class.getClassLoader(),
+            new Class<?>[] {RaftStorage.class},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("idle") && arguments[0] instanceof Long) {
+                arguments[0] = 0L;
+              }
+              return method.invoke(storage, arguments);
+            });
+  }
+
   private void assertResumesAndApplies(RecordingMachine machine, String... expected)
       throws RaftException {
     try (RaftNode<String, Long> node = group(machine, 3).resume()) {
@@ -188,9 +204,11 @@ class ApplicationLevelTest {
       commit(node, "a");
     }
     long raise;
-    try (RaftNode<String, Long> node = group(new RecordingMachine(), 2).resume()) {
+    GroupBuilder<String, Long> upgraded = group(new RecordingMachine(), 2);
+    upgraded.storageDecorator = ApplicationLevelTest::withoutIdleCommitIndex;
+    try (RaftNode<String, Long> node = upgraded.resume()) {
       commit(node, "b");
-      // Raising the level is the node's last write, so nothing on disk shows that this entry
+      // Raising the level is the node's last entry, so nothing on disk shows that this entry
       // committed. An application that supports only level 1 can therefore open the node, and
       // discovers the unsupported level only when it replays the log.
       raise = ((MembershipOutcome.Done) node.admin().raiseApplicationLevel(2).join()).index();
