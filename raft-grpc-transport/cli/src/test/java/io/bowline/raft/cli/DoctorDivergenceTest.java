@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.ComparableState;
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
@@ -46,6 +48,7 @@ class DoctorDivergenceTest {
     volatile int value;
     volatile int version = 1;
     volatile boolean isUnreadable;
+    volatile Runnable onHash = () -> {};
 
     @Override
     public void apply(CommittedBatch<String, String> batch) {
@@ -63,6 +66,7 @@ class DoctorDivergenceTest {
     public StateSnapshot canonicalForm() {
       int captured = value;
       return out -> {
+        onHash.run();
         if (isUnreadable) {
           throw new IOException("checksum mismatch");
         }
@@ -96,13 +100,22 @@ class DoctorDivergenceTest {
     for (RaftHost host : hosts) {
       State state = new State();
       states.add(state);
-      nodes.add(
-          host.group(GroupId.of("g"), state)
-              .commands(Codec.utf8())
-              .replies(Codec.utf8())
-              .directory(directory.resolve(host.node().value()))
-              .applicationLevel(level)
-              .bootstrapOrResume(members));
+      nodes.add(group(host, state).applicationLevel(level).bootstrapOrResume(members));
+    }
+  }
+
+  private GroupBuilder<String, String> group(RaftHost host, State state) {
+    return host.group(GroupId.of("g"), state)
+        .commands(Codec.utf8())
+        .replies(Codec.utf8())
+        .directory(directory.resolve(host.node().value()));
+  }
+
+  private void resumeUpgraded(int member) {
+    try {
+      nodes.set(member, group(hosts.get(member), states.get(member)).applicationLevel(2).resume());
+    } catch (RaftException e) {
+      throw new AssertionError(e);
     }
   }
 
@@ -192,6 +205,49 @@ class DoctorDivergenceTest {
     assertThat(nodes).allMatch(node -> node.applicationLevel() == 1);
     assertThat(run("admin", "raise-application-level", "2", "--skip-comparison").exit()).isZero();
     assertThat(run("admin", "raise-application-level", "2").exit()).as("a repeated raise").isZero();
+  }
+
+  @Test
+  void raiseDoesNotOmitAMemberThatIsStillRestarting() throws Exception {
+    startAndUpgrade();
+    nodes.get(2).close();
+    states.get(2).value = 1;
+    awaitOutput("is equal on n1, n2", "doctor", "--compare-state");
+
+    // If the others were compared without it, the member would be back in time for the raise.
+    states.get(0).onHash = () -> resumeUpgraded(2);
+    assertThat(run("admin", "raise-application-level", "2", "--within", "3s").out())
+        .contains("refused TOO_OLD", "n3");
+
+    states.get(0).onHash = () -> {};
+    resumeUpgraded(2);
+    assertThat(run("admin", "raise-application-level", "2").out()).contains("n3 differs");
+  }
+
+  @Test
+  void raiseDoesNotOmitAReplicaThatIsBusyWithAnotherComparison() throws Exception {
+    startAndUpgrade();
+    awaitOutput("is equal on n1, n2, n3", "doctor", "--compare-state");
+    states.get(1).value = 1;
+
+    var other = nodes.get(1).admin().within(PATIENCE).hashState(1_000_000, bytes -> {});
+    assertThat(run("admin", "raise-application-level", "2", "--within", "2s").out())
+        .contains("refused NOT_HASHED", "another comparison");
+
+    other.cancel(false);
+    assertThat(run("admin", "raise-application-level", "2").out()).contains("n2 differs");
+  }
+
+  @Test
+  void refusedRaiseNamesAReplicaThatItCouldNotCompare() throws Exception {
+    startAndUpgrade();
+    states.get(1).value = 1;
+    states.get(2).version = 2;
+
+    CommandOutput refused = run("admin", "raise-application-level", "2");
+
+    assertThat(refused.out()).contains("refused DIVERGED");
+    assertThat(refused.err()).contains("n3: it hashed version 2");
   }
 
   @Test

@@ -1,11 +1,15 @@
 package io.bowline.raft.cli.remote;
 
+import static io.bowline.raft.cli.remote.AdminRequestRunner.refused;
+
 import io.bowline.raft.cli.diagnosis.Finding;
 import io.bowline.raft.cli.diagnosis.GroupCondition;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.MemberView;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -13,10 +17,14 @@ import java.util.Optional;
  * the rollback that a divergence needs.
  *
  * <p>Only a proven difference counts. A replica that cannot be compared is named, and the raise
- * goes on. An election is waited for, because the raise itself would outlast it and run unchecked.
+ * goes on. The check waits for an election, a restarting member and another caller's comparison,
+ * because the raise would otherwise succeed unchecked.
  */
 final class RaiseCheck {
   private static final long RETRY_DELAY_MILLIS = 1_000;
+
+  /** Short, because a firewall may keep a running member from this command for good. */
+  private static final Duration MAX_MEMBER_WAIT = Duration.ofSeconds(10);
 
   private final ConnectionOptions remote;
   private final GrpcAdmin admin;
@@ -26,9 +34,10 @@ final class RaiseCheck {
     this.admin = admin;
   }
 
-  /** Returns why the raise must not be sent. The timeout limits only the wait for a leader. */
+  /** Returns why the raise must not be sent. The timeout limits the waits, but not the hashing. */
   Optional<AdminOutcome> refusal(int level, Duration timeout) throws InterruptedException {
     long start = System.nanoTime();
+    Duration memberWait = timeout.compareTo(MAX_MEMBER_WAIT) < 0 ? timeout : MAX_MEMBER_WAIT;
     while (true) {
       Survey survey = remote.surveyOneCluster(admin);
       if (survey.hosts().isEmpty()) {
@@ -40,27 +49,58 @@ final class RaiseCheck {
       if (group.best().getSettings().getApplicationLevel() >= level) {
         return Optional.empty();
       }
-      if (group.hasLeader() || remote.only) {
+      List<MemberView> missing = missingMembers(group);
+      AdminOutcome obstacle;
+      if (!remote.only && !group.hasLeader()) {
+        obstacle = refused("NOT_LEADER", group.describeNoLeader().text());
+      } else if (!remote.only && !missing.isEmpty() && !hasPassed(memberWait, start)) {
+        pause("waiting for " + missing.get(0).getId() + ", to compare the replicas");
+        continue;
+      } else {
+        for (MemberView member : missing) {
+          // The leader would refuse too, unless the member returned during the comparison.
+          if (group.hasLeader() && !member.getReplication().getAlive()) {
+            return Optional.of(
+                refused(
+                    "TOO_OLD",
+                    "'"
+                        + member.getId()
+                        + "' does not answer and may run an older version: start it, or remove it"));
+          }
+        }
         StateComparison.Result result =
             new StateComparison(admin, group, remote::printProgress).run();
-        Optional<AdminOutcome> refusal = report(group, result);
-        if (refusal.isPresent()
-            || result.findings().isEmpty()
-            || remote.only
-            || keptItsLeader(group)) {
-          return refusal;
+        Optional<AdminOutcome> diverged = report(result, missing);
+        if (diverged.isPresent()) {
+          return diverged;
+        } else if (result.wasBusy()) {
+          obstacle = refused("NOT_HASHED", "another comparison is running: try again after it");
+        } else if (result.findings().isEmpty() || remote.only || keptItsLeader(group)) {
+          return Optional.empty();
+        } else {
+          obstacle = refused("NOT_LEADER", "the leader changed during the comparison: try again");
         }
       }
-      if (timeout.minusNanos(System.nanoTime() - start).isNegative()) {
-        String why =
-            group.hasLeader()
-                ? "the leader changed during the comparison: try again"
-                : group.describeNoLeader().text();
-        return Optional.of(AdminRequestRunner.refused("NOT_LEADER", why));
+      if (hasPassed(timeout, start)) {
+        return Optional.of(obstacle);
       }
-      remote.printProgress("waiting for a leader, to compare the replicas");
-      Thread.sleep(RETRY_DELAY_MILLIS);
+      pause("waiting to compare the replicas (" + obstacle.getReason() + ")");
     }
+  }
+
+  private static boolean hasPassed(Duration wait, long startNanos) {
+    return wait.minusNanos(System.nanoTime() - startNanos).isNegative();
+  }
+
+  private void pause(String progress) throws InterruptedException {
+    remote.printProgress(progress);
+    Thread.sleep(RETRY_DELAY_MILLIS);
+  }
+
+  private static List<MemberView> missingMembers(GroupCondition group) {
+    return group.best().getMembersList().stream()
+        .filter(member -> group.reportOf(member.getId()).filter(group::isMember).isEmpty())
+        .toList();
   }
 
   private boolean keptItsLeader(GroupCondition before) {
@@ -69,26 +109,24 @@ final class RaiseCheck {
         .anyMatch(now -> GroupCondition.isLeading(now) && now.getTerm() == before.best().getTerm());
   }
 
-  private Optional<AdminOutcome> report(GroupCondition group, StateComparison.Result result) {
+  /** Prints what was and was not compared, and returns a refusal if the replicas differ. */
+  private Optional<AdminOutcome> report(StateComparison.Result result, List<MemberView> missing) {
     result.notes().forEach(note -> remote.printProgress(note.text()));
+    for (MemberView member : missing) {
+      remote.printProgress(
+          "warning: "
+              + member.getId()
+              + " was not compared, because this command did not reach it");
+    }
+    Optional<AdminOutcome> refusal = Optional.empty();
     for (Finding finding : result.findings()) {
       if (finding.kind() == Finding.Kind.DIVERGED) {
-        return Optional.of(
-            AdminRequestRunner.refused(
-                "DIVERGED",
-                finding.text()
-                    + ". The level was not raised; --skip-comparison overrides this check"));
+        String remedy = ". The level was not raised; --skip-comparison overrides this check";
+        refusal = Optional.of(refused("DIVERGED", finding.text() + remedy));
+      } else {
+        remote.printProgress("warning: " + finding.text());
       }
-      remote.printProgress("warning: " + finding.text());
     }
-    group.best().getMembersList().stream()
-        .filter(member -> group.reportOf(member.getId()).filter(group::isMember).isEmpty())
-        .forEach(
-            member ->
-                remote.printProgress(
-                    "warning: "
-                        + member.getId()
-                        + " was not compared, because this command did not reach it"));
-    return Optional.empty();
+    return refusal;
   }
 }

@@ -37,8 +37,12 @@ final class StateComparison {
   /** Hashing may take hours. Keepalive pings detect a node that has died. */
   private static final Duration NO_DEADLINE = Duration.ofDays(365);
 
-  /** The findings for {@code doctor}, and the results that are no problem. */
-  record Result(List<Finding> findings, List<Finding> notes) {}
+  /**
+   * The findings for {@code doctor}, and the results that are no problem.
+   *
+   * @param wasBusy whether a replica was omitted because it was hashing for another caller
+   */
+  record Result(List<Finding> findings, List<Finding> notes, boolean wasBusy) {}
 
   private final GrpcAdmin admin;
   private final GroupCondition group;
@@ -54,7 +58,7 @@ final class StateComparison {
 
   Result run() throws InterruptedException {
     if (!group.hasLeader()) {
-      return new Result(List.of(notCompared(id, "it has no leader")), List.of());
+      return new Result(List.of(notCompared(id, "it has no leader")), List.of(), false);
     }
     List<HashCall> calls =
         group.reports().stream().filter(group::isMember).map(HashCall::new).toList();
@@ -98,9 +102,10 @@ final class StateComparison {
         byPosition.values().stream().max(Comparator.comparing(List::size)).orElse(List.of());
     List<String> omitted =
         calls.stream().filter(call -> !compared.contains(call)).map(HashCall::explain).toList();
+    boolean wasBusy = calls.stream().anyMatch(HashCall::wasBusy);
     if (compared.size() < 2) {
       String why = omitted.isEmpty() ? "only its leader answers" : String.join("; ", omitted);
-      return new Result(List.of(notCompared(id, why)), List.of());
+      return new Result(List.of(notCompared(id, why)), List.of(), wasBusy);
     }
     String evidence = "the state at index " + compared.get(0).outcome.getIndex();
     Divergence divergence = new Divergence(id);
@@ -119,7 +124,7 @@ final class StateComparison {
               Kind.STATES_EQUAL, "group " + id + ": " + evidence + " is equal on " + nodes));
     }
     omitted.forEach(why -> findings.add(notCompared(id, why)));
-    return new Result(findings, notes);
+    return new Result(findings, notes, wasBusy);
   }
 
   static Finding notCompared(String group, String why) {
@@ -175,6 +180,11 @@ final class StateComparison {
 
     boolean isHashed() {
       return outcome.hasStateHash();
+    }
+
+    /** Released servers give every refusal of a hash the same reason, so only the text differs. */
+    boolean wasBusy() {
+      return outcome.getMessage().contains("state hashes in progress");
     }
 
     StateHashView hash() {
