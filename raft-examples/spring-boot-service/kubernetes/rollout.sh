@@ -4,8 +4,8 @@
 #   APP=seats rollout.sh [--force] [--skip-checks] [--ignore GROUP]...
 #
 # APP names the StatefulSet, visits by default. After the first pod has applied traffic for SOAK_SECONDS (60), the script
-# stops if the replicas differ or the release cannot read its tables. A return to an earlier revision skips that check,
-# and so do both flags.
+# stops if the replicas differ or the release cannot read its tables. Before each further pod, it stops if two
+# members have lost their databases. A return to an earlier revision skips these checks, and so do both flags.
 #
 # --force replaces pods that are not ready without checking or waiting, to roll back a release that has
 # stopped a majority. BOWLINE is the command that runs the CLI with an admin certificate.
@@ -16,6 +16,7 @@ bowline=${BOWLINE:-kubectl exec deployment/$app-admin -- java -jar /srv/tools.ja
 soak=${SOAK_SECONDS:-60}
 force=false
 must_check=true
+must_compare=true
 while [[ ${1:-} =~ ^--(force|skip-checks)$ ]]; do
   [ "$1" != --force ] || force=true
   must_check=false
@@ -51,7 +52,17 @@ check_release() {
   elif [[ $codes =~ \"(not_compared|not_checked|unreachable)\" ]]; then
     echo "warning: the check was incomplete (${BASH_REMATCH[1]}), and repeats before each pod" >&2
   else
-    must_check=false
+    must_compare=false
+  fi
+}
+
+# A pod without its volume refills its database and becomes ready. Only the second loss is a finding.
+check_databases() {
+  local report
+  report=$($bowline doctor --output json) || true
+  if [[ ${report##*'"findingCodes":'} == *'"database_losses_repeat"'* ]]; then
+    echo "$report"
+    stop "two members lost or healed their databases within an hour: take a backup and check the volumes, or add --skip-checks if this is the repair"
   fi
 }
 
@@ -76,7 +87,8 @@ while true; do
       echo "returning to an earlier revision, without checking it"
       must_check=false
     else
-      check_release
+      if $must_compare; then check_release; fi
+      check_databases
     fi
   fi
 

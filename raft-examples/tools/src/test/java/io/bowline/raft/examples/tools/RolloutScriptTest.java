@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs rollout.sh with shell functions in place of kubectl and the CLI. Each pod is a file that
- * holds its revision.
+ * holds its revision. A file such as report-221 overrides doctor's report for those revisions.
  */
 @Tag("slow")
 @Timeout(60)
@@ -40,7 +40,7 @@ class RolloutScriptTest {
           *'hash!='*) for pod in seats-*; do [ "$(< $pod)" = "$TARGET" ] || echo "True:$pod"; done ;;
           'get pods'*) for pod in seats-*; do printf '%s ' "$(< $pod)"; done ;;
           delete*) printf "$TARGET" > "$3" ;;
-          exec*doctor*) echo "$REPORT"; return 1 ;;
+          exec*doctor*) cat "report-$(cat seats-*)" 2> /dev/null || echo "$REPORT"; return 1 ;;
           exec*request-backup*) echo "no backup from $2"; return 1 ;;
         esac
       }
@@ -104,6 +104,17 @@ class RolloutScriptTest {
     assertThat(rollOut("2", "--skip-checks")).isEqualTo("exit 0, pods 222");
     assertThat(rollOut("1")).isEqualTo("exit 0, pods 111");
     assertThat(rollOut("3", "--force")).isEqualTo("exit 0, pods 333");
+  }
+
+  @Test
+  void secondLostDatabaseStopsTheRolloutButNotItsRollback() throws Exception {
+    doctorFinds("database_losses_repeat");
+    Files.writeString(directory.resolve("report-221"), report);
+    doctorFinds("certificate_expiring");
+
+    assertThat(rollOut("2")).isEqualTo("exit 1, pods 221");
+    assertThat(rollOut("2")).isEqualTo("exit 1, pods 221");
+    assertThat(rollOut("1")).isEqualTo("exit 0, pods 111");
   }
 
   @Test
