@@ -4,7 +4,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.DurableState;
 import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftMetrics;
@@ -16,22 +18,28 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.transport.Transport;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** A host under autopilot with one group, whose faults a test can switch on and off. */
@@ -43,6 +51,8 @@ final class DrillHost implements AutoCloseable {
     SNAPSHOT_THROWS,
     APPLY_BLOCKS,
     APPLY_THROWS,
+    HEAP_EXHAUSTED,
+    DATABASE_UNREADABLE,
     WRONG_REPLY
   }
 
@@ -56,6 +66,8 @@ final class DrillHost implements AutoCloseable {
 
   volatile String list = "";
   int applicationLevel = 2;
+  boolean hasDatabase;
+  RaftConfig config = RaftConfig.builder().build();
   RaftHost host;
   RaftNode<String, Long> node;
   private final Map<String, Long> gauges = new ConcurrentHashMap<>();
@@ -85,7 +97,8 @@ final class DrillHost implements AutoCloseable {
   }
 
   GroupBuilder<String, Long> describe(String group) {
-    return host.group(GroupId.of(group), new FaultyService())
+    return host.group(GroupId.of(group), hasDatabase ? new FaultyDatabase() : new FaultyService())
+        .config(config)
         .commands(Codec.utf8())
         .replies(Codec.int64())
         .applicationLevel(applicationLevel)
@@ -126,7 +139,7 @@ final class DrillHost implements AutoCloseable {
     }
   }
 
-  private final class FaultyService implements StateMachine<String, Long>, Snapshottable {
+  private class FaultyService implements StateMachine<String, Long>, Snapshottable {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
       while (batch.next()) {
@@ -134,6 +147,8 @@ final class DrillHost implements AutoCloseable {
           await().forever().until(() -> !defects.contains(Defect.APPLY_BLOCKS));
         } else if (defects.contains(Defect.APPLY_THROWS)) {
           throw new IllegalStateException("injected failure");
+        } else if (defects.contains(Defect.HEAP_EXHAUSTED)) {
+          throw new OutOfMemoryError("Java heap space");
         }
         batch.reply(defects.contains(Defect.WRONG_REPLY) ? 1L : 0L);
       }
@@ -151,6 +166,38 @@ final class DrillHost implements AutoCloseable {
 
     @Override
     public void restore(InputStream state) {}
+  }
+
+  /** Keeps its records in memory, so it is empty after each start. */
+  private final class FaultyDatabase extends FaultyService implements DurableState {
+    private final Map<byte[], StateRecord> records = new TreeMap<>(Arrays::compare);
+
+    @Override
+    public void apply(CommittedBatch<String, Long> batch) {
+      super.apply(batch);
+      store(batch.records());
+    }
+
+    @Override
+    public Long query(String query) {
+      if (defects.contains(Defect.DATABASE_UNREADABLE)) {
+        throw new UncheckedIOException(
+            StorageException.unreadable(
+                "cannot read a table", new IOException("Input/output error")));
+      }
+      return super.query(query);
+    }
+
+    @Override
+    public List<StateRecord> stored() {
+      return List.copyOf(records.values());
+    }
+
+    @Override
+    public void store(List<StateRecord> changes) {
+      changes.forEach(change -> records.put(change.key(), change));
+      records.values().removeIf(record -> record.value() == null);
+    }
   }
 
   private final class FaultyDisk extends ForwardingDisk {

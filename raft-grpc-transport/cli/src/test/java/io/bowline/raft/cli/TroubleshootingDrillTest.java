@@ -6,10 +6,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.cli.DrillHost.Defect;
 import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,6 +40,7 @@ class TroubleshootingDrillTest {
   private enum Alert {
     NO_LEADER("bowline.leading", 1),
     MEMBER_MISSING("bowline.serving", 3),
+    NODE_HALTED("bowline.halted", 0),
     CORRUPT_FILE("bowline.scrub.corrupt.files", 0),
     WORK_FAILING("bowline.failing.work", 0),
     REPLICAS_DIVERGED("bowline.diverged.peers", 0),
@@ -109,6 +114,27 @@ class TroubleshootingDrillTest {
     awaitClear();
   }
 
+  /** Only the stall behind the refusals shows: overload itself has no code and no alert. */
+  @Test
+  void requestsAreRefusedUnderLoad() throws Exception {
+    for (DrillHost host : hosts) {
+      host.config = RaftConfig.builder().maxPendingProposals(50).build();
+      host.restart();
+    }
+    bootstrap();
+    hosts.forEach(host -> host.defects.add(Defect.APPLY_BLOCKS));
+    awaitUnderLoad(
+        () ->
+            assertThat(leader().node.propose("x"))
+                .isCompletedWithValueMatching(
+                    outcome ->
+                        outcome instanceof Outcome.NotCommitted<Long> refused
+                            && refused.refusal() instanceof Refusal.Overloaded));
+    awaitSymptom("not_serving", Alert.MEMBER_MISSING);
+    hosts.forEach(host -> host.defects.clear());
+    awaitClear();
+  }
+
   @Test
   void diskIsFull() {
     DrillHost host = bootstrap();
@@ -159,6 +185,17 @@ class TroubleshootingDrillTest {
     awaitClear();
   }
 
+  /** Only the command reports this symptom, because a refused change leaves the group healthy. */
+  @Test
+  void membershipChangeFails() {
+    bootstrap();
+    CommandOutput refused =
+        run("admin add-learner n3 127.0.0.1:" + Ports.free(1).get(0) + " --within 5s");
+    assertThat(refused.exit()).as("%s", refused).isEqualTo(1);
+    assertThat(refused.out() + refused.err()).contains("NOT_REACHED");
+    awaitClear();
+  }
+
   @Test
   void peerIsUnreachable() throws Exception {
     DrillHost host = bootstrap();
@@ -192,6 +229,24 @@ class TroubleshootingDrillTest {
     awaitSymptom("corrupt_file", Alert.CORRUPT_FILE);
     host.restart();
     awaitClear();
+  }
+
+  @Test
+  void databaseFailsARead() throws Exception {
+    for (DrillHost host : hosts) {
+      host.hasDatabase = true;
+      host.restart();
+    }
+    DrillHost damaged = bootstrap();
+    hosts.forEach(host -> host.defects.add(Defect.SNAPSHOT_THROWS)); // delays the healing
+    damaged.defects.add(Defect.DATABASE_UNREADABLE);
+    damaged.node.read("x", ReadMode.anyMember()).join();
+    awaitSymptom("work_failing", Alert.WORK_FAILING);
+    awaitUnderLoad(() -> assertThat(run("doctor").out()).contains("database_read"));
+    hosts.forEach(host -> host.defects.clear());
+    awaitClear();
+    assertThat(run("doctor").out()).contains("[database_replaced]");
+    assertThat(damaged.gauge("bowline.database.losses")).isEqualTo(1);
   }
 
   @Test
@@ -239,11 +294,11 @@ class TroubleshootingDrillTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"WRITE_FAILS", "APPLY_THROWS"})
+  @EnumSource(names = {"WRITE_FAILS", "APPLY_THROWS", "HEAP_EXHAUSTED"})
   void nodeHalts(Defect defect) throws Exception {
     DrillHost host = bootstrap();
     host.defects.add(defect);
-    awaitSymptom("halted", Alert.MEMBER_MISSING);
+    awaitSymptom("halted", Alert.NODE_HALTED, Alert.MEMBER_MISSING);
     host.restart();
     awaitClear();
   }
