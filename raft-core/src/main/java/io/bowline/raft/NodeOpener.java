@@ -362,7 +362,6 @@ final class NodeOpener<C, R> {
     RaftStorage open(StorageProvider provider) throws StorageException;
   }
 
-  /** Opens the factory's state machine, if any, and then the node. */
   private RaftNode<C, R> open(
       String call,
       StoragePrecheck found,
@@ -370,14 +369,28 @@ final class NodeOpener<C, R> {
       @Nullable Membership given,
       BootstrapMode mode)
       throws HostException {
-    if (!settings.isPlaced) {
-      host.directories.forEach(directory -> directory.cancelRetries(group));
-    }
+    DirectoryRebuilder.Opener<RaftNode<C, R>> work =
+        () -> openMachineAndNode(call, found, opener, given, mode);
+    return settings.isPlaced
+        ? work.open()
+        : ReplicaDirectory.openDirectly(host.directories, group, work);
+  }
+
+  /** Opens the factory's state machine, if any, and then the node. */
+  private RaftNode<C, R> openMachineAndNode(
+      String call,
+      StoragePrecheck found,
+      StorageOpener opener,
+      @Nullable Membership given,
+      BootstrapMode mode)
+      throws HostException {
     if (settings.factory == null) {
       return openNode(call, found, opener, given, mode);
     }
     StateMachine<C, R> machine;
-    DirectoryRebuilder.DatabaseGate gate = host.rebuilder.new DatabaseGate(group, addresses(given));
+    boolean isRetry = host.directories.stream().anyMatch(one -> one.isRetrying(group));
+    DirectoryRebuilder.DatabaseGate gate =
+        host.rebuilder.new DatabaseGate(group, addresses(given), isRetry);
     // A database next to an empty log is not this replica's.
     HealingGate.CURRENT.set(host.rebuilder.isEnabled() && !found.isEmpty() ? gate : null);
     try {

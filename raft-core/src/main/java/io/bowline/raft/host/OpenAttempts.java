@@ -1,6 +1,7 @@
 package io.bowline.raft.host;
 
 import io.bowline.raft.model.GroupId;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,7 @@ final class OpenAttempts {
   private static final long MIN_BACKOFF_NANOS = 2_000_000_000L;
   private static final long MAX_BACKOFF_NANOS = 30_000_000_000L;
 
-  /** A retry may hold a thread for a minute, while a damaged database waits for a leader. */
+  /** A retry holds a thread while a damaged database waits for a leader. */
   private static final int MAX_RUNNING_RETRIES = 8;
 
   private record Running(long startNanos, CompletableFuture<?> end) {}
@@ -34,6 +35,12 @@ final class OpenAttempts {
   private final LongSupplier clock;
   private final Map<GroupId, Running> running = new TreeMap<>();
   private final Map<GroupId, Failure> failures = new TreeMap<>();
+
+  /** The thread of each retry that has begun. */
+  private final Map<GroupId, Thread> retryThreads = new TreeMap<>();
+
+  /** The groups that the application is opening by itself, once for each call. */
+  private final List<GroupId> directOpens = new ArrayList<>();
 
   OpenAttempts(LongSupplier clock) {
     this.clock = clock;
@@ -53,6 +60,37 @@ final class OpenAttempts {
 
   synchronized void forgetFailure(GroupId group) {
     failures.remove(group);
+  }
+
+  /** Returns false if the application is opening the replica, or has opened it meanwhile. */
+  synchronized boolean tryBeginRetry(GroupId group) {
+    if (!failures.containsKey(group) || directOpens.contains(group)) {
+      return false;
+    }
+    retryThreads.put(group, Thread.currentThread());
+    return true;
+  }
+
+  synchronized void endRetry(GroupId group) {
+    retryThreads.remove(group);
+    notifyAll();
+  }
+
+  synchronized boolean isRetrying(GroupId group) {
+    return retryThreads.containsKey(group);
+  }
+
+  /** Waits for a retry on another thread to end, and holds off further retries. */
+  synchronized void beginDirectOpen(GroupId group) throws InterruptedException {
+    Thread self = Thread.currentThread();
+    while (!retryThreads.getOrDefault(group, self).equals(self)) {
+      wait();
+    }
+    directOpens.add(group);
+  }
+
+  synchronized void endDirectOpen(GroupId group) {
+    directOpens.remove(group);
   }
 
   /** Returns the end of the running attempt, or null if none runs. */

@@ -5,6 +5,7 @@ import io.bowline.raft.host.common.HostException;
 import io.bowline.raft.host.common.HostResult;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
+import io.bowline.raft.host.rebuild.DirectoryRebuilder;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
@@ -23,6 +24,7 @@ import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.transport.Transport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -241,17 +243,21 @@ public final class ReplicaDirectory {
                       : open(group, opening, quiet));
         }
       }
-      ReplicaOperation work =
-          () -> {
-            if (!isOpen(group)) {
-              opening.open(group, quiet);
-            }
-            return HostResult.DONE;
-          };
-      CompletableFuture<HostResult> result = run(group, recordingError(group, work));
+      CompletableFuture<HostResult> result = run(group, openUnlessOpen(group, opening, quiet));
       attempts.onStarted(group, result);
       return result;
     }
+  }
+
+  private ReplicaOperation openUnlessOpen(GroupId group, GroupOpener opening, boolean quiet) {
+    return recordingError(
+        group,
+        () -> {
+          if (!isOpen(group)) {
+            opening.open(group, quiet);
+          }
+          return HostResult.DONE;
+        });
   }
 
   /** Opens the selected replicas again if their latest open failed, and its backoff has ended. */
@@ -261,8 +267,7 @@ public final class ReplicaDirectory {
         if (isOpen(group)) {
           attempts.forgetFailure(group);
         } else if (selection.test(group) && mayRetry(group)) {
-          logger.withContext(self, group).info("retrying a failed open", "error", openError(group));
-          var unused = open(group, application::resume, false);
+          attempts.onStarted(group, run(group, () -> retry(group)));
         }
       }
     }
@@ -276,9 +281,47 @@ public final class ReplicaDirectory {
         && !isEmptyDuplicate(group);
   }
 
-  /** Ends the retries of a replica that the application is about to open by itself. */
-  public void cancelRetries(GroupId group) {
-    attempts.forgetFailure(group);
+  private HostResult retry(GroupId group) throws Exception {
+    if (!attempts.tryBeginRetry(group)) {
+      return HostResult.stale("the application opens the replica itself");
+    }
+    try {
+      logger.withContext(self, group).info("retrying a failed open", "error", openError(group));
+      return openUnlessOpen(group, application::resume, false).run();
+    } finally {
+      attempts.endRetry(group);
+    }
+  }
+
+  public boolean isRetrying(GroupId group) {
+    return attempts.isRetrying(group);
+  }
+
+  /**
+   * Runs the application's own open of a group, after any running retry has ended. No retry begins
+   * meanwhile, and a success ends the retries, so that the application can close the replica.
+   */
+  public static <T> T openDirectly(
+      List<ReplicaDirectory> directories, GroupId group, DirectoryRebuilder.Opener<T> opener)
+      throws HostException {
+    List<OpenAttempts> begun = new ArrayList<>();
+    try {
+      for (ReplicaDirectory directory : directories) {
+        directory.attempts.beginDirectOpen(group);
+        begun.add(directory.attempts);
+        if (directory.isOpen(group)) {
+          throw new HostException("group '" + group + "' is open on this host already");
+        }
+      }
+      T node = opener.open();
+      begun.forEach(attempts -> attempts.forgetFailure(group));
+      return node;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new HostException("interrupted while autopilot was opening group '" + group + "'", e);
+    } finally {
+      begun.forEach(attempts -> attempts.endDirectOpen(group));
+    }
   }
 
   /** Whether this replica never joined its group, and another directory has one that did. */

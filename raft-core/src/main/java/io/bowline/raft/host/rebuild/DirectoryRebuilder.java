@@ -52,6 +52,9 @@ public final class DirectoryRebuilder {
   private static final long CHECK_INTERVAL_NANOS = 100_000_000L;
   private static final int CHECKS_PER_LOG_LINE = 100;
 
+  /** A retried open waits less, because it delays a destroy, and another retry will follow. */
+  private static final long MAX_RETRY_WAIT_NANOS = 10_000_000_000L;
+
   /** How long the host keeps asking after an open gave up, so that a retry finds the answers. */
   private static final long KEEP_ASKING_NANOS = 30_000_000_000L;
 
@@ -173,6 +176,7 @@ public final class DirectoryRebuilder {
               target.path(),
               target.group(),
               target.peers(),
+              /* isRetry= */ false,
               poll -> RebuildDecision.of(self, contents, poll, service.placement() != null));
       if (decision.obstacle() != null) {
         throw notRebuilt(HostException.Reason.REBUILD_NOT_AGREED, damage, decision.obstacle());
@@ -221,12 +225,14 @@ public final class DirectoryRebuilder {
       Path path,
       @Nullable GroupId group,
       Map<NodeId, String> peers,
+      boolean isRetry,
       Function<MembershipPoll, RebuildDecision> decide) {
     inquiries.values().removeIf(inquiry -> inquiry.poll().isStopped());
     Inquiry inquiry = inquiries.computeIfAbsent(path, any -> startInquiry(group, peers));
     // Count the pauses instead of reading the clock. A simulated thread cannot block, so there the
     // wait ends at once and the caller opens the directory again later.
-    long checks = Objects.requireNonNull(maxWait).toNanos() / CHECK_INTERVAL_NANOS;
+    long nanos = Objects.requireNonNull(maxWait).toNanos();
+    long checks = (isRetry ? Math.min(nanos, MAX_RETRY_WAIT_NANOS) : nanos) / CHECK_INTERVAL_NANOS;
     for (long check = 1; ; check++) {
       inquiry.lastUsedNanos().set(environment.nanoTime());
       RebuildDecision decision = decide.apply(inquiry.poll());
@@ -336,11 +342,13 @@ public final class DirectoryRebuilder {
   public final class DatabaseGate implements HealingGate {
     private final GroupId group;
     private final Map<NodeId, String> peers;
+    private final boolean isRetry;
     private long healingIndex;
 
-    public DatabaseGate(GroupId group, Map<NodeId, String> peers) {
+    public DatabaseGate(GroupId group, Map<NodeId, String> peers, boolean isRetry) {
       this.group = group;
       this.peers = peers;
+      this.isRetry = isRetry;
     }
 
     /** The index that the database's replacement must reach, or 0 if none was approved. */
@@ -357,7 +365,7 @@ public final class DirectoryRebuilder {
         throw new IOException(refusal + e.getMessage(), damage);
       }
       logger.withContext(self, group).warn(damage, "asking the leader to approve a healing");
-      String obstacle = awaitDecision(directory, group, peers, this::decide).obstacle();
+      String obstacle = awaitDecision(directory, group, peers, isRetry, this::decide).obstacle();
       if (obstacle != null) {
         throw new IOException(refusal + obstacle, damage);
       }
