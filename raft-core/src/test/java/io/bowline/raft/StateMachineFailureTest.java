@@ -158,8 +158,8 @@ class StateMachineFailureTest {
     methods(Codec.class).forEach(name -> points.add("commands." + name));
     methods(Codec.class).forEach(name -> points.add("replies." + name));
     points.add("callback");
-    // Its exception never reaches a node; see StorageCodecTest.
-    points.removeIf(point -> point.endsWith(".forStorage"));
+    // Their exceptions never reach a node; see StorageCodecTest.
+    points.removeIf(point -> point.endsWith(".forStorage") || point.endsWith(".forReplies"));
 
     assertThat(TABLE.keySet()).containsExactlyInAnyOrderElementsOf(points);
   }

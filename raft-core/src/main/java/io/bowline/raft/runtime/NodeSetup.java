@@ -48,7 +48,7 @@ public record NodeSetup(
   public record Startup(BootstrapMode mode, @Nullable Membership hints, long healingIndex) {}
 
   /**
-   * What the node shares with the other groups of its host.
+   * The services that the node shares with the other groups of its host.
    *
    * @param tracer null if tracing is disabled
    * @param rebuildsFromPeers whether a corrupt database may be replaced without an operator

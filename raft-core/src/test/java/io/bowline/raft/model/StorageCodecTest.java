@@ -34,6 +34,11 @@ class StorageCodecTest {
     public Codec<String> forStorage() {
       return variant.get();
     }
+
+    @Override
+    public Codec<String> forReplies() {
+      return variant.get();
+    }
   }
 
   private static String decodeVersioned(ByteBuffer bytes) {

@@ -3,9 +3,9 @@ package io.bowline.raft.runtime.database;
 import java.util.function.Consumer;
 
 /**
- * What is known to be wrong with a database (durability.md rule P8). This class only records facts,
- * and performs no I/O. {@link State#after} is the table of transitions, and {@link State#allows}
- * marks the impossible ones.
+ * Tracks the known faults of a database (durability.md rule P8). This class only records facts, and
+ * performs no I/O. {@link State#after} is the table of transitions, and {@link State#allows} marks
+ * the impossible ones.
  *
  * <p>Thread-safe, because the thread that meets an error records it. Queries take no lock.
  */
