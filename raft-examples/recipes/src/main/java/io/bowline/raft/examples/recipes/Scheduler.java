@@ -108,7 +108,9 @@ class Scheduler {
     WaitingList.Waiter worker = WaitingList.poll(tx, WORKERS).orElse(null);
     if (worker == null) {
       tx.put(FREE, job.id(), job);
-      tx.merge(HEAD, "", job.id(), Math::min); // A delayed or expired job can be below the head.
+      if (job.id() < tx.get(HEAD, "").orElse(0L)) { // As after a delay or an expired lease.
+        tx.put(HEAD, "", job.id());
+      }
       return;
     }
     Job assigned = new Job(job.id(), job.task(), nextAttempt(job), worker.name());

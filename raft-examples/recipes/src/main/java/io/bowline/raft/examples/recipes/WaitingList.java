@@ -43,6 +43,7 @@ final class WaitingList {
 
   /** Adds a waiter. If it waits already, it keeps its place and its wait starts again. */
   static void join(RocksTransaction tx, String queue, Waiter waiter, long waitMillis) {
+    initializeHeads(tx);
     String id = id(queue, waiter.name());
     String place =
         tx.get(PLACES, id).orElse(String.format(Locale.ROOT, "%s %019d", queue, tx.index()));
@@ -54,6 +55,7 @@ final class WaitingList {
 
   /** Removes and signals the first waiter, to which the caller must give the resource. */
   static Optional<Waiter> poll(RocksTransaction tx, String queue) {
+    initializeHeads(tx);
     Optional<Waiter> first = tx.get(HEADS, queue).flatMap(head -> tx.get(ORDER, head));
     first.ifPresent(
         waiter -> {
@@ -68,8 +70,21 @@ final class WaitingList {
     TIMEOUTS.remove(tx, id);
   }
 
+  /** Finds the heads in data from a release that stored none. The empty key records that it ran. */
+  private static void initializeHeads(RocksTransaction tx) {
+    if (tx.get(HEADS, "").isEmpty()) {
+      tx.keys(ORDER.range())
+          .forEach(place -> tx.merge(HEADS, queueOf(place), place, (head, later) -> head));
+      tx.put(HEADS, "", "");
+    }
+  }
+
+  private static String queueOf(String place) {
+    return place.substring(0, place.indexOf(' '));
+  }
+
   private static void vacate(String place, RocksTransaction tx) {
-    String queue = place.substring(0, place.indexOf(' '));
+    String queue = queueOf(place);
     tx.delete(ORDER, place);
     if (tx.get(HEADS, queue).equals(Optional.of(place))) {
       tx.keys(ORDER.range().withPrefix(queue + " ").after(place))
