@@ -127,10 +127,7 @@ final class RejectionPolicy {
 
   private void report(RuntimeException thrown, String handler, RocksTransaction tx) {
     unexpectedExceptions.incrementAndGet();
-    long suppressed =
-        throttlesByHandler
-            .computeIfAbsent(handler, first -> new LogThrottle(WARNING_INTERVAL_NANOS))
-            .acquire(tx.timeNanos());
+    long suppressed = throttle(handler, tx);
     if (suppressed != LogThrottle.SUPPRESSED) {
       LOG.warn(
           thrown,
@@ -143,6 +140,26 @@ final class RejectionPolicy {
           "more",
           suppressed == 0 ? null : suppressed);
     }
+  }
+
+  /** No caller sees the reason. It is not counted as an exception, because it may be routine. */
+  void logRejectedTimer(String timer, String table, String reason, RocksTransaction tx) {
+    long suppressed = throttle("rejections of " + table, tx);
+    if (suppressed != LogThrottle.SUPPRESSED) {
+      LOG.warn(
+          null,
+          timer + " of " + table + " was rejected, and fires again in a minute: " + reason,
+          "index",
+          tx.index(),
+          "more",
+          suppressed == 0 ? null : suppressed);
+    }
+  }
+
+  private long throttle(String handler, RocksTransaction tx) {
+    return throttlesByHandler
+        .computeIfAbsent(handler, first -> new LogThrottle(WARNING_INTERVAL_NANOS))
+        .acquire(tx.timeNanos());
   }
 
   Map<String, Long> metrics() {

@@ -104,10 +104,13 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
       counts.succeeded().increment();
       return reply;
     } catch (RuntimeException e) {
-      boolean isIntended = e instanceof Rejection && tx.limitExceeded == null;
-      (isIntended ? counts.rejected() : counts.failed()).increment();
+      (isIntendedRejection(e, tx) ? counts.rejected() : counts.failed()).increment();
       return handler.type().rejection(rejections.rejectOrThrow(e, handler.type().toString(), tx));
     }
+  }
+
+  private static boolean isIntendedRejection(RuntimeException thrown, RocksTransaction tx) {
+    return thrown instanceof Rejection && tx.limitExceeded == null;
   }
 
   private <K> void fireFirst(TimerHandler<K> timers, RocksTransaction tx) {
@@ -134,8 +137,12 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
             return key;
           });
     } catch (RuntimeException e) {
+      boolean isIntended = isIntendedRejection(e, tx);
+      String reason = rejections.rejectOrThrow(e, name, tx);
+      if (isIntended) {
+        rejections.logRejectedTimer(describeTimer(key), name, reason, tx);
+      }
       // Dropping the timer would lose an expiry.
-      rejections.rejectOrThrow(e, name, tx);
       timers.table().schedule(tx, key, TIMER_RETRY_DELAY);
     }
   }

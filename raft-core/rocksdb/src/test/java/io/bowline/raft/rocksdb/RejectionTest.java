@@ -229,6 +229,21 @@ class RejectionTest {
     assertThat(notes(machine)).containsExactly(Map.entry("fired", "hold"));
   }
 
+  @Test
+  void timerThatKeepsBeingRejectedIsLoggedOnceAMinute() throws Exception {
+    var machine = service.rejectingExceptions().inMemory();
+    run(machine, 0, tx -> TIMERS.put(tx, "x", 5), tx -> TIMERS.put(tx, "y", 5));
+    afterTimer = throwing(new Rejection("not yet"));
+
+    for (long time : List.of(7L, 7 + MINUTE)) {
+      assertThat(Scripts.logOf(() -> run(machine, time, tx -> {})))
+          .singleElement()
+          .asString()
+          .contains("WARN", "the timer 'x'", "'expiry'", "not yet");
+    }
+    assertThat(machine.databaseMetrics()).containsEntry("handler.exceptions", 0L);
+  }
+
   private static final Reply TOO_LARGE =
       RUN.rejection("the writes exceed maxWriteBytes=2000: split the work into several commands");
 
@@ -362,6 +377,24 @@ class RejectionTest {
                 (count, command) -> command.request(RUN) % 10 == 0 ? count : count + 1,
                 (count, command) ->
                     command.request(RUN) % 10 == 0 ? UNEXPECTED : RUN.reply(count)));
+  }
+
+  @SimTest(seeds = 2, nodes = 3, seconds = 5)
+  void batchesThatEndEarlySurviveRandomFaults(SimCluster cluster) {
+    RocksService counter =
+        RocksService.create()
+            .command(
+                RUN,
+                (serial, tx) -> {
+                  tx.keptBytes += (serial % 3) * (9 << 20); // Real writes would be too slow.
+                  return tx.merge(MISREAD, "count", 1L, Long::sum);
+                });
+    cluster.run(
+        ServiceUnderTest.of(counter::inMemory)
+            .recoveredBy(RocksStateMachine::afterCrash)
+            .hashedBy(RocksStateMachine::stateHash)
+            .asking((random, serial) -> RUN.command(serial))
+            .explainedBy(0L, (count, command) -> count + 1, (count, command) -> RUN.reply(count)));
   }
 
   @Test

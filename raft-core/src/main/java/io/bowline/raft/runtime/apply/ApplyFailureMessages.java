@@ -16,7 +16,11 @@ final class ApplyFailureMessages {
           + cursor.failedAt()
           + ", "
           + thrown.getMessage()
-          + ": fix the timer's handler and restart; see docs/operations/failing-command.md";
+          + ": "
+          + (thrown.getCause() instanceof OutOfMemoryError cause
+              ? remedy(cause)
+              : "fix the timer's handler and restart")
+          + "; see docs/operations/failing-command.md";
     }
     EntryId command = cursor.unansweredCommand();
     String reason = reasonAndFix(cursor, thrown);

@@ -5,7 +5,9 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.threads.DeferredWakeups;
+import io.bowline.raft.threads.ThreadDeaths;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +52,24 @@ class StageExecutorTest {
     CompletableFuture<Thread> runner = new CompletableFuture<>();
     executor.execute(() -> runner.complete(Thread.currentThread()));
     return runner.orTimeout(20, SECONDS);
+  }
+
+  @Test
+  void workerThatDiesWhileLoggingAFailureIsCounted() throws Exception {
+    int deathsBefore = ThreadDeaths.count();
+    CompletableFuture<Throwable> death = new CompletableFuture<>();
+    executor.execute(
+        () -> {
+          Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> death.complete(e));
+          GuardedLogger.divert(
+              (level, text) -> {
+                throw new OutOfMemoryError("while logging");
+              });
+          throw new OutOfMemoryError("in the task");
+        });
+
+    assertThat(death.get(20, SECONDS)).hasMessage("while logging");
+    assertThat(ThreadDeaths.count()).isGreaterThan(deathsBefore);
   }
 
   @Test

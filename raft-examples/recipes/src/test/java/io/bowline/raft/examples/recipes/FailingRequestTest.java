@@ -20,14 +20,17 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.KeyCodec;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.Table;
+import io.bowline.raft.rocksdb.TimerTable;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,6 +50,9 @@ class FailingRequestTest {
       CommandType.of("divide", Codec.int64(), Codec.int64());
   private static final CommandType<Long, Long> FILL =
       CommandType.of("fill", Codec.int64(), Codec.int64());
+  private static final TimerTable<Long> EXPIRY = TimerTable.of("expiry", KeyCodec.int64());
+  private static final CommandType<Long, Long> EXPIRE =
+      CommandType.of("expire", Codec.int64(), Codec.int64());
   private static final QueryType<Long, Long> EXPORT =
       QueryType.of("export", Codec.int64(), Codec.int64())
           .waitingOn(any -> "", (any, reply) -> true);
@@ -62,6 +68,17 @@ class FailingRequestTest {
                 fillsByTransaction.merge(System.identityHashCode(tx), 1, Integer::sum);
                 tx.put(BLOBS, 0L, new byte[9 << 20]);
                 return tx.merge(COUNTS, 0L, 1L, Long::sum);
+              })
+          .command(
+              EXPIRE,
+              (key, tx) -> {
+                EXPIRY.schedule(tx, key, Duration.ZERO);
+                return key;
+              })
+          .timers(
+              EXPIRY,
+              (key, tx) -> {
+                throw new OutOfMemoryError("Java heap space");
               })
           .scan(
               EXPORT,
@@ -125,6 +142,18 @@ class FailingRequestTest {
   }
 
   @Test
+  void timerThatRunsOutOfMemoryAsksForMoreMemoryAndOneRestart() throws Exception {
+    node.propose(EXPIRE.command(1L)).join();
+    assertThat(halts.take()).contains("table 'expiry'", "more memory");
+    assertThat(host.needsRestart()).isTrue();
+
+    node.close();
+    open();
+    assertThat(halts.take()).contains("more memory");
+    assertThat(host.needsRestart()).isFalse();
+  }
+
+  @Test
   void queryOrWatchThatRunsOutOfMemoryFailsAlone() throws Exception {
     try (var client = node.openClient()) {
       assertThat(
@@ -137,6 +166,28 @@ class FailingRequestTest {
                   assertThat(call.join().toString())
                       .contains("Invalid", "query 'export'", "in pages"));
       assertThat(client.submitAndWait(DIVIDE, 5L).orElseThrow()).isEqualTo(12);
+    }
+  }
+
+  @Test
+  void haltAfterABatchEndedEarlyLosesNoCommand() throws Exception {
+    LongStream.range(1, 500)
+        .mapToObj(n -> node.propose(DIVIDE.command(n)))
+        .toList()
+        .forEach(call -> call.join().orElseThrow());
+    // The first command is committed alone, and the others form one batch meanwhile.
+    Command fill = FILL.command(0L);
+    Stream.of(DIVIDE.command(1L), fill, fill, fill, DIVIDE.command(0L))
+        .map(node::propose)
+        .toList()
+        .forEach(CompletableFuture::join);
+    assertThat(halts.take()).contains("by zero");
+
+    node.close();
+    System.setProperty(PROPERTY, "failing");
+    open();
+    try (var client = node.clientBuilder().timeout(TIMEOUT).open()) {
+      assertThat(client.submitAndWait(FILL, 0L).orElseThrow()).isEqualTo(4);
     }
   }
 
