@@ -3,9 +3,10 @@ package io.bowline.raft.runtime.observe;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,7 +70,7 @@ public final class NodeMetrics {
           "bowline.commands.failed.total");
 
   /** The database's last count for each key of the form {@code OUTCOME/COMMAND}. */
-  private final Map<String, Long> commandCounts = new ConcurrentHashMap<>();
+  private final Map<String, Long> commandCounts = Collections.synchronizedMap(new TreeMap<>());
 
   private final @Nullable Sink sink;
   private final UserCodeGuard guard;

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.archive;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
@@ -8,7 +9,6 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.archive.ArchiveFolder.Content;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -295,8 +295,8 @@ public final class Archive {
   /** Like {@link #highestTerm()}, over all folders of this group that lie next to this one. */
   public long highestTermOfAnyHistory() throws IOException {
     Path parent = Objects.requireNonNull(folder().toAbsolutePath().getParent());
-    // A Disk does not list a symbolic link, but a folder may be given through one.
-    Path directory = Files.isSymbolicLink(parent) ? parent.toRealPath() : parent;
+    // A FileDisk lists no symbolic link, but a folder may be given through one. "." follows it.
+    Path directory = folder.disk() instanceof FileDisk ? parent.resolve(".") : parent;
     long term = highestTerm();
     for (ArchiveFolder other : folders(folder.disk(), directory, group)) {
       try {
