@@ -39,7 +39,7 @@ final class RejectionPolicy {
   static final String PROPERTY = "bowline.rejectingExceptions";
 
   /**
-   * What a service has chosen. Each write limit holds from its application level until the next
+   * The settings of a service. Each write limit holds from its application level until the next
    * one. The map is never modified.
    */
   record Rules(boolean rejectsExceptions, NavigableMap<Integer, Long> writeLimits) {
