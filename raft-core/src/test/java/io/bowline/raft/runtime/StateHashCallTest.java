@@ -33,7 +33,7 @@ class StateHashCallTest {
   private static final class ComparableApplier extends CountingApplier {
     byte[] body = {1, 2, 3};
     Runnable inOpen = () -> {};
-    Runnable inWrite = () -> {};
+    Runnable inCanonicalWrite = () -> {};
     int openViews;
 
     @Override
@@ -51,7 +51,7 @@ class StateHashCallTest {
           new Captured() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
-              inWrite.run();
+              inCanonicalWrite.run();
               out.write(commands);
               out.write(body);
             }
@@ -139,7 +139,7 @@ class StateHashCallTest {
 
   @Test
   void cancelledCallClosesItsViewUnreadBeforeAnotherMayStart() {
-    machine.inWrite = () -> progress.add(-1L);
+    machine.inCanonicalWrite = () -> progress.add(-1L);
     environment.paused.add(NodeEnvironment.Stage.STATE);
     CompletableFuture<Outcome<StateHash>> call = hash(0);
     environment.run();
@@ -162,11 +162,11 @@ class StateHashCallTest {
     machine.inOpen = fails;
     assertThat(refusal(hash(0))).isInstanceOf(Refusal.Invalid.class).asString().contains("broken");
     machine.inOpen = () -> {};
-    machine.inWrite = fails;
+    machine.inCanonicalWrite = fails;
     assertThat(refusal(hash(0))).isInstanceOf(Refusal.Invalid.class).asString().contains("broken");
     assertThat(Thread.interrupted()).isFalse();
 
-    machine.inWrite = () -> {};
+    machine.inCanonicalWrite = () -> {};
     CompletableFuture<Outcome<StateHash>> call = hash(0);
     environment.run();
     assertThat(call.getNow(null)).isInstanceOf(Outcome.Committed.class);
