@@ -21,7 +21,15 @@ public record ServiceDeclaration(
     int oldestApplicationLevel,
     Map<String, String> tables,
     Set<String> retiredTables) {
-  /** Copies the collections. */
+  /**
+   * Creates a declaration.
+   *
+   * @param applicationLevel 0 if it is not set
+   * @param impliedLevel at least 1
+   * @param oldestApplicationLevel 0 if it is not set
+   * @param tables is copied
+   * @param retiredTables is copied
+   */
   public ServiceDeclaration {
     tables = Map.copyOf(tables);
     retiredTables = Set.copyOf(retiredTables);
