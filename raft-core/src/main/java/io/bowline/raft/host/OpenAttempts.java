@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -30,14 +31,16 @@ final class OpenAttempts {
 
   private record Running(long startNanos, CompletableFuture<?> end) {}
 
+  private record Retry(Thread thread, CountDownLatch end) {}
+
   private record Failure(String error, long backoffNanos, long retryNanos) {}
 
   private final LongSupplier clock;
   private final Map<GroupId, Running> running = new TreeMap<>();
   private final Map<GroupId, Failure> failures = new TreeMap<>();
 
-  /** The thread of each retry that has begun. */
-  private final Map<GroupId, Thread> retryThreads = new TreeMap<>();
+  /** The retries that have begun. */
+  private final Map<GroupId, Retry> retries = new TreeMap<>();
 
   /** The groups that the application is opening by itself, once for each call. */
   private final List<GroupId> directOpens = new ArrayList<>();
@@ -67,26 +70,39 @@ final class OpenAttempts {
     if (!failures.containsKey(group) || directOpens.contains(group)) {
       return false;
     }
-    retryThreads.put(group, Thread.currentThread());
+    retries.put(group, new Retry(Thread.currentThread(), new CountDownLatch(1)));
     return true;
   }
 
   synchronized void endRetry(GroupId group) {
-    retryThreads.remove(group);
-    notifyAll();
+    Retry retry = retries.remove(group);
+    if (retry != null) {
+      retry.end().countDown();
+    }
   }
 
   synchronized boolean isRetrying(GroupId group) {
-    return retryThreads.containsKey(group);
+    return retries.containsKey(group);
   }
 
-  /** Waits for a retry on another thread to end, and holds off further retries. */
-  synchronized void beginDirectOpen(GroupId group) throws InterruptedException {
-    Thread self = Thread.currentThread();
-    while (!retryThreads.getOrDefault(group, self).equals(self)) {
-      wait();
+  /**
+   * Holds off further retries, and waits for one on another thread to end. It never blocks in the
+   * simulator, which has one thread.
+   */
+  void beginDirectOpen(GroupId group) throws InterruptedException {
+    Retry retry;
+    synchronized (this) {
+      directOpens.add(group);
+      retry = retries.get(group);
     }
-    directOpens.add(group);
+    try {
+      if (retry != null && !retry.thread().equals(Thread.currentThread())) {
+        retry.end().await();
+      }
+    } catch (InterruptedException e) {
+      endDirectOpen(group);
+      throw e;
+    }
   }
 
   synchronized void endDirectOpen(GroupId group) {
