@@ -1,6 +1,5 @@
 package io.bowline.raft.rocksdb;
 
-
 import io.bowline.raft.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,5 @@
 package io.bowline.raft.rocksdb.engine;
 
-
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
