@@ -47,6 +47,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -70,6 +71,9 @@ class ArchiveCommandTest {
 
   /** Autopilot's list. If it is empty, n0 is the only voter and runs without autopilot. */
   private volatile List<Integer> listedHosts = List.of();
+
+  /** The archiver's writes to a {@link FillingDisk} wait while the test holds the permit. */
+  private final Semaphore diskPause = new Semaphore(1);
 
   private volatile boolean isDiskFull;
   private final AtomicLong archivedSeconds = new AtomicLong();
@@ -216,7 +220,7 @@ class ArchiveCommandTest {
   @Tag("slow")
   void stopsAtAnotherHistoryUntilTheFolderIsMoved() throws Exception {
     start(0);
-    startArchiver("root");
+    startRunner(new FillingDisk(), List.of(ROOT), TIMEOUT);
     awaitArchived(ROOT, 1);
     hosts.remove(0).close();
     Path data = directory.resolve("n0");
@@ -229,12 +233,19 @@ class ArchiveCommandTest {
     start(0);
     awaitArchived(ROOT, 1);
 
-    hosts.remove(0).close();
-    Files.move(data, directory.resolve("lost"));
-    Files.move(copy, data);
-    start(0);
-    for (int i = 0; i < 5; i++) {
-      write(ROOT, "after the rollback");
+    // The host restarts between two reads, so that no read fails.
+    diskPause.acquireUninterruptibly();
+    try {
+      await().atMost(TIMEOUT).until(diskPause::hasQueuedThreads);
+      hosts.remove(0).close();
+      Files.move(data, directory.resolve("lost"));
+      Files.move(copy, data);
+      start(0);
+      for (int i = 0; i < 5; i++) {
+        write(ROOT, "after the rollback");
+      }
+    } finally {
+      diskPause.release();
     }
 
     awaitProgress("another history");
@@ -347,6 +358,8 @@ class ArchiveCommandTest {
       return new ForwardingDiskFile(file) {
         @Override
         public void write(ByteBuffer bytes, long position) throws IOException {
+          diskPause.acquireUninterruptibly();
+          diskPause.release();
           if (isDiskFull) {
             super.write(bytes.slice().limit(bytes.remaining() / 2), position);
             throw new IOException("No space left on device");

@@ -18,7 +18,10 @@ import java.util.function.Consumer;
 final class GroupArchiver {
   // Each reply costs the server a request and the archiver an fsync, and dates the entries in it.
   private static final long BUSY_POLL_MILLIS = 250;
-  private static final long IDLE_POLL_MILLIS = 500;
+
+  /** Leaves time for the request and the fsync, within the half second that the manual states. */
+  private static final long IDLE_POLL_MILLIS = 400;
+
   private static final long RETRY_MILLIS = 500;
   private static final long BUSY_HOST_RETRY_MILLIS = 20;
 

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>One thread at a time reads entries, and another may take a backup.
  */
 final class RemoteGroup {
-  /** After a longer pause, the member may have restarted without any read failing. */
+  /** After a longer pause, a member that sends no start ID may have restarted unnoticed. */
   private static final Duration MAX_PAUSE = Duration.ofSeconds(3);
 
   private static final long MIN_TIMEOUT_SECONDS = 5;
@@ -55,6 +55,9 @@ final class RemoteGroup {
 
   /** The address of the member whose history has been compared, and that has not failed since. */
   private volatile @Nullable String comparedAddress;
+
+  /** The start ID in the last reply. A host can restart on other data between two reads. */
+  private long startId;
 
   private long replyNanos;
   private long surveyNanos;
@@ -210,6 +213,11 @@ final class RemoteGroup {
     }
     replyNanos = System.nanoTime();
     AppliedEntriesView view = outcome.getAppliedEntries();
+    boolean hasRestarted = comparedAddress != null && view.getStartId() != startId;
+    startId = view.getStartId();
+    if (hasRestarted) {
+      throw new IOException("it has restarted");
+    }
     byte[] frames = view.getFrames().toByteArray();
     try {
       EntryBatch entries = EntryBatch.decode(frames, 0, frames.length);

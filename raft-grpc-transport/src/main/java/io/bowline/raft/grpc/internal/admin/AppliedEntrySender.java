@@ -10,6 +10,7 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import java.nio.ByteBuffer;
+import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -28,6 +29,7 @@ final class AppliedEntrySender {
   private record Request(
       RaftAdmin admin, @Nullable FoundingId expected, long firstIndex, AdminReplyStream stream) {}
 
+  private final long startId = new SecureRandom().nextLong();
   private final Executor thread;
   private final Queue<Request> waiting = new ArrayDeque<>();
 
@@ -56,7 +58,7 @@ final class AppliedEntrySender {
         var read = next.admin().readApplied(next.expected(), next.firstIndex());
         replies++;
         var unusedEnd = read.runAfterBothAsync(next.stream().closed(), this::onReplyEnded, thread);
-        var unused = read.thenApply(AppliedEntrySender::toProto).thenAccept(next.stream()::finish);
+        var unused = read.thenApply(this::toProto).thenAccept(next.stream()::finish);
       } catch (IllegalArgumentException e) {
         next.stream().finish(AdminCodec.refused("INVALID", String.valueOf(e.getMessage())));
       }
@@ -68,7 +70,7 @@ final class AppliedEntrySender {
     startReplies();
   }
 
-  private static AdminOutcome.Builder toProto(Outcome<AppliedEntries> outcome) {
+  private AdminOutcome.Builder toProto(Outcome<AppliedEntries> outcome) {
     if (outcome instanceof Outcome.Committed<AppliedEntries> done) {
       AppliedEntries reply = done.reply();
       ByteBuffer frames = ByteBuffer.allocate(Math.toIntExact(reply.entries().byteLength()));
@@ -78,6 +80,7 @@ final class AppliedEntrySender {
           .setAppliedEntries(
               AppliedEntriesView.newBuilder()
                   .setBootstrapId(done.founding().toString())
+                  .setStartId(startId)
                   .setClockMillis(reply.clockMillis())
                   .setReplicatedNanos(reply.replicatedTime())
                   .setFrames(UnsafeByteOperations.unsafeWrap(frames.array())));
