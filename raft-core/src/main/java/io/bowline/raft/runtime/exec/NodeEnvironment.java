@@ -116,10 +116,14 @@ public interface NodeEnvironment extends AutoCloseable {
 
   /**
    * Reports a state that should be impossible, but that the node can survive. It fails a
-   * simulation, and a test with assertions enabled. In production, the node only logs it.
+   * simulation, and Bowline's own tests, which set {@code bowline.failOnBug}. In production, the
+   * node only logs it.
    */
   default void reportBug(String description) {
-    assert false : description;
+    // Not an assert statement, because some services run with assertions in production.
+    if (Boolean.getBoolean("bowline.failOnBug")) {
+      throw new AssertionError(description);
+    }
   }
 
   /** Returns the detector of blocked user code. The default reports nothing. */
