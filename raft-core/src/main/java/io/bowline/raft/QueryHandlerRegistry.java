@@ -4,6 +4,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.runtime.request.ViewCall;
+import io.bowline.raft.threads.QueryHeapGuard;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.Map;
 import java.util.TreeMap;
@@ -76,7 +77,7 @@ final class QueryHandlerRegistry {
         (request, reply) ->
             mayWait && !type.waiting().orElseThrow().ready().test(request, reply)
                 ? WatchProtocol.REGISTERED
-                : Payload.of(type.replies().encode(reply)));
+                : Payload.of(QueryHeapGuard.encodeReply(() -> type.replies().encode(reply))));
   }
 
   /** Returns a {@link ViewCall} if the handler needs a view. Runs no user code. */

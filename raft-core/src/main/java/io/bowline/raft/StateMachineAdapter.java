@@ -6,6 +6,7 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.state.Applier;
+import io.bowline.raft.threads.QueryHeapGuard;
 import io.bowline.raft.watch.WatchProtocol;
 import java.io.IOException;
 import java.io.InputStream;
@@ -193,7 +194,10 @@ record StateMachineAdapter<C, R>(
     Callable<Payload> typed = typedQueries.prepareEncoded(query, watch);
     return typed != null
         ? typed
-        : () -> Payload.of(encodeReply(query(commands.decode(query.view()))));
+        : () -> {
+          Object reply = query(commands.decode(query.view()));
+          return Payload.of(QueryHeapGuard.encodeReply(() -> encodeReply(reply)));
+        };
   }
 
   @Override

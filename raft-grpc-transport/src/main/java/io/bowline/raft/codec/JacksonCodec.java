@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.MapperFeature;
@@ -17,6 +18,7 @@ import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.threads.HeapReserve;
+import io.bowline.raft.threads.QueryHeapGuard;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -249,7 +251,13 @@ public final class JacksonCodec<T> implements Codec<T> {
   @Override
   public byte[] encode(T value) {
     try {
-      return writer.writeValueAsBytes(value);
+      if (!QueryHeapGuard.isEncodingReply()) {
+        return writer.writeValueAsBytes(value);
+      }
+      ByteArrayBuilder json = new ByteArrayBuilder();
+      writer.writeValue(new QueryHeapGuard().guard(json), value);
+      // If this one large array does not fit, the other threads still have room.
+      return json.toByteArray();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -3,6 +3,7 @@ package io.bowline.raft.rocksdb;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
+import io.bowline.raft.threads.QueryHeapGuard;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
