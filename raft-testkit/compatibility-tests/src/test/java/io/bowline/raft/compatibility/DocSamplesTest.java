@@ -149,10 +149,19 @@ class DocSamplesTest {
     "raft-testkit, testkit/SimulatedCluster"
   })
   void javadocExampleCompiles(String module, String type) throws IOException {
-    Path source = ROOT.resolve(module + "/src/main/java/io/bowline/raft/" + type + ".java");
+    assertExampleCompiles(
+        ROOT.resolve(module + "/src/main/java/io/bowline/raft/" + type + ".java"));
+  }
+
+  @Test
+  void javadocFrontPageExampleCompiles() throws IOException {
+    assertExampleCompiles(ROOT.resolve("raft-core/src/main/javadoc/overview.html"));
+  }
+
+  private void assertExampleCompiles(Path source) throws IOException {
     Matcher example = JAVADOC_EXAMPLE.matcher(Files.readString(source));
 
-    assertThat(example.find()).as("%s has an example", type).isTrue();
+    assertThat(example.find()).as("%s has an example", source).isTrue();
     assertThat(compilerErrors(example.group(1).replaceAll("(?m)^ \\*", ""))).isEmpty();
   }
 
