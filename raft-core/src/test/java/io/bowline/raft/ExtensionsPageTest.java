@@ -24,12 +24,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that docs/guide/extensions.md lists every extension point, and names an existing test for
- * each.
+ * Checks that docs/guide/extensions.md lists every extension point, and that docs/development.md
+ * names an existing test for each.
  */
 class ExtensionsPageTest {
   private static final Path ROOT = Path.of("..");
   private static final Path PAGE = ROOT.resolve("docs/guide/extensions.md");
+  private static final Path TESTS_PAGE = ROOT.resolve("docs/development.md");
   private static final Pattern TEST =
       Pattern.compile("`([A-Z]\\w+(?:Test|Properties|Rules))(?:#(\\w+))?`");
 
@@ -90,18 +91,12 @@ class ExtensionsPageTest {
         : outer.getSimpleName() + "." + type.getSimpleName();
   }
 
-  private static List<String> page() throws IOException {
-    return Files.readAllLines(PAGE);
-  }
-
-  /**
-   * Returns the rows of the Markdown table with the given first heading, keyed by their first cell.
-   */
-  private static Map<String, String> table(String heading) throws IOException {
+  /** Returns the rows of the page's table of extension points, keyed by their first cell. */
+  private static Map<String, String> table(Path page) throws IOException {
     Map<String, String> rows = new TreeMap<>();
     boolean within = false;
-    for (String line : page()) {
-      within = line.startsWith("| " + heading + " |") || (within && line.startsWith("|"));
+    for (String line : Files.readAllLines(page)) {
+      within = line.startsWith("| Extension point |") || (within && line.startsWith("|"));
       if (within && line.startsWith("| `")) {
         String first = line.substring(3, line.indexOf('`', 3));
         assertThat(rows.put(first, line)).as("duplicate row: %s", first).isNull();
@@ -115,13 +110,14 @@ class ExtensionsPageTest {
     Set<String> wanted = new TreeSet<>(WITHOUT_AN_INTERFACE);
     extensionPoints().forEach(type -> wanted.add(name(type)));
 
-    assertThat(table("Extension point").keySet()).containsExactlyElementsOf(wanted);
+    assertThat(table(PAGE).keySet()).containsExactlyElementsOf(wanted);
+    assertThat(table(TESTS_PAGE).keySet()).containsExactlyElementsOf(wanted);
   }
 
   @Test
   void everyDocumentedExtensionPointRefersToAnExistingTest() throws IOException {
     Map<String, String> sources = sources();
-    for (Map.Entry<String, String> row : table("Extension point").entrySet()) {
+    for (Map.Entry<String, String> row : table(TESTS_PAGE).entrySet()) {
       assertThat(checkNamedTests(row.getValue(), sources))
           .as("tests of %s", row.getKey())
           .isPositive();
@@ -130,7 +126,7 @@ class ExtensionsPageTest {
 
   @Test
   void testsNamedByContributorPagesExist() throws IOException {
-    StringBuilder pages = new StringBuilder(Files.readString(ROOT.resolve("docs/development.md")));
+    StringBuilder pages = new StringBuilder(Files.readString(TESTS_PAGE));
     try (Stream<Path> design = Files.list(ROOT.resolve("docs/design"))) {
       for (Path page : design.filter(path -> path.toString().endsWith(".md")).toList()) {
         pages.append(Files.readString(page));

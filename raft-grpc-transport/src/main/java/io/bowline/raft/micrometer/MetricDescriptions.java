@@ -86,7 +86,8 @@ final class MetricDescriptions {
               "bowline.database.cache.bytes",
               "Memory in use in the database's cache, which other databases may share"),
           Map.entry(
-              "bowline.database.pending.merge.bytes", "Bytes that the database still has to merge"),
+              "bowline.database.pending.merge.bytes",
+              "Bytes that the database still has to compact"),
           Map.entry(
               "bowline.database.handler.exceptions",
               "Handlers that threw or exceeded maxWriteBytes since the database was opened"),

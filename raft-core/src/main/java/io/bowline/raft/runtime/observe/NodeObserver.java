@@ -326,7 +326,11 @@ public final class NodeObserver {
 
   /** Reports a message that contradicts entries committed on this node (durability.md rule P4). */
   public void onContradiction(String reason) {
-    log.error(null, "the group is unhealthy: " + reason + "; see docs/operations/contradiction.md");
+    log.error(
+        null,
+        "the group is unhealthy: "
+            + reason
+            + "; see docs/operations/diverged.md#conflicting-histories");
   }
 
   public void onDiskFull() {

@@ -116,7 +116,7 @@ final class IdentityFile {
           file
               + " has format version 1, which must be converted. Stop all members, then run"
               + " `bowline migrate NEW OLD...` once with the directories of a majority."
-              + " See docs/operations/upgrade.md");
+              + " See docs/operations/upgrade-from-preview-1.md");
     }
     if (bytes.length < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
       throw unreadable(
