@@ -77,6 +77,9 @@ public final class JacksonCodec<T> implements Codec<T> {
   private final ObjectWriter writer;
   private final SnapshotChecker checker;
 
+  /** Null unless this codec is from {@link #stable(Class)}. */
+  private final @Nullable StableTypeChecker typeChecker;
+
   /**
    * Whether Jackson converts the input to characters, as it does for stable decoding. It then
    * allocates 8 KiB for every stream, but not for an array of up to {@link #MAX_COPIED_BYTES}.
@@ -89,8 +92,9 @@ public final class JacksonCodec<T> implements Codec<T> {
   /** Created when {@link #reader} first refuses a stored value. A race only repeats work. */
   private volatile @Nullable ObjectReader lenientReader;
 
-  private JacksonCodec(ObjectMapper mapper, JavaType type) {
-    this(mapper, mapper, type, writerFor(mapper, type), new SnapshotChecker(false));
+  private JacksonCodec(
+      ObjectMapper mapper, JavaType type, @Nullable StableTypeChecker typeChecker) {
+    this(mapper, mapper, type, writerFor(mapper, type), new SnapshotChecker(false), typeChecker);
   }
 
   private JacksonCodec(
@@ -98,12 +102,14 @@ public final class JacksonCodec<T> implements Codec<T> {
       ObjectMapper readingMapper,
       JavaType type,
       ObjectWriter writer,
-      SnapshotChecker checker) {
+      SnapshotChecker checker,
+      @Nullable StableTypeChecker typeChecker) {
     this.mapper = mapper;
     this.readingMapper = readingMapper;
     this.reader = readerFor(readingMapper, type);
     this.writer = writer;
     this.checker = checker;
+    this.typeChecker = typeChecker;
     this.decodesCharacters =
         !reader.getFactory().isEnabled(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
   }
@@ -120,8 +126,9 @@ public final class JacksonCodec<T> implements Codec<T> {
    * order, which must be the same on every replica.
    *
    * <p>This method logs a warning for each field that it cannot encode, such as an {@code
-   * Optional}, and for each field whose omitted null would not read back as null. To find initial
-   * values, it creates instances of the classes that are not records.
+   * Optional}, and for each field whose omitted null would not read back as null. The warnings for
+   * subtypes and initial values follow when the codec first encodes a value. To find initial
+   * values, it then creates instances of the classes that are not records.
    *
    * <p>An existing table or reply must keep its codec, because this one may write other bytes, and
    * the replicas would differ during the upgrade. Annotate its new fields with
@@ -137,8 +144,7 @@ public final class JacksonCodec<T> implements Codec<T> {
   }
 
   private static <T> JacksonCodec<T> stable(JavaType type) {
-    StableTypeChecker.warnOnce(Stable.MAPPER, type);
-    return new JacksonCodec<>(Stable.MAPPER, type);
+    return new JacksonCodec<>(Stable.MAPPER, type, StableTypeChecker.of(Stable.MAPPER, type));
   }
 
   /** Returns a codec for a class or record. For a new type, prefer {@link #stable(Class)}. */
@@ -153,12 +159,12 @@ public final class JacksonCodec<T> implements Codec<T> {
 
   /** Returns a codec that uses your mapper, which must be configured alike on every replica. */
   public static <T> JacksonCodec<T> of(Class<T> type, ObjectMapper mapper) {
-    return new JacksonCodec<>(mapper, mapper.constructType(type));
+    return new JacksonCodec<>(mapper, mapper.constructType(type), null);
   }
 
   /** Like {@link #of(Class, ObjectMapper)}, for a generic type. */
   public static <T> JacksonCodec<T> of(TypeReference<T> type, ObjectMapper mapper) {
-    return new JacksonCodec<>(mapper, mapper.constructType(type));
+    return new JacksonCodec<>(mapper, mapper.constructType(type), null);
   }
 
   /**
@@ -176,7 +182,7 @@ public final class JacksonCodec<T> implements Codec<T> {
    */
   public JacksonCodec<T> withStableDecoding() {
     ObjectMapper stable = JsonMappers.forStableDecoding(mapper);
-    return new JacksonCodec<>(mapper, stable, reader.getValueType(), writer, checker);
+    return new JacksonCodec<>(mapper, stable, reader.getValueType(), writer, checker, typeChecker);
   }
 
   /**
@@ -196,7 +202,8 @@ public final class JacksonCodec<T> implements Codec<T> {
         readingMapper,
         reader.getValueType(),
         writerFor(JsonMappers.omittingNulls(mapper), reader.getValueType()),
-        checker);
+        checker,
+        typeChecker);
   }
 
   /**
@@ -208,7 +215,12 @@ public final class JacksonCodec<T> implements Codec<T> {
    */
   public JacksonCodec<T> withStrictSnapshots() {
     return new JacksonCodec<>(
-        mapper, readingMapper, reader.getValueType(), writer, new SnapshotChecker(true));
+        mapper,
+        readingMapper,
+        reader.getValueType(),
+        writer,
+        new SnapshotChecker(true),
+        typeChecker);
   }
 
   /**
@@ -250,6 +262,9 @@ public final class JacksonCodec<T> implements Codec<T> {
 
   @Override
   public byte[] encode(T value) {
+    if (typeChecker != null) {
+      typeChecker.onEncode();
+    }
     try {
       if (!QueryHeapGuard.isEncodingReply()) {
         return writer.writeValueAsBytes(value);

@@ -55,7 +55,14 @@ final class JavaTimeJson {
     add(module, ZonedDateTime.class, ZonedDateTime::parse);
     add(module, ZoneId.class, ZoneId::of);
     add(module, ZoneOffset.class, ZoneOffset::of);
+    add(module, regionClass(), ZoneId::of);
     return module;
+  }
+
+  /** A type ID names this private subclass, and Jackson finds a reader only by its exact class. */
+  @SuppressWarnings("unchecked")
+  private static Class<ZoneId> regionClass() {
+    return (Class<ZoneId>) ZoneId.ofOffset("UTC", ZoneOffset.UTC).getClass();
   }
 
   private static <T> void add(SimpleModule module, Class<T> type, Function<String, T> parser) {

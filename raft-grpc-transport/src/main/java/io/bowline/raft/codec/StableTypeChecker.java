@@ -17,7 +17,7 @@ import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.impl.UnsupportedTypeSerializer;
 import io.bowline.raft.logging.GuardedLogger;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
@@ -25,6 +25,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,14 @@ import org.jspecify.annotations.Nullable;
  * the declared types of properties, their elements and their registered subtypes.
  *
  * <p>A problem is only a warning, because a program that never writes such a value is correct.
+ *
+ * <p>The check has two passes. The first runs when the codec is created, usually in a static
+ * initializer. It skips subtypes and initial values, because finding those initializes the
+ * application's classes, which could then read constants that are not assigned yet. The second pass
+ * covers them once the codec is in use.
+ *
+ * <p>Thread-safe. It takes no lock, because a pass may wait for another thread's static
+ * initializer.
  */
 final class StableTypeChecker {
   private static final GuardedLogger LOG = GuardedLogger.of(JacksonCodec.class);
@@ -44,24 +53,52 @@ final class StableTypeChecker {
       Set.of(Optional.class, OptionalInt.class, OptionalLong.class, OptionalDouble.class);
 
   /** Has one entry for each type that the program's source passes to {@code stable}. */
-  private static final Set<JavaType> CHECKED = ConcurrentHashMap.newKeySet();
+  private static final Map<JavaType, StableTypeChecker> CHECKERS = new ConcurrentHashMap<>();
 
   private final ObjectMapper mapper;
+  private final JavaType root;
   private final Set<JavaType> visited = new HashSet<>();
-  private final Set<String> problems = new LinkedHashSet<>();
+  private final Set<String> problems = new HashSet<>();
 
-  private StableTypeChecker(ObjectMapper mapper) {
+  /** Set after the first pass, and cleared by the thread that runs the second. */
+  private final AtomicBoolean isSecondPassDue = new AtomicBoolean();
+
+  private boolean mayInitializeClasses;
+
+  private StableTypeChecker(ObjectMapper mapper, JavaType root) {
     this.mapper = mapper;
+    this.root = root;
   }
 
-  /** Logs the type's problems, unless an earlier call did. Thread-safe. */
-  static void warnOnce(ObjectMapper mapper, JavaType type) {
-    if (CHECKED.add(type)) {
-      StableTypeChecker checker = new StableTypeChecker(mapper);
-      checker.check(type, null);
-      for (String problem : checker.problems) {
-        LOG.warn(null, "JacksonCodec.stable " + problem, "type", type.toCanonical());
-      }
+  /** Returns the type's checker, and runs its first pass unless an earlier call did. */
+  static StableTypeChecker of(ObjectMapper mapper, JavaType type) {
+    StableTypeChecker checker = new StableTypeChecker(mapper, type);
+    StableTypeChecker earlier = CHECKERS.putIfAbsent(type, checker);
+    if (earlier != null) {
+      return earlier;
+    }
+    checker.check(type, null);
+    checker.isSecondPassDue.set(true);
+    return checker;
+  }
+
+  /** Runs the second pass on the first call from outside a static initializer. */
+  void onEncode() {
+    if (isSecondPassDue.get() && !isInStaticInitializer() && isSecondPassDue.getAndSet(false)) {
+      mayInitializeClasses = true;
+      visited.clear();
+      check(root, null);
+    }
+  }
+
+  private static boolean isInStaticInitializer() {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("<clinit>")));
+  }
+
+  private void warn(String problem) {
+    if (problems.add(problem)) {
+      LOG.warn(null, "JacksonCodec.stable " + problem, "type", root.toCanonical());
     }
   }
 
@@ -70,7 +107,7 @@ final class StableTypeChecker {
     try {
       JsonSerializer<?> writer = mapper.getSerializerProviderInstance().findValueSerializer(type);
       if (writer instanceof UnsupportedTypeSerializer || OPTIONALS.contains(type.getRawClass())) {
-        problems.add(
+        warn(
             "cannot encode the %s in %s, so a handler that sets it will fail. Use another type, such as a nullable field"
                 .formatted(type.getRawClass().getName(), nameOf(field)));
       } else if (type.isContainerType() || type.isReferenceType()) {
@@ -84,6 +121,9 @@ final class StableTypeChecker {
             .properties()
             .forEachRemaining(
                 property -> checkProperty(type, (BeanPropertyWriter) property, field));
+        if (!mayInitializeClasses) {
+          return;
+        }
         AnnotatedMember member = field == null ? null : field.getMember();
         for (NamedType subtype :
             mapper
@@ -93,7 +133,7 @@ final class StableTypeChecker {
         }
       }
     } catch (JsonMappingException | RuntimeException | LinkageError e) {
-      problems.add("may be unable to encode " + nameOf(field) + ": " + e.getMessage());
+      warn("may be unable to encode " + nameOf(field) + ": " + e.getMessage());
     }
   }
 
@@ -107,8 +147,8 @@ final class StableTypeChecker {
         && !key.isJavaLangObject()
         && !key.isTypeOrSubTypeOf(Comparable.class)
         && !container.isTypeOrSubTypeOf(SortedMap.class)) {
-      problems.add(
-          "cannot sort the keys of %s, because %s is not Comparable. Replicas may differ unless the map is a LinkedHashMap"
+      warn(
+          "cannot sort the keys of %s, because %s is not Comparable, so a handler that fills it will fail. Use Comparable keys"
               .formatted(nameOf(field), key.getRawClass().getName()));
     }
   }
@@ -120,7 +160,7 @@ final class StableTypeChecker {
         && property.getAnnotation(JsonInclude.class) == null) {
       String effect = effectOfOmitting(owner, property, enclosing);
       if (effect != null) {
-        problems.add(
+        warn(
             "omits a null in "
                 + nameOf(property)
                 + ", and "
@@ -148,7 +188,7 @@ final class StableTypeChecker {
             .anyMatch(it -> it.hasName(property.getFullName()) && it.hasConstructorParameter())) {
       return "the value then does not decode, because the field is required";
     }
-    return !owner.isRecordType() && hasInitialValue(owner, property)
+    return mayInitializeClasses && !owner.isRecordType() && hasInitialValue(owner, property)
         ? "the field then reads back as its initial value"
         : null;
   }

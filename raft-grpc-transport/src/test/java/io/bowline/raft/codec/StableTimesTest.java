@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,6 +50,8 @@ class StableTimesTest {
       ZonedDateTime zoned,
       List<ZoneId> zones) {}
 
+  record Setting(@JsonTypeInfo(use = JsonTypeInfo.Id.CLASS) Object value) {}
+
   private static final LocalDate DATE = LocalDate.of(2027, 1, 5);
   private static final LocalTime TIME = LocalTime.of(9, 30);
   private static final ZoneOffset SHIFT = ZoneOffset.ofHoursMinutes(5, 30);
@@ -80,6 +84,14 @@ class StableTimesTest {
     assertThat(codec.encode(SAMPLE)).asString(UTF_8).isEqualTo(golden);
     assertThat(codec.decode(UTF_8.encode(golden))).isEqualTo(SAMPLE);
     assertThat(codec.forStorage().decode(UTF_8.encode(golden))).isEqualTo(SAMPLE);
+  }
+
+  @Test
+  void zoneWithATypeIdReadsBack() {
+    JacksonCodec<Setting> settings = JacksonCodec.stable(Setting.class);
+    Setting zone = new Setting(PARIS);
+
+    assertThat(settings.decode(ByteBuffer.wrap(settings.encode(zone)))).isEqualTo(zone);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.bowline.raft.codec;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.ALWAYS;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -14,11 +15,14 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.bowline.raft.grpc.CapturedWarnings;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Clock;
 import java.time.DayOfWeek;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,10 +80,47 @@ class StableTypeCheckerTest {
       @JsonIgnore Optional<String> ignored,
       @JsonSerialize(using = ToStringSerializer.class) Optional<String> custom) {}
 
+  /** Like many services, this one has constants after its codecs. */
+  static final class Shop {
+    static final JacksonCodec<Basket> BASKETS = JacksonCodec.stable(Basket.class);
+    static final byte[] EMPTY = BASKETS.encode(new Basket(null, null));
+    static final Duration HOLD = Duration.ofDays(1);
+
+    private Shop() {}
+  }
+
+  record Basket(Order order, Offer offer) {}
+
+  static final class Order {
+    static final Duration DEFAULT_HOLD = Shop.HOLD;
+    public Duration hold = DEFAULT_HOLD;
+  }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  @JsonSubTypes(@JsonSubTypes.Type(Subscription.class))
+  interface Offer {}
+
+  record Subscription(Plan plan) implements Offer {}
+
+  enum Plan {
+    DAILY;
+
+    final Duration hold = Shop.HOLD;
+  }
+
+  @Test
+  void checkInitializesNoClassBeforeTheConstantsThatItReads() {
+    assertThat(Shop.BASKETS.encode(new Basket(null, null))).isEqualTo(Shop.EMPTY);
+
+    assertThat(Order.DEFAULT_HOLD).isEqualTo(Shop.HOLD);
+    assertThat(Plan.DAILY.hold).isEqualTo(Shop.HOLD);
+    assertOnlyWarning("Order.hold", "initial value");
+  }
+
   @Test
   void nestedFieldWithAnInitialValueIsNamedOnce() {
-    JacksonCodec.stable(new TypeReference<Map<String, List<Setting>>>() {});
-    JacksonCodec.stable(new TypeReference<Map<String, List<Setting>>>() {});
+    JacksonCodec.stable(new TypeReference<Map<String, List<Setting>>>() {}).encode(Map.of());
+    JacksonCodec.stable(new TypeReference<Map<String, List<Setting>>>() {}).encode(Map.of());
 
     assertOnlyWarning("Quota.limit", "initial value", "@JsonInclude(ALWAYS)", "rolling release");
   }
@@ -102,7 +143,7 @@ class StableTypeCheckerTest {
 
   @Test
   void fieldOfADeducedTypeIsNamed() {
-    JacksonCodec.stable(Payment.class);
+    JacksonCodec.stable(Payment.class).withStrictSnapshots().encode(new Cash(1));
 
     assertOnlyWarning("Card.number", "deduce");
   }
@@ -118,14 +159,16 @@ class StableTypeCheckerTest {
 
   @Test
   void mapWhoseKeysCannotBeSortedIsNamed() {
-    JacksonCodec.stable(Till.class);
+    Till ordered = new Till(new LinkedHashMap<>(Map.of(new Cash(1), 1L)));
 
-    assertOnlyWarning("Till.coins", "not Comparable");
+    assertThatThrownBy(() -> JacksonCodec.stable(Till.class).encode(ordered))
+        .isInstanceOf(UncheckedIOException.class);
+    assertOnlyWarning("Till.coins", "not Comparable", "will fail");
   }
 
   @Test
   void soundAndRecursiveTypesCauseNoWarning() {
-    JacksonCodec.stable(Sound.class);
+    JacksonCodec.stable(new TypeReference<List<Sound>>() {}).encode(List.of());
 
     assertThat(warnings.containing()).isEmpty();
   }
