@@ -49,6 +49,7 @@ class Locks {
 
   RocksService service() {
     return RocksService.create()
+        .applicationLevel(WaitingList.HEADS_LEVEL)
         .command(ACQUIRE, this::acquire)
         .command(RELEASE, this::release)
         .lookup(HOLDER, (view, claim) -> view.get(HOLDS, claim.lock()).orElse(FREE))

@@ -66,6 +66,7 @@ class Scheduler {
 
   RocksService service() {
     return RocksService.create()
+        .applicationLevel(WaitingList.HEADS_LEVEL)
         .command(SUBMIT, this::submit)
         .command(TAKE, this::take)
         .command(DONE, this::done)
@@ -91,7 +92,9 @@ class Scheduler {
       var waiter = new WaitingList.Waiter(in.worker(), in.leaseMillis());
       WaitingList.join(tx, WORKERS, waiter, in.waitMillis());
       var oldest = tx.scan(FREE.range().from(tx.get(HEAD, "").orElse(0L))).findFirst();
-      tx.put(HEAD, "", oldest.map(Map.Entry::getKey).orElse(Long.MAX_VALUE));
+      if (tx.applicationLevel() >= WaitingList.HEADS_LEVEL) {
+        tx.put(HEAD, "", oldest.map(Map.Entry::getKey).orElse(Long.MAX_VALUE));
+      }
       oldest.ifPresent(free -> offer(free.getValue(), tx));
     }
     return tx.get(ASSIGNMENTS, in.worker()).orElse(NONE);

@@ -19,6 +19,9 @@ final class WaitingList {
   /** A caller that will get the resource for {@code leaseMillis}. */
   record Waiter(String name, long leaseMillis) {}
 
+  /** The first application level that stores heads. An earlier version would leave them stale. */
+  static final int HEADS_LEVEL = 2;
+
   /** The waiters, by queue and then by the log index at which they joined. */
   private static final Table<String, Waiter> ORDER = Recipes.table("waiters", Waiter.class);
 
@@ -43,20 +46,21 @@ final class WaitingList {
 
   /** Adds a waiter. If it waits already, it keeps its place and its wait starts again. */
   static void join(RocksTransaction tx, String queue, Waiter waiter, long waitMillis) {
-    initializeHeads(tx);
     String id = id(queue, waiter.name());
     String place =
         tx.get(PLACES, id).orElse(String.format(Locale.ROOT, "%s %019d", queue, tx.index()));
     tx.put(PLACES, id, place);
     tx.put(ORDER, place, waiter);
-    tx.merge(HEADS, queue, place, (head, later) -> head);
+    if (tx.applicationLevel() >= HEADS_LEVEL) {
+      initializeHeads(tx);
+      tx.merge(HEADS, queue, place, (head, later) -> head);
+    }
     TIMEOUTS.schedule(tx, id, Duration.ofMillis(waitMillis));
   }
 
   /** Removes and signals the first waiter, to which the caller must give the resource. */
   static Optional<Waiter> poll(RocksTransaction tx, String queue) {
-    initializeHeads(tx);
-    Optional<Waiter> first = tx.get(HEADS, queue).flatMap(head -> tx.get(ORDER, head));
+    Optional<Waiter> first = firstPlace(tx, queue).flatMap(place -> tx.get(ORDER, place));
     first.ifPresent(
         waiter -> {
           leave(id(queue, waiter.name()), tx);
@@ -68,6 +72,14 @@ final class WaitingList {
   static void leave(String id, RocksTransaction tx) {
     tx.remove(PLACES, id).ifPresent(place -> vacate(place, tx));
     TIMEOUTS.remove(tx, id);
+  }
+
+  private static Optional<String> firstPlace(RocksTransaction tx, String queue) {
+    if (tx.applicationLevel() < HEADS_LEVEL) {
+      return tx.keys(ORDER.range().withPrefix(queue + " ")).findFirst();
+    }
+    initializeHeads(tx);
+    return tx.get(HEADS, queue);
   }
 
   /** Finds the heads in data from a release that stored none. The empty key records that it ran. */

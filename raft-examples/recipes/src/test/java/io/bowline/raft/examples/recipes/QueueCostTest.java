@@ -51,8 +51,13 @@ class QueueCostTest {
   }
 
   private Reply apply(RocksStateMachine<Command, Reply> state, Command command) throws Exception {
+    return apply(state, ++index, state.serviceDeclaration().supportedLevel(), command);
+  }
+
+  static Reply apply(
+      RocksStateMachine<Command, Reply> state, long index, int level, Command command)
+      throws Exception {
     Reply[] result = new Reply[1];
-    index++;
     state.apply(
         new CommittedBatch<>() {
           @Override
@@ -68,6 +73,11 @@ class QueueCostTest {
           @Override
           public long timeNanos() {
             return index;
+          }
+
+          @Override
+          public int applicationLevel() {
+            return level;
           }
 
           @Override

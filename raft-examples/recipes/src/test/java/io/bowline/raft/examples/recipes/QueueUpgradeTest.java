@@ -9,6 +9,7 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.KeyCodec;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.Table;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -52,6 +53,25 @@ class QueueUpgradeTest {
 
     assertThat(submit()).isEqualTo(state.call(Scheduler.ASSIGNED, "ann").id());
     assertThat(submit()).isEqualTo(state.call(Scheduler.ASSIGNED, "bob").id());
+  }
+
+  @Test
+  void earlierVersionGetsNoHeadsThatItWouldLeaveStale() throws Exception {
+    List<Command> commands =
+        List.of(
+            Scheduler.TAKE.command(new Scheduler.Take("ann", 60_000, 60_000)),
+            Scheduler.SUBMIT.command(new Scheduler.Submit("resize", 0)),
+            Scheduler.SUBMIT.command(new Scheduler.Submit("upload", 0)));
+    for (int i = 0; i < commands.size(); i++) {
+      QueueCostTest.apply(state, i + 1, /* level= */ 1, commands.get(i));
+    }
+
+    assertThat(state.call(Scheduler.ASSIGNED, "ann").task()).isEqualTo("resize");
+    for (String name : List.of("heads", "free-head")) {
+      var table = Table.of(name, KeyCodec.utf8(), Codec.bytes());
+      List<String> keys = state.inspect(view -> view.keys(table.range()).toList());
+      assertThat(keys).as(name).isEmpty();
+    }
   }
 
   private long submit() {
