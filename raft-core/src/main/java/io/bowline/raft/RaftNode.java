@@ -738,14 +738,20 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   static boolean await(CompletableFuture<?> done, Duration timeout) {
+    // An earlier interrupt is often the reason for the close, so it must not skip the wait.
+    boolean wasInterrupted = Thread.interrupted();
     try {
       done.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
       return true;
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      wasInterrupted = true;
       return false;
     } catch (java.util.concurrent.ExecutionException | java.util.concurrent.TimeoutException e) {
       return false;
+    } finally {
+      if (wasInterrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 

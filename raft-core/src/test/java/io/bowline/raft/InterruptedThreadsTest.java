@@ -60,4 +60,38 @@ class InterruptedThreadsTest {
       three.assertConverged();
     }
   }
+
+  @Test
+  void closeOnAnInterruptedThreadWaitsAndKeepsTheFlag(@TempDir Path directory) throws Exception {
+    try (ThreeNodeFixture three = new ThreeNodeFixture(directory, (id, host) -> {})) {
+      three.commit("x");
+      NodeId leader = three.leader();
+
+      interrupt();
+      three.close(leader);
+
+      assertThat(Thread.interrupted()).isTrue();
+      assertThat(three.node(leader).unclosed()).isEmpty();
+    }
+  }
+
+  @Test
+  void interruptDuringTheLeadershipTransferStillClosesTheLog(@TempDir Path directory)
+      throws Exception {
+    try (ThreeNodeFixture three = new ThreeNodeFixture(directory, (id, host) -> {})) {
+      three.commit("x");
+      NodeId leader = three.leader();
+      // Without followers, only a timer can end the transfer.
+      ThreeNodeFixture.IDS.stream().filter(id -> !id.equals(leader)).forEach(three::close);
+
+      Thread closer = new Thread(() -> three.close(leader));
+      closer.start();
+      while (closer.isAlive()) {
+        closer.interrupt();
+        closer.join(1);
+      }
+
+      Polling.await().until(() -> three.node(leader).unclosed().isEmpty());
+    }
+  }
 }
