@@ -51,21 +51,22 @@ final class RejectionPolicy {
   }
 
   private final Rules rules;
-  private volatile boolean rejectsExceptions;
+
+  /** Whether the {@link #PROPERTY} names this group. */
+  private volatile boolean isListed;
+
   private final AtomicLong unexpectedExceptions = new AtomicLong();
   private final Map<String, LogThrottle> throttlesByHandler = new HashMap<>();
 
   RejectionPolicy(Rules rules) {
     this.rules = rules;
-    this.rejectsExceptions = rules.rejectsExceptions();
   }
 
   /** Reads the {@link #PROPERTY}. Called before the node applies a command. */
   void attachGroup(GroupId group) {
-    boolean isListed =
+    isListed =
         Stream.of(System.getProperty(PROPERTY, "").split(",", -1))
             .anyMatch(name -> name.strip().equals(group.value()));
-    rejectsExceptions = isListed || rules.rejectsExceptions();
     if (isListed) {
       LOG.warn(
           null,
@@ -87,11 +88,15 @@ final class RejectionPolicy {
    *
    * @param handler describes the command type or the timer table
    */
-  String rejectOrThrow(RuntimeException thrown, String handler, RocksTransaction tx) {
+  String rejectOrThrow(Exception thrown, String handler, RocksTransaction tx) throws Exception {
     Rejection limitExceeded = tx.limitExceeded;
     tx.limitExceeded = null;
     RocksView.DecodingFailure undecodable = tx.decodingFailure;
-    boolean mayReject = thrown instanceof Rejection || limitExceeded != null || rejectsExceptions;
+    // Kotlin and Scala handlers throw checked exceptions too. The service's option must not cover
+    // those, because members of an earlier release halt on them.
+    boolean isCovered =
+        isListed || (rules.rejectsExceptions() && thrown instanceof RuntimeException);
+    boolean mayReject = thrown instanceof Rejection || limitExceeded != null || isCovered;
     if (!mayReject && (undecodable == null || !thrown.equals(undecodable.cause()))) {
       throw thrown;
     }
@@ -125,7 +130,7 @@ final class RejectionPolicy {
     return UNEXPECTED;
   }
 
-  private void report(RuntimeException thrown, String handler, RocksTransaction tx) {
+  private void report(Exception thrown, String handler, RocksTransaction tx) {
     unexpectedExceptions.incrementAndGet();
     long suppressed = throttle(handler, tx);
     if (suppressed != LogThrottle.SUPPRESSED) {
@@ -163,7 +168,7 @@ final class RejectionPolicy {
   }
 
   Map<String, Long> metrics() {
-    return rejectsExceptions || !rules.writeLimits().isEmpty()
+    return isListed || rules.rejectsExceptions() || !rules.writeLimits().isEmpty()
         ? Map.of("handler.exceptions", unexpectedExceptions.get())
         : Map.of();
   }

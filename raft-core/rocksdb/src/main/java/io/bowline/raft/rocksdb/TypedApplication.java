@@ -74,7 +74,7 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
   }
 
   @Override
-  public Reply apply(Command command, RocksTransaction tx) {
+  public Reply apply(Command command, RocksTransaction tx) throws Exception {
     long keptBefore = tx.keptBytes;
     for (int fired = 0; fired < MAX_TIMERS_PER_COMMAND; fired++) {
       TimerHandler<?> due = earliest(tx, tx.timeNanos());
@@ -89,7 +89,7 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
     return reply;
   }
 
-  private Reply runHandler(Command command, RocksTransaction tx) {
+  private Reply runHandler(Command command, RocksTransaction tx) throws Exception {
     CommandHandler<?, ?> handler =
         requireNonNull(
             handlers.commands().get(command.type().name()), "the command has no handler");
@@ -103,13 +103,13 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
               handler.type(), rejections.maxWriteBytes(tx), () -> handler.apply(command, tx));
       counts.succeeded().increment();
       return reply;
-    } catch (RuntimeException e) {
+    } catch (Exception e) {
       (isIntendedRejection(e, tx) ? counts.rejected() : counts.failed()).increment();
       return handler.type().rejection(rejections.rejectOrThrow(e, handler.type().toString(), tx));
     }
   }
 
-  private static boolean isIntendedRejection(RuntimeException thrown, RocksTransaction tx) {
+  private static boolean isIntendedRejection(Exception thrown, RocksTransaction tx) {
     return thrown instanceof Rejection && tx.limitExceeded == null;
   }
 
@@ -126,7 +126,7 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
     }
   }
 
-  private <K> void runTimer(TimerHandler<K> timers, K key, RocksTransaction tx) {
+  private <K> void runTimer(TimerHandler<K> timers, K key, RocksTransaction tx) throws Exception {
     String name = "timer table '" + timers.table().name + "'";
     try {
       tx.runLimited(
@@ -136,7 +136,7 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
             timers.handler().accept(key, tx);
             return key;
           });
-    } catch (RuntimeException e) {
+    } catch (Exception e) {
       boolean isIntended = isIntendedRejection(e, tx);
       String reason = rejections.rejectOrThrow(e, name, tx);
       if (isIntended) {

@@ -8,6 +8,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.engine.Engine;
@@ -16,6 +17,7 @@ import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -138,6 +140,29 @@ class RejectionTest {
     assertThat(log.get(0))
         .contains("WARN", "command 'run'", "application level", "index=2", "a bug");
     assertThat(log.get(1)).contains("more=1");
+  }
+
+  @Test
+  void onlyThePropertyRejectsCheckedExceptions() throws Exception {
+    var machine = service.rejectingExceptions().inMemory();
+    IOException checked = new IOException("malformed input");
+    assertThatThrownBy(() -> run(machine, 0, throwing(checked))).isSameAs(checked);
+
+    System.setProperty(RejectionPolicy.PROPERTY, "kotlin");
+    try {
+      machine.attachGroup(GroupId.of("kotlin"));
+    } finally {
+      System.clearProperty(RejectionPolicy.PROPERTY);
+    }
+    run(machine, 0, tx -> TIMERS.put(tx, "hold", 5));
+    afterTimer = throwing(checked);
+
+    assertThat(run(machine, 7, writing("a", 200).andThen(afterTimer))).containsExactly(UNEXPECTED);
+    assertThat(notes(machine)).isEmpty();
+    assertThat(machine.databaseMetrics()).containsEntry("handler.exceptions", 2L);
+    for (Exception local : List.of(new StorageException("disk"), new InterruptedException())) {
+      assertThatThrownBy(() -> run(machine, 7, throwing(local))).hasRootCause(local);
+    }
   }
 
   static Stream<Throwable> localFailures() {
@@ -406,10 +431,13 @@ class RejectionTest {
         .hasMessageContaining("allowingHandlerExceptions()");
   }
 
-  private static Consumer<RocksTransaction> throwing(RuntimeException thrown) {
-    return tx -> {
-      throw thrown;
-    };
+  private static Consumer<RocksTransaction> throwing(Exception thrown) {
+    return tx -> throwUndeclared(thrown);
+  }
+
+  @SuppressWarnings("unchecked") // Imitates a language without checked exceptions.
+  private static <E extends Exception> void throwUndeclared(Exception thrown) throws E {
+    throw (E) thrown;
   }
 
   private static List<Map.Entry<String, String>> notes(RocksStateMachine<?, ?> machine) {

@@ -52,7 +52,7 @@ final class ApplyFailureMessages {
         + thrown
         + (thrown instanceof Rejection ? " (only a RocksService's handlers may throw this)" : "")
         + ": no entry is skipped; fix the state machine and restart"
-        + (cursor.commandType() != null && thrown instanceof RuntimeException
+        + (cursor.commandType() != null && thrown instanceof Exception
             ? ", or see the runbook for -Dbowline.rejectingExceptions"
             : "");
   }
