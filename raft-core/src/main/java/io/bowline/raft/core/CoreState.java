@@ -90,7 +90,7 @@ final class CoreState {
     members.committed(commitIndex);
     // If entries are missing between the snapshot and the start of the log, one of them may have
     // changed the membership, so mark the membership as unknown. This must come after committing
-    // the snapshot's own membership, which would clear the mark.
+    // the snapshot's own membership, which would make it known again.
     if ((snapshot == null ? 0 : snapshot.last().index()) < log.before().index()) {
       members.markCommittedMembershipLost();
     }
@@ -449,7 +449,7 @@ final class CoreState {
 
   /**
    * Marks this replica as unhealthy because the leader's log conflicts with an entry that is
-   * committed here. The mark lasts until that leader's term ends (durability.md rule P4).
+   * committed here. This state lasts until that leader's term ends (durability.md rule P4).
    */
   void unhealthy(String reason, long untilTermEnds) {
     if (!reason.equals(unhealthy())) {

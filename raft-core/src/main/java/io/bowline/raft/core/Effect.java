@@ -63,7 +63,8 @@ public sealed interface Effect {
    * takes a new one if necessary. It responds with {@link Input.ChunkSent}.
    *
    * @param isProbe whether to send the chunk without its bytes, only to learn the follower's offset
-   * @param floor the floor that a new learner has yet to reach, or 0 (protocol.md rule 43)
+   * @param floor the minimum snapshot index that a new learner has yet to reach, or 0 (protocol.md
+   *     rule 43)
    */
   record SendSnapshot(
       Peer to,

@@ -30,7 +30,10 @@ final class FollowerProgress {
      * unacknowledged data.
      */
     REPLICATE,
-    /** Sends a snapshot, because the follower's next entry is compacted or below its floor. */
+    /**
+     * Sends a snapshot, because the follower's next entry is compacted or below its minimum
+     * snapshot index.
+     */
     SNAPSHOT;
 
     /** Returns the name used in status reports, which do not distinguish the two probe states. */
@@ -144,12 +147,13 @@ final class FollowerProgress {
   private final SnapshotSendState snapshot = new SnapshotSendState();
 
   /**
-   * The index up to which a new learner must get a snapshot instead of entries, or 0 (protocol.md
-   * rule 43). It never rises once it is set, because a moving floor might never be reached.
+   * The minimum snapshot index, or 0. Up to it, a new learner must get a snapshot instead of
+   * entries (protocol.md rule 43). It never rises once it is set, because a moving target might
+   * never be reached.
    */
   private long floor;
 
-  /** Whether the floor was set in this term, even if it has been dropped since. */
+  /** Whether the minimum snapshot index was set in this term, even if it has been dropped since. */
   private boolean wasFloorSet;
 
   /** The leader's last index when the current replication stream started. */
@@ -255,14 +259,17 @@ final class FollowerProgress {
     return matchIndex;
   }
 
-  // ---- the floor
+  // ---- the minimum snapshot index
 
-  /** Returns the floor if the follower's next entry is at or below it, and otherwise 0. */
+  /**
+   * Returns the minimum snapshot index if the follower's next entry is at or below it, and
+   * otherwise 0.
+   */
   long floor() {
     return nextIndex <= floor ? floor : 0;
   }
 
-  /** Sets the floor, unless that has happened before. */
+  /** Sets the minimum snapshot index, unless that has happened before. */
   void setFloorOnce(long index) {
     floor = wasFloorSet ? floor : index;
     wasFloorSet = true;
@@ -354,7 +361,7 @@ final class FollowerProgress {
 
   /**
    * Suspends log replication until the follower has a snapshot, because its next entry is compacted
-   * or below its floor.
+   * or below its minimum snapshot index.
    */
   void becomeSnapshot() {
     state = State.SNAPSHOT;

@@ -267,7 +267,7 @@ final class Leader implements Role {
     }
   }
 
-  /** Drops optional snapshots first, because they are no reason to give way. */
+  /** Drops optional snapshots first, because they are no reason to step down. */
   void onPeerSnapshotFailed() {
     replicator.onPeerSnapshotFailed();
     transfers.onPeerSnapshotFailed();

@@ -291,7 +291,7 @@ final class LeadershipTransferDriver {
    * therefore keep up for twice as long as it lagged.
    *
    * <p>A leader without a backlog of entries, such as one that is busy with queries, cannot tell
-   * whether another voter would do better. Each voter then gets one try: a leader that gives way
+   * whether another voter would do better. Each voter then gets one try: a leader that steps down
    * declines leadership for a while, and the last one that is willing stays.
    */
   private boolean hasFasterVoter() {

@@ -187,9 +187,9 @@ final class Replicator {
   }
 
   /**
-   * Sends the next snapshot chunk (§7). The snapshot must reach the follower's floor, and cover all
-   * entries that the leader has compacted. If the follower has lost its state machine's data, it
-   * must also cover all entries that the follower has compacted.
+   * Sends the next snapshot chunk (§7). The snapshot must reach the follower's minimum snapshot
+   * index, and cover all entries that the leader has compacted. If the follower has lost its state
+   * machine's data, it must also cover all entries that the follower has compacted.
    */
   private void sendSnapshotChunk(FollowerProgress peer) {
     SnapshotSendState snapshot = peer.snapshot();

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * votes, commits, reads or leases are counted.
  */
 final class ServingMonitor {
-  /** A leader gives way after its pending work has waited for this many election timeouts. */
+  /** A leader steps down after its pending work has waited for this many election timeouts. */
   static final int GIVE_WAY_TIMEOUTS = 5;
 
   /** A leader reports that it cannot commit after this many election timeouts. */
@@ -214,7 +214,7 @@ final class ServingMonitor {
 
   /**
    * Returns whether the other voters might elect a leader and commit without this node. If not,
-   * giving way would only end the reads that this leader still serves. An unreachable voter gets
+   * stepping down would only end the reads that this leader still serves. An unreachable voter gets
    * the benefit of the doubt, because the fault may be in this node's own network.
    */
   boolean othersMightServe() {
@@ -233,7 +233,7 @@ final class ServingMonitor {
   }
 
   /**
-   * Appends a no-op shortly before a full leader would give way, because a follower notices a full
+   * Appends a no-op shortly before a full leader would step down, because a follower notices a full
    * disk only when it writes. Followers can store the entry even if this leader cannot.
    */
   void maybeProbeForSpace(long replicatedTime) {

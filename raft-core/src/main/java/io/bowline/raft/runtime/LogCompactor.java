@@ -13,7 +13,7 @@ import java.util.concurrent.Executor;
  * Compacts the log after a snapshot. A leader stops short of the entries that a member lacks, if
  * {@link SnapshotPolicy#absentLogLimit} allows all of them, and then checks again every second.
  *
- * <p>A leader that gives way after a failed copy keeps those entries under the same limit. Its
+ * <p>A leader that steps down after a failed copy keeps those entries under the same limit. Its
  * successor has retained none, and may be unable to write a copy too, so the leadership can return.
  *
  * <p>Owned by the Raft stage, except for {@link #compact} and {@link #onPeerSnapshotFailed}.

@@ -174,8 +174,8 @@ public record Identity(
   }
 
   /**
-   * Returns a copy without the mark that prevents a node from starting. Offline commands such as
-   * restore set that mark while they rewrite a directory, and remove it when they finish.
+   * Returns a copy without the fence that prevents a node from starting. Offline commands such as
+   * restore set that fence while they rewrite a directory, and remove it when they finish.
    */
   public Identity unfenced() {
     return with(founding, starts, null);

@@ -126,7 +126,7 @@ public interface RaftStorage extends AutoCloseable {
    * copied together with this one is barred too.
    *
    * @param why the reason for the operator, including the peer that detected the copy
-   * @throws StorageException if the mark could not be made durable
+   * @throws StorageException if the fence could not be made durable
    */
   void fence(String why) throws StorageException;
 

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides every second whether the placed groups let this host be ready, and publishes the decision
  * through the health of its root groups. An orchestrator stops the next host once this one is
- * ready, so it must have finished starting and must {@linkplain OwedReplicas owe} no replica.
+ * ready, so it must have finished starting and have no {@linkplain OwedReplicas missing replica}.
  *
- * <p>Starting gives the leaders time to report whom they miss. It needs no particular peer, so a
+ * <p>Starting gives the leaders time to report missing replicas. It needs no particular peer, so a
  * slow host or a leaderless group cannot keep this host unready.
  *
  * <p>Owned by {@link Autopilot}. Any thread may call {@link #isReady}.
@@ -92,8 +92,8 @@ final class HostReadiness {
   }
 
   /**
-   * If every host owes, the first without a lost replica counts as ready. A Kubernetes Service then
-   * keeps an endpoint, while the disruption budget stays closed.
+   * If every host has a missing replica, the first that has not lost any counts as ready. A
+   * Kubernetes Service then keeps an endpoint, while the disruption budget stays closed.
    */
   private boolean breaksTie() {
     for (NodeId id : host.hosts.reports().keySet()) {

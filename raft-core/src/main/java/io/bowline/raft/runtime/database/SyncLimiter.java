@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the databases of one host take turns at their periodic syncs (durability.md rule F9). Each
- * sync writes files and hastens a merge, so a thousand databases could otherwise swamp the disk.
+ * sync writes files and hastens a compaction, so a thousand databases could otherwise swamp the
+ * disk.
  *
  * <p>A turn consists of one sync and a pause nine times as long. Turns are also limited in length,
  * so that one hung database cannot stop the syncs of the others. Thread-safe.

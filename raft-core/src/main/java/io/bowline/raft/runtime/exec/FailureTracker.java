@@ -66,7 +66,7 @@ public final class FailureTracker {
     TABLES,
     /** Reading the state machine's database, which is corrupt. */
     DATABASE_READ,
-    /** Flushing or merging the database's files in time, so that it need not delay writes. */
+    /** Flushing or compacting the database's files in time, so that it need not delay writes. */
     DATABASE_MERGE
   }
 

@@ -76,7 +76,7 @@ final class SnapshotSender {
 
   private long lastSnapshotRequestNanos;
 
-  /** The highest floor for which a snapshot was requested without delay. */
+  /** The highest minimum index for which a snapshot was requested without delay. */
   private long requestedFloor;
 
   /**

@@ -38,7 +38,7 @@ public final class SnapshotTransfer {
   /** Bounds the number of small chunks. The mailbox's limits bound the queued bytes. */
   private static final int MAX_QUEUED_CHUNKS = 1_024;
 
-  /** How often reading or writing may fail or stall before a new learner's floor is given up. */
+  /** How often reading or writing may fail or stall before a new learner gets the log instead. */
   private static final int MAX_FLOOR_ATTEMPTS = 3;
 
   private record QueuedChunk(Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {}

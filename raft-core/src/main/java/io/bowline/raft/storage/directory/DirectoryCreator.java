@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates a group's data directory from existing data, for a restore or a migration.
  *
- * <p>The identity file is written first, with a mark (the fence) that prevents any node from
- * starting. The mark is removed after everything else is durable. A node therefore never starts on
- * a partial directory, and a command that is repeated after a crash recognizes its own leftovers by
- * the mark.
+ * <p>The identity file is written first, with a fence that prevents any node from starting. The
+ * fence is removed after everything else is durable. A node therefore never starts on a partial
+ * directory, and a command that is repeated after a crash recognizes its own leftovers by the
+ * fence.
  */
 final class DirectoryCreator {
   /**
@@ -127,7 +127,7 @@ final class DirectoryCreator {
   /**
    * Deletes the directory's data. The identity file is first marked as unusable, so that no node
    * starts on half-deleted data. That file is deleted last, so that a retry after a crash still
-   * sees the mark and knows that it may delete the rest.
+   * sees the fence and knows that it may delete the rest.
    */
   private void clear() throws IOException {
     Identity found = readIdentity();

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Such commands change the replica's ID (incarnation), which is stored in the identity, ballot
  * and peers files. These cannot be replaced together atomically. The new identity file therefore
- * carries a mark that prevents startup until everything else is durable, so a node never starts on
+ * carries a fence that prevents startup until everything else is durable, so a node never starts on
  * a mix of old and new files.
  */
 final class OfflineDirectory implements Closeable {

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * node is appended to the retained entries. Entries that only other replicas had are lost, even if
  * they were acknowledged.
  *
- * <p>The first write stores the entire plan in the identity file, with a mark that prevents a node
+ * <p>The first write stores the entire plan in the identity file, with a fence that prevents a node
  * from starting. If the recovery is interrupted, the next call finishes it as originally planned,
  * ignoring its own options.
  */

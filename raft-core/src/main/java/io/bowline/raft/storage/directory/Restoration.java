@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>The identity file is written first, with a mark that prevents startup and is removed last, so
+ * <p>The identity file is written first, with a fence that prevents startup and is removed last, so
  * a node never starts on a partial restore. Instances are not thread-safe.
  */
 public final class Restoration implements Closeable {

@@ -86,9 +86,9 @@ public final class SharedLog implements AutoCloseable {
   final BootFile boots;
 
   /**
-   * The write lock is held while marking the directory's replicas as unusable because they were
-   * restored from an old copy. The read lock is held to open a replica or change its identity, so
-   * that no replica misses the mark or overwrites it.
+   * The write lock is held while fencing the directory's replicas because they were restored from
+   * an old copy. The read lock is held to open a replica or change its identity, so that no replica
+   * misses the fence or overwrites it.
    */
   final ReadWriteLock fenceLock = new ReentrantReadWriteLock();
 

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 final class DatabaseVolume {
   enum Space {
     AMPLE,
-    /** A stall may last until space is freed, because a flush or a merge may not fit. */
+    /** A stall may last until space is freed, because a flush or a compaction may not fit. */
     TIGHT,
     /** The unflushed writes only just fit, or no longer do. The node must refuse proposals. */
     LOW,
@@ -22,7 +22,9 @@ final class DatabaseVolume {
   private static final long MARGIN_BYTES = 4L << 20;
   private static final long MIN_FREE_BYTES = 1L << 20;
 
-  /** About the largest merge. Pending merges beyond it reuse the space of earlier ones. */
+  /**
+   * About the largest compaction. Pending compactions beyond it reuse the space of earlier ones.
+   */
   private static final long MAX_MERGE_BYTES = 2L << 30;
 
   private static final int SPARE_DESCRIPTORS = 8;

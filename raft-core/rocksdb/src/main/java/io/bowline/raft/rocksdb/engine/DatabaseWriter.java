@@ -134,7 +134,7 @@ final class DatabaseWriter {
   private Space measureSpace() throws RocksDBException {
     long mergeBytes = db.rocks().getAggregatedLongProperty(PENDING_MERGE_BYTES);
     if (db.areMergesPaused() && volume.hasLessFreeThan(2 * mergeBytes)) {
-      // A merge may stop this database, but a full volume stops every database and log on it.
+      // A compaction may stop this database, but a full volume stops every database and log on it.
       db.setMergesPaused(false);
     }
     volume.setNeeds(
@@ -199,7 +199,7 @@ final class DatabaseWriter {
   private void requestFlush(boolean waits) throws RocksDBException {
     requireRunning();
     try (FlushOptions options = new FlushOptions()) {
-      // By default, a flush first waits for merges to end a stall, and they may have no space.
+      // By default, a flush first waits for compactions to end a stall, and they may lack space.
       db.rocks()
           .flush(
               options.setWaitForFlush(waits).setAllowWriteStall(true),

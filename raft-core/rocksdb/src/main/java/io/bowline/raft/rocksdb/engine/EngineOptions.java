@@ -67,7 +67,7 @@ public final class EngineOptions implements AutoCloseable {
   private static final long MEMORY_PER_OPEN_FILE = 128L << 10;
   private static final int CORES = Runtime.getRuntime().availableProcessors();
 
-  /** With up to seven jobs, RocksDB gives one to flushes and the others to merges. */
+  /** With up to seven jobs, RocksDB gives one to flushes and the others to compactions. */
   private static final int JOBS = Math.max(2, Math.min(CORES / 2 + 1, 7));
 
   private static final int MAX_FLUSH_THREADS = 64;
@@ -191,7 +191,8 @@ public final class EngineOptions implements AutoCloseable {
 
   /**
    * All databases of a process share RocksDB's two pools, which never shrink. Each database gets a
-   * flush thread, so that one hung disk does not stall the others. Merges are limited by the cores.
+   * flush thread, so that one hung disk does not stall the others. Compactions are limited by the
+   * cores.
    */
   private static void growThreadPools(int databases) {
     Env pools = Env.getDefault();

@@ -22,7 +22,8 @@ import org.rocksdb.SstFileReader;
  * because a cache would hide damage.
  *
  * <p>After each file, the pass writes as many zeros as the file has bytes, which makes the scrubber
- * pause. It holds no file, lock or snapshot meanwhile, so merges may delete the remaining files.
+ * pause. It holds no file, lock or snapshot meanwhile, so compactions may delete the remaining
+ * files.
  */
 final class FileVerifier implements StateSnapshot {
   private static final String MANIFEST = "MANIFEST-";

@@ -201,8 +201,8 @@ final class GuardedDatabase {
   }
 
   /**
-   * A merge that meets damage stops all writes for good (RocksDB's db/error_handler.cc), so a
-   * damaged database must not merge. RocksDB then also lifts its limits on unmerged files. The
+   * A compaction that meets damage stops all writes for good (RocksDB's db/error_handler.cc), so a
+   * damaged database must not compact. RocksDB then also lifts its limits on uncompacted files. The
    * caller must hold the lock.
    */
   void setMergesPaused(boolean paused) {

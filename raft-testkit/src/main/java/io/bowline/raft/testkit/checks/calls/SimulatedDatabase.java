@@ -47,7 +47,7 @@ public final class SimulatedDatabase<C, R>
     TABLE,
     /** A block of the node's records, which only {@link #stored} reads. */
     RECORDS,
-    /** A merge has read a corrupt block, so every write and sync fails too. */
+    /** A compaction has read a corrupt block, so every write and sync fails too. */
     MERGE,
     /** Like {@link #MERGE}, but the device failed the read. */
     BAD_SECTOR

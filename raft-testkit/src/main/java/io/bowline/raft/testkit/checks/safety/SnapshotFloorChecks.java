@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Checks that a leader with a database answers a learner's empty log with a fresh snapshot, and not
  * with the start of the log or an older snapshot (protocol.md rule 43).
  *
- * <p>A leader that drops the floor probes the end of its log again. Such a probe ends the check for
- * that learner and term, although it may also be a mere retransmission. So does a repeated report,
- * which such a leader takes for the answer to a probe that it has yet to send.
+ * <p>A leader that drops the minimum snapshot index probes the end of its log again. Such a probe
+ * ends the check for that learner and term, although it may also be a mere retransmission. So does
+ * a repeated report, which such a leader takes for the answer to a probe that it has yet to send.
  */
 public final class SnapshotFloorChecks implements SimulatedNetwork.Observer {
   /** A replica's first report of an empty log in a term. */
@@ -24,7 +24,7 @@ public final class SnapshotFloorChecks implements SimulatedNetwork.Observer {
     final long term;
     final Peer replica;
 
-    /** The rejected index. The leader's floor is at least as high. */
+    /** The rejected index. The leader's minimum snapshot index is at least as high. */
     final long index;
 
     final long receivedAt;

@@ -50,7 +50,7 @@ import picocli.CommandLine.ParameterException;
  *
  * <p>A compaction's cost is all that the leader writes to disk from one compaction to the next,
  * except its Raft log. The median of three includes the database's flush, but not its occasional
- * merges, which depend on the workload and would also occur without Raft.
+ * compactions, which depend on the workload and would also occur without Raft.
  */
 @Command(name = "database", description = "Measures a small and a large state in RocksDB.")
 public final class DatabaseBenchmark extends Benchmark {
