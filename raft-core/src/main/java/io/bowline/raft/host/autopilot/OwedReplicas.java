@@ -240,7 +240,7 @@ final class OwedReplicas {
       return "it is lost, and " + (host.isPaused() ? "autopilot is paused" : debt.problem);
     }
     return open == null
-        ? Objects.requireNonNullElse(store.openError(debt.group), "it is not open")
+        ? Objects.requireNonNullElse(store.openError(debt.group), "it has halted, or is not open")
         : Objects.requireNonNullElse(open.runtime.observer().notServingReason(), "it is starting");
   }
 }
