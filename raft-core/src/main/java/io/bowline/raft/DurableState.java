@@ -87,8 +87,9 @@ public interface DurableState extends Snapshottable {
   /**
    * Returns whether the node may call {@link #reopenDatabase} after an {@linkplain
    * StorageException#unreadable unreadable} block has failed a batch or a sync. It does so only
-   * while no leader can heal the database, and a failure of that call does not halt it. Called
-   * between batches; it must not throw.
+   * while no leader can heal the database, and a failure of that call does not halt it. The node
+   * then also repeats a healing that a read error has failed. Called between batches; it must not
+   * throw.
    *
    * @return true only if {@code reopenDatabase} discards every effect of the failed batch, and
    *     keeps failing after a failed fsync; false by default

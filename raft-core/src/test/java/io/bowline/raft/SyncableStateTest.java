@@ -12,6 +12,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotOutcome;
@@ -64,7 +65,10 @@ class SyncableStateTest {
     }
 
     @Override
-    public Long query(String query) {
+    public Long query(String query) throws StorageException {
+      if (query.equals("bad block")) {
+        throw StorageException.corrupt(query);
+      }
       return 0L;
     }
 
@@ -205,6 +209,22 @@ class SyncableStateTest {
 
     gauges = Map.of("stalled", 0L);
     await().until(() -> node.status().join().service().failures().isEmpty());
+  }
+
+  @Test
+  @Tag("slow")
+  void stallOfADamagedDatabaseIsNotBlamedOnCompactions() throws RaftException {
+    gauges = Map.of("stalled", 1L);
+    RaftNode<String, Long> node = start(3);
+
+    await()
+        .untilAsserted(
+            () -> {
+              node.read("bad block", ReadMode.anyMember()).join();
+              assertThat(node.status().join().service().failures())
+                  .map(ServiceStatus.Failure::work)
+                  .containsExactly("database_read");
+            });
   }
 
   @Test

@@ -87,7 +87,12 @@ final class HealthMonitor {
    * would be ready while the group lacks a voter, and an orchestrator would stop one more.
    */
   void onMembershipCommitted(Peer self, Membership membership) {
-    health.setReplacing(membership.members().stream().anyMatch(member -> precedes(member, self)));
+    boolean isReplacing = membership.members().stream().anyMatch(member -> precedes(member, self));
+    health.setReplacing(isReplacing);
+    // A membership from before this replica joined may list a replica that has since left in order.
+    if (isReplacing && membership.members().stream().anyMatch(member -> member.is(self))) {
+      apply.onReplacingLostVoter();
+    }
     health.setLevelTooOld(
         membership.settings().applicationLevel() < setup.core().oldestApplicationLevel());
   }

@@ -211,6 +211,13 @@ public final class ApplyPipeline extends Actor implements ApplyStage {
     return scan;
   }
 
+  /** Counts the database of this node's lost replica as lost too. Thread-safe. */
+  public void onReplacingLostVoter() {
+    if (store instanceof DatabaseStore database) {
+      database.onReplacingLostVoter();
+    }
+  }
+
   /** Whether the state is invalid, or older than it has been before. Thread-safe. */
   public boolean isRecovering() {
     return store.isRecovering() || lastApplied < condition.replayIndex();
@@ -333,7 +340,8 @@ public final class ApplyPipeline extends Actor implements ApplyStage {
 
   /** Records whether this stage has work and advances. Called by the Raft stage. */
   public void reportProgress(HealthState health, long nowNanos) {
-    if (isRestoreBlocked()) {
+    boolean isHealingPaused = store.isDamaged() && store.pausesRestoring();
+    if (isRestoreBlocked() && !isHealingPaused) {
       // The stage looks idle and its iterations do nothing, but it waits for user code.
       health.recordApplyProgress(true, -1, nowNanos);
     } else {

@@ -17,7 +17,8 @@ import java.util.OptionalLong;
  * automatic, and would otherwise hide a missing mount or a failing disk until every copy is gone.
  *
  * <p>Nothing is stored. A database counts as lost only if it lacks writes that it must have synced,
- * so a join, a restored backup and the replay after a crash do not count.
+ * or if the log was lost with it. A new member, a restored backup and the replay after a crash do
+ * not count.
  *
  * <p>Owned by the apply stage, except where noted.
  */
@@ -35,10 +36,14 @@ final class DatabaseLossTracker {
 
   private OptionalLong firstCommandTime = OptionalLong.empty();
 
+  /** Whether the replica started with an empty log, and has counted no loss. Guarded by this. */
+  private boolean isNewReplica;
+
   DatabaseLossTracker(StateContext context) {
     this.environment = context.environment();
     this.storage = context.storage();
     this.metrics = context.metrics();
+    this.isNewReplica = storage.log().last().index() == 0;
   }
 
   void start() {
@@ -90,7 +95,15 @@ final class DatabaseLossTracker {
     count();
   }
 
-  void count() {
+  /** Ignores a restarted replica, which may be replaying its own replacement. Thread-safe. */
+  synchronized void onReplacingLostVoter() {
+    if (isNewReplica) {
+      count();
+    }
+  }
+
+  synchronized void count() {
+    isNewReplica = false;
     StateStore.Losses next = new StateStore.Losses(losses.count() + 1, environment.nanoTime());
     losses = next;
     metrics.setDatabaseLosses(next.count(), environment.currentTimeMillis() / 1_000);

@@ -17,6 +17,7 @@ final class DatabaseMetricsSampler {
   private static final long INTERVAL_NANOS = 5_000_000_000L;
 
   private final Applier.Durable database;
+  private final DatabaseDamage damage;
   private final GuardedEnvironment environment;
   private final NodeMetrics metrics;
   private final WakeupTimer timer;
@@ -27,8 +28,12 @@ final class DatabaseMetricsSampler {
   private boolean stopped;
 
   DatabaseMetricsSampler(
-      Applier.Durable database, GuardedEnvironment environment, NodeMetrics metrics) {
+      Applier.Durable database,
+      DatabaseDamage damage,
+      GuardedEnvironment environment,
+      NodeMetrics metrics) {
     this.database = database;
+    this.damage = damage;
     this.environment = environment;
     this.metrics = metrics;
     this.timer =
@@ -77,7 +82,10 @@ final class DatabaseMetricsSampler {
       return; // the metrics sink may be closed
     }
     metrics.setDatabaseGauges(values);
-    if (values.getOrDefault("stalled", 0L) == 0) {
+    // A database that is damaged or being reopened stalls too, and no tuning would help it.
+    if (values.getOrDefault("stalled", 0L) == 0
+        || damage.isDamaged()
+        || damage.mustStopApplying()) {
       environment.guard().failures().clear(Work.DATABASE_MERGE);
     } else {
       String text =

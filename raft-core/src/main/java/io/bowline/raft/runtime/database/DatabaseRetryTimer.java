@@ -9,6 +9,9 @@ import java.util.function.BooleanSupplier;
  * only time without a leader, and doubles with each retry, because a retry that fails again in the
  * replay can disturb an election.
  *
+ * <p>It also paces the attempts to restore a snapshot while reads keep failing, with or without a
+ * leader.
+ *
  * <p>Owned by the apply stage, except where noted.
  */
 final class DatabaseRetryTimer {
@@ -19,10 +22,16 @@ final class DatabaseRetryTimer {
 
   private static final int MAX_DELAY_TICKS = 30;
 
+  /** About ten minutes. The log cannot be compacted meanwhile, so the attempts must end. */
+  private static final int MAX_FAILED_RESTORES = 22;
+
   private final WakeupTimer timer;
   private final BooleanSupplier hasLeader;
   private int delayTicks = MIN_DELAY_TICKS;
   private int leaderlessTicks;
+  private int failedRestores;
+  private int pauseTicksLeft;
+  private volatile boolean pausesRestoring;
 
   /** Whether the replica has given up its database, and has neither retried nor overwritten it. */
   private boolean isRunning;
@@ -44,6 +53,26 @@ final class DatabaseRetryTimer {
     delayTicks = MIN_DELAY_TICKS;
   }
 
+  /** Delays the next restore after a read error, or returns false if too many have failed. */
+  boolean tryPauseRestoring() {
+    if (failedRestores == MAX_FAILED_RESTORES) {
+      return false;
+    }
+    pauseTicksLeft = Math.min(MIN_DELAY_TICKS << failedRestores++, MAX_DELAY_TICKS);
+    pausesRestoring = true;
+    timer.arm();
+    return true;
+  }
+
+  void onRestored() {
+    failedRestores = 0;
+  }
+
+  /** Thread-safe. */
+  boolean pausesRestoring() {
+    return pausesRestoring;
+  }
+
   /** Thread-safe. */
   boolean isPollDue() {
     return timer.isDue();
@@ -51,7 +80,9 @@ final class DatabaseRetryTimer {
 
   /** Counts a tick if one has passed, and returns whether a retry is due. */
   boolean poll() {
-    if (timer.resetIfDue() && isRunning) {
+    if (timer.resetIfDue() && (isRunning || pausesRestoring)) {
+      pauseTicksLeft = Math.max(0, pauseTicksLeft - 1);
+      pausesRestoring = pauseTicksLeft > 0;
       leaderlessTicks = hasLeader.getAsBoolean() ? 0 : leaderlessTicks + 1;
       timer.arm();
     }

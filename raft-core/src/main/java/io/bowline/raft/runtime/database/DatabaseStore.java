@@ -118,7 +118,7 @@ public final class DatabaseStore implements StateStore {
             applier.syncable(), host.syncLimiter(), environment, damage, context.wake(), node);
     this.space =
         new DatabaseSpaceMonitor(database, environment, context.wake(), host.onSpaceChanged());
-    this.sampler = new DatabaseMetricsSampler(database, environment, context.metrics());
+    this.sampler = new DatabaseMetricsSampler(database, damage, environment, context.metrics());
     this.retryTimer = new DatabaseRetryTimer(environment, context.wake(), host.hasLeader());
     this.lossTracker = new DatabaseLossTracker(context);
     this.records = loadRecords(context.storage(), initial);
@@ -306,6 +306,11 @@ public final class DatabaseStore implements StateStore {
     return (!replica.isContentValid() && damage.isDamaged()) || condition.mustReopen();
   }
 
+  /** Reports that this replica is replacing a lost voter of the same node. Thread-safe. */
+  public void onReplacingLostVoter() {
+    lossTracker.onReplacingLostVoter();
+  }
+
   @Override
   public Losses losses() {
     return lossTracker.losses();
@@ -355,11 +360,28 @@ public final class DatabaseStore implements StateStore {
     } else if (isShortage && !replica.isContentValid() && !stage.isStopped()) {
       space.onRestoreFailed(thrown);
       return new RestoreResult.Retry();
+    } else if (mayRepeatHealing(thrown) && !stage.isStopped() && retryTimer.tryPauseRestoring()) {
+      damage.markUnusable(thrown);
+      return new RestoreResult.Retry();
     }
     // Until the database is touched, the error comes from the snapshot's file or from the log.
     String remedy =
         replica.isContentValid() && !condition.mustReopen() ? "" : DatabaseDamage.remedy(thrown);
     return new RestoreResult.Halt(condition.mustReopen(), thrown, remedy);
+  }
+
+  /**
+   * An outage of the storage also fails the reads of the new database. Another attempt is safe,
+   * because it discards that database too.
+   */
+  private boolean mayRepeatHealing(Throwable thrown) {
+    StorageException error = DatabaseDamage.storageError(thrown);
+    return error != null
+        && error.isUnreadable()
+        && damage.isDamaged()
+        && !replica.isContentValid()
+        && !condition.mustReopen()
+        && database.reopensAfterReadError();
   }
 
   /**
@@ -455,6 +477,7 @@ public final class DatabaseStore implements StateStore {
       UserCodeGuard.clearInterrupt("the state machine's store()");
     }
     restorer.setMarker(false);
+    retryTimer.onRestored();
     replica.onContentRestored();
     if (damage.isDamaged()) {
       lossTracker.count();
@@ -524,7 +547,7 @@ public final class DatabaseStore implements StateStore {
 
   @Override
   public boolean pausesRestoring() {
-    return space.isFull();
+    return space.isFull() || retryTimer.pausesRestoring();
   }
 
   // ---- records, snapshots, syncs and scans

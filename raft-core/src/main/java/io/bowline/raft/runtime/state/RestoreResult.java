@@ -8,7 +8,10 @@ public sealed interface RestoreResult {
   /** No local snapshot is recent enough, so applying waits for the leader's. */
   record NeedsPeer() implements RestoreResult {}
 
-  /** The database lacked space or descriptors. The store repeats the restore after a pause. */
+  /**
+   * The database lacked space or descriptors, or failed a read. The store repeats the restore after
+   * a pause.
+   */
   record Retry() implements RestoreResult {}
 
   /** The database has stopped. The store reopens it after a pause, and then tries again. */

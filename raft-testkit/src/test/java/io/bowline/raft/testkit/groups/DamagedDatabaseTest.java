@@ -21,9 +21,11 @@ import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase.Corruption;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
 import io.bowline.raft.testkit.service.Replica;
+import io.bowline.raft.testkit.simulation.Prng;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -64,6 +66,8 @@ class DamagedDatabaseTest {
   private int initialWrites = 24;
   private boolean failsEveryBatch;
   private int failedBatches;
+  private boolean failsEveryRestore;
+  private int failedRestores;
 
   /** The count at which {@code apply} reports corruption, whatever the database. */
   private long poisonedCount = -1;
@@ -127,6 +131,10 @@ class DamagedDatabaseTest {
 
     @Override
     public void restore(InputStream from) throws IOException {
+      if (failsEveryRestore) {
+        failedRestores++;
+        throw badSector();
+      }
       state.restore(from);
     }
   }
@@ -443,6 +451,54 @@ class DamagedDatabaseTest {
     awaitHealed();
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void membersWithLocalSnapshotsHealAfterReadErrorsHaveFailedTheirRestores(Layout layout) {
+    start(layout);
+    cluster.machines.forEach(machine -> cluster.get(machine.node(GROUP)::snapshot));
+    cluster.machines.forEach(machine -> nextErrors.put(machine.slot, badSector()));
+    failsEveryRestore = true;
+    stopAllAtTheNextWrite();
+    assertAllWaitWithoutHealing();
+    assertThat(failedRestores).isBetween(3 * 5, 3 * 10);
+
+    failsEveryRestore = false;
+
+    awaitHealed();
+  }
+
+  @Test
+  void groupCommitsWhileReadErrorsFailTheRestoresOfBothFollowers() {
+    start(Layout.GROUP_DIRECTORY);
+    cluster.machines.forEach(machine -> nextErrors.put(machine.slot, badSector()));
+    nextErrors.remove(cluster.leader(GROUP).slot);
+    failsEveryRestore = true;
+
+    for (int i = 0; i < 12; i++) {
+      writeHalfAnInterval();
+      cluster.simulation.run(Duration.ofSeconds(5));
+    }
+    assertThat(failedRestores).isBetween(2 * 2, 2 * 5);
+    failsEveryRestore = false;
+
+    awaitHealed();
+  }
+
+  @Test
+  void restoreThatKeepsMeetingReadErrorsHaltsAfterTenMinutes() {
+    start(Layout.GROUP_DIRECTORY);
+    Machine damaged = follower();
+    nextErrors.put(damaged.slot, badSector());
+    failsEveryRestore = true;
+    cluster.write(GROUP, "meets the bad sector");
+
+    cluster.simulation.run(Duration.ofMinutes(9));
+    assertThat(status(damaged).service().troubleCode()).contains("behind");
+    cluster.simulation.run(Duration.ofMinutes(2));
+
+    assertThat(status(damaged).haltedBecause()).contains(BAD_SECTOR, "damaged-database.md");
+  }
+
   @Test
   void batchThatFailsAgainAfterEachRetryBacksOffAndNeverHalts() {
     start(Layout.GROUP_DIRECTORY);
@@ -512,6 +568,27 @@ class DamagedDatabaseTest {
     assertThat(losses()).containsExactlyInAnyOrder(1, 0, 0);
     assertThat(status(machine).service().sinceDatabaseLoss().orElseThrow())
         .isBetween(Duration.ofSeconds(59), Duration.ofSeconds(90));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void databaseThatIsLostWithItsLogCountsOnceAndNotAgainAfterARestart(Layout layout) {
+    start(layout);
+    Machine wiped = follower();
+    wiped.crash();
+    wiped.disk.replaceWith(SimulatedDisk.standalone(new Prng(1)));
+    databases.remove(wiped.slot);
+    wiped.join(GROUP);
+    cluster.simulation.run(Duration.ofSeconds(10));
+    RaftAdmin admin = cluster.leader(GROUP).node(GROUP).admin();
+
+    cluster.get(() -> admin.replace(wiped.id, wiped.id, wiped.host().address()));
+    cluster.awaitHealthy();
+    assertThat(losses()).containsExactlyInAnyOrder(1, 0, 0);
+
+    wiped.start();
+    cluster.awaitHealthy();
+    assertThat(losses()).containsOnly(0);
   }
 
   @ParameterizedTest
