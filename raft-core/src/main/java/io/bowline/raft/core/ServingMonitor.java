@@ -191,7 +191,7 @@ final class ServingMonitor {
     return isCommitStalledFor(REPORT_STALL_TIMEOUTS);
   }
 
-  /** Returns whether replication has stood still for so long that the leader should give way. */
+  /** Returns whether replication has stood still for so long that the leader should step down. */
   boolean cannotReplicate() {
     return isCommitStalledFor(GIVE_WAY_TIMEOUTS);
   }
@@ -204,8 +204,8 @@ final class ServingMonitor {
   }
 
   /**
-   * Returns whether the leader's state machine has lagged for so long that the leader should give
-   * way. The duration counts and not the size of the backlog, which admission control limits.
+   * Returns whether the leader's state machine has lagged for so long that the leader should step
+   * down. The duration counts and not the size of the backlog, which admission control limits.
    */
   boolean cannotApply() {
     return isOwnStateMachineLagging()

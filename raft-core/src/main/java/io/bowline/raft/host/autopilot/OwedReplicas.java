@@ -18,18 +18,20 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the placed groups to which this host owes a replica, and gets the lost ones replaced.
+ * Tracks this host's missing replicas of placed groups, and gets the lost ones replaced.
  *
- * <p>Only a leader's report creates a debt, so a destroyed or leaderless group causes no work. The
- * report names an incarnation, and there are two cases:
+ * <p>A replica counts as missing only after a leader has reported it, so a destroyed or leaderless
+ * group causes no work. The report names an incarnation, and there are two cases:
  *
  * <ul>
- *   <li>The host stores that incarnation, but it has not served since this process started. The
- *       debt ends when it serves, or soon after the leader stops naming it. A replica that lags or
- *       halts later owes nothing, because overload would otherwise make all hosts unready.
- *   <li>The incarnation is <em>lost</em>. The debt outlasts the leader's silence, because the group
- *       may be leaderless for lack of this very replica. It ends when the replacement commits, the
- *       group is destroyed on this host, or no leader has named it for {@code dropAfter}.
+ *   <li>The host stores that incarnation, but it has not served since this process started. It is
+ *       missing until it serves, or until soon after the leader stops naming it. A replica that
+ *       lags or halts later does not count, because overload would otherwise make all hosts
+ *       unready.
+ *   <li>The incarnation is <em>lost</em>. It stays missing while the leader is silent, because the
+ *       group may be leaderless for lack of this very replica. That ends when the replacement
+ *       commits, the group is destroyed on this host, or no leader has named it for {@code
+ *       dropAfter}.
  * </ul>
  *
  * <p>Owned by {@link Autopilot}.
@@ -44,7 +46,10 @@ final class OwedReplicas {
     final Incarnation incarnation;
     long namedNanos;
 
-    /** When the latest attempt ended, or when the debt arose. Attempts start in this order. */
+    /**
+     * When the latest attempt ended, or when the replica was first reported. Attempts start in this
+     * order.
+     */
     long queuedNanos;
 
     /** Why the latest attempt did not replace the lost replica. */
@@ -220,7 +225,7 @@ final class OwedReplicas {
     return served.keySet().containsAll(waiting);
   }
 
-  /** Describes the debts for an operator, or returns null if there are none. */
+  /** Describes the missing replicas for an operator, or returns null if there are none. */
   @Nullable String describe() {
     return debts.values().stream()
         .min(Comparator.comparing(debt -> !attempts.containsKey(debt.group)))
