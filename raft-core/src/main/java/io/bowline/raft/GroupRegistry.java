@@ -82,7 +82,11 @@ final class GroupRegistry implements OpenGroups {
         nodes.stream().map(group -> group.beginClose(timeout)).toArray(CompletableFuture<?>[]::new);
     boolean all = RaftNode.await(CompletableFuture.allOf(ends).thenRun(afterClose), timeout);
     if (!all) {
-      nodes.forEach(group -> group.warnUnclosed(timeout));
+      for (RaftNode<?, ?> group : nodes) {
+        group.warnUnclosed(timeout);
+        // The host stops its timers next, and a leadership transfer would then never time out.
+        CompletableFuture<?> unused = group.runtime().close(0);
+      }
     }
     return all;
   }

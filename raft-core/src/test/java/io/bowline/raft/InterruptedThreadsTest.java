@@ -82,7 +82,7 @@ class InterruptedThreadsTest {
       three.commit("x");
       NodeId leader = three.leader();
       // Without followers, only a timer can end the transfer.
-      ThreeNodeFixture.IDS.stream().filter(id -> !id.equals(leader)).forEach(three::close);
+      three.network.isolate(leader);
 
       Thread closer = new Thread(() -> three.close(leader));
       closer.start();
