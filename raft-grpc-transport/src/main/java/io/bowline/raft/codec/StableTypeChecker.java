@@ -4,17 +4,24 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.fasterxml.jackson.databind.deser.AbstractDeserializer;
+import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
+import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.jsontype.NamedType;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.impl.UnsupportedTypeSerializer;
+import com.fasterxml.jackson.databind.type.ResolvedRecursiveType;
 import io.bowline.raft.logging.GuardedLogger;
 import java.util.HashSet;
 import java.util.Map;
@@ -35,9 +42,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A problem is only a warning, because a program that never writes such a value is correct.
  *
  * <p>The check has two passes. The first runs when the codec is created, usually in a static
- * initializer. It skips subtypes and initial values, because finding those initializes the
- * application's classes, which could then read constants that are not assigned yet. The second pass
- * covers them once the codec is in use.
+ * initializer. It skips subtypes, initial values and decoding, because checking those initializes
+ * the application's classes, which could then read constants that are not assigned yet. The second
+ * pass covers them once the codec is in use.
  *
  * <p>Thread-safe. It takes no lock, because a pass may wait for another thread's static
  * initializer.
@@ -106,6 +113,10 @@ final class StableTypeChecker {
   private void check(JavaType type, @Nullable BeanPropertyWriter field) {
     try {
       JsonSerializer<?> writer = mapper.getSerializerProviderInstance().findValueSerializer(type);
+      if (mayInitializeClasses
+          && (field == null || field.getAnnotation(JsonDeserialize.class) == null)) {
+        checkDecodable(type, writer, field);
+      }
       if (writer instanceof UnsupportedTypeSerializer || OPTIONALS.contains(type.getRawClass())) {
         warn(
             "cannot encode the %s in %s, so a handler that sets it will fail. Use another type, such as a nullable field"
@@ -137,6 +148,58 @@ final class StableTypeChecker {
     }
   }
 
+  /** Jackson writes many types that it cannot read, and a command that reads such a row halts. */
+  private void checkDecodable(
+      JavaType type, JsonSerializer<?> writer, @Nullable BeanPropertyWriter field)
+      throws JsonMappingException {
+    // A container is checked with its owner, whose annotations can change how it is read.
+    if (type instanceof ResolvedRecursiveType || (field != null && type.isContainerType())) {
+      return;
+    }
+    JsonDeserializer<?> reader;
+    try {
+      reader = newContext(null).findContextualValueDeserializer(type, null);
+    } catch (JsonMappingException e) {
+      warnUndecodable(field, e.getOriginalMessage());
+      return;
+    }
+    boolean hasTypeId =
+        mapper.getDeserializationConfig().findTypeDeserializer(type) != null
+            || (field != null && field.getAnnotation(JsonTypeInfo.class) != null);
+    String name = type.getRawClass().getName();
+    if (reader instanceof AbstractDeserializer && !hasTypeId) {
+      warnUndecodable(field, name + " is abstract. Add @JsonTypeInfo and @JsonSubTypes");
+    } else if (reader instanceof BeanDeserializer bean && !type.isRecordType() && !hasTypeId) {
+      if (!bean.getValueInstantiator().canInstantiate()) {
+        warnUndecodable(field, name + " has no default constructor. Add one, or a @JsonCreator");
+      }
+      writer.properties().forEachRemaining(it -> checkSettable(type, (BeanPropertyWriter) it));
+    }
+  }
+
+  private void checkSettable(JavaType owner, BeanPropertyWriter property) {
+    try {
+      decodeProperty(owner, property, mapper.createObjectNode().putNull(property.getName()));
+    } catch (Exception e) {
+      // Any other exception only shows that the class refuses nulls.
+      if (e instanceof UnrecognizedPropertyException) {
+        warnUndecodable(
+            property, "it has only a getter. Add @JsonIgnoreProperties with allowGetters");
+      }
+    }
+  }
+
+  private void warnUndecodable(@Nullable BeanPropertyWriter field, String reason) {
+    warn(
+        "may be unable to decode %s, which would halt a command that reads it from a table: %s"
+            .formatted(nameOf(field), reason));
+  }
+
+  private DeserializationContext newContext(@Nullable JsonParser in) {
+    return ((DefaultDeserializationContext) mapper.getDeserializationContext())
+        .createInstance(mapper.getDeserializationConfig(), in, null);
+  }
+
   private boolean markVisited(JavaType type) {
     return visited.size() < MAX_TYPES && visited.add(type);
   }
@@ -148,7 +211,7 @@ final class StableTypeChecker {
         && !key.isTypeOrSubTypeOf(Comparable.class)
         && !container.isTypeOrSubTypeOf(SortedMap.class)) {
       warn(
-          "cannot sort the keys of %s, because %s is not Comparable, so a handler that fills it will fail. Use Comparable keys"
+          "cannot sort the keys of %s, because %s is not Comparable, so a handler that fills it will fail. Use strings or numbers as keys"
               .formatted(nameOf(field), key.getRawClass().getName()));
     }
   }
@@ -213,9 +276,7 @@ final class StableTypeChecker {
     try (JsonParser in = mapper.treeAsTokens(json)) {
       in.nextToken();
       // Unlike readValue, the class's own deserializer needs no type ID.
-      DefaultDeserializationContext context =
-          ((DefaultDeserializationContext) mapper.getDeserializationContext())
-              .createInstance(mapper.getDeserializationConfig(), in, null);
+      DeserializationContext context = newContext(in);
       return property.get(
           context.findContextualValueDeserializer(owner, null).deserialize(in, context));
     }

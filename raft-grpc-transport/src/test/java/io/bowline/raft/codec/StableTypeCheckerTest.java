@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.bowline.raft.grpc.CapturedWarnings;
@@ -163,13 +165,82 @@ class StableTypeCheckerTest {
 
     assertThatThrownBy(() -> JacksonCodec.stable(Till.class).encode(ordered))
         .isInstanceOf(UncheckedIOException.class);
-    assertOnlyWarning("Till.coins", "not Comparable", "will fail");
+    assertThat(warnings.containing()).hasSize(2);
+    assertThat(warnings.containing("Till.coins", "not Comparable", "will fail")).hasSize(1);
+    assertThat(warnings.containing("Key deserializer")).hasSize(1);
   }
 
   @Test
   void soundAndRecursiveTypesCauseNoWarning() {
     JacksonCodec.stable(new TypeReference<List<Sound>>() {}).encode(List.of());
 
+    assertThat(warnings.containing()).isEmpty();
+  }
+
+  sealed interface Shape {}
+
+  record Circle(int radius) implements Shape {}
+
+  record Seat(int row) implements Comparable<Seat> {
+    @Override
+    public int compareTo(Seat other) {
+      return Integer.compare(row, other.row);
+    }
+  }
+
+  record Hall(Map<Seat, String> guests) {}
+
+  static final class Price {
+    public final long cents;
+
+    Price(long euros, long rest) {
+      cents = 100 * euros + rest;
+    }
+  }
+
+  static class Cart {
+    public int items;
+
+    public boolean isEmpty() {
+      return items == 0;
+    }
+  }
+
+  @JsonIgnoreProperties(value = "empty", allowGetters = true)
+  static final class AnnotatedCart extends Cart {}
+
+  record WriteOnly(List<Shape> shapes, Price price, Cart cart) {}
+
+  record Annotated(
+      @JsonDeserialize(contentAs = Circle.class) List<Shape> shapes,
+      @JsonTypeInfo(use = JsonTypeInfo.Id.NAME) @JsonSubTypes(@JsonSubTypes.Type(Circle.class))
+          Shape shape,
+      AnnotatedCart cart) {}
+
+  @Test
+  void fieldsThatEncodeButDoNotDecodeAreNamedBeforeTheyAreSet() {
+    JacksonCodec.stable(WriteOnly.class).encode(new WriteOnly(List.of(), null, null));
+
+    assertThat(warnings.containing()).hasSize(3);
+    assertThat(warnings.containing("WriteOnly.shapes", "@JsonTypeInfo")).hasSize(1);
+    assertThat(warnings.containing("WriteOnly.price", "@JsonCreator")).hasSize(1);
+    assertThat(warnings.containing("Cart.empty", "allowGetters")).hasSize(1);
+  }
+
+  @Test
+  void mapWhoseKeysDoNotDecodeIsNamed() {
+    JacksonCodec.stable(Hall.class).encode(new Hall(Map.of()));
+
+    assertOnlyWarning("decode", "Key deserializer", "Seat");
+  }
+
+  @Test
+  void annotationsThatMakeAFieldDecodeSilenceTheWarning() {
+    JacksonCodec<Annotated> codec = JacksonCodec.stable(Annotated.class);
+    Circle circle = new Circle(1);
+    byte[] bytes = codec.encode(new Annotated(List.of(circle), circle, new AnnotatedCart()));
+
+    assertThat(codec.decode(ByteBuffer.wrap(bytes)).shape()).isEqualTo(circle);
     assertThat(warnings.containing()).isEmpty();
   }
 
