@@ -53,7 +53,8 @@ final class ApplyFailureMessages {
         + (thrown instanceof Rejection ? " (only a RocksService's handlers may throw this)" : "")
         + ": no entry is skipped; fix the state machine and restart"
         + (cursor.commandType() != null && thrown instanceof Exception
-            ? ", or see the runbook for -Dbowline.rejectingExceptions"
+            ? ", or, if the stored data decodes, see the runbook for"
+                + " -Dbowline.rejectingExceptions=GROUP"
             : "");
   }
 

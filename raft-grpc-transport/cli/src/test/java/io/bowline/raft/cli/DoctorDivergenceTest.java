@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.ComparableState;
+import io.bowline.raft.DurableState;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
@@ -18,11 +19,14 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.StateRecord;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -44,7 +48,7 @@ class DoctorDivergenceTest {
   private final List<State> states = new ArrayList<>();
   private final List<RaftNode<String, String>> nodes = new ArrayList<>();
 
-  private static final class State implements StateMachine<String, String>, ComparableState {
+  private static class State implements StateMachine<String, String>, ComparableState {
     volatile int value;
     volatile int version = 1;
     volatile boolean isUnreadable;
@@ -77,6 +81,38 @@ class DoctorDivergenceTest {
     @Override
     public int canonicalVersion() {
       return version;
+    }
+  }
+
+  /** A release that holds the same bytes as its peers, but cannot decode them. */
+  private static final class MismatchedState extends State implements DurableState {
+    @Override
+    public void apply(CommittedBatch<String, String> batch) {
+      super.apply(batch);
+      store(batch.records());
+    }
+
+    @Override
+    public Optional<String> tableProblem() {
+      return Optional.of("cannot read table 'loans'");
+    }
+
+    @Override
+    public List<StateRecord> stored() {
+      return List.of();
+    }
+
+    @Override
+    public void store(List<StateRecord> changes) {}
+
+    @Override
+    public StateSnapshot snapshot() {
+      return canonicalForm();
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+      value = in.read();
     }
   }
 
@@ -205,6 +241,22 @@ class DoctorDivergenceTest {
     assertThat(nodes).allMatch(node -> node.applicationLevel() == 1);
     assertThat(run("admin", "raise-application-level", "2", "--skip-comparison").exit()).isZero();
     assertThat(run("admin", "raise-application-level", "2").exit()).as("a repeated raise").isZero();
+  }
+
+  @Test
+  void raiseRefusesATableMismatchAlthoughTheStatesAreEqual() throws Exception {
+    startAndUpgrade();
+    nodes.get(1).close();
+    states.set(1, new MismatchedState());
+    resumeUpgraded(1);
+    awaitOutput("(?s)is equal on n1, n2, n3.*table_mismatch", "doctor", "--compare-state");
+
+    CommandOutput refused = run("admin", "raise-application-level", "2");
+
+    assertThat(refused.out()).contains("refused TABLE_MISMATCH", "n2", "table 'loans'");
+    assertThat(refused.exit()).isEqualTo(1);
+    assertThat(nodes).allMatch(node -> node.applicationLevel() == 1);
+    assertThat(run("admin", "raise-application-level", "2", "--skip-comparison").exit()).isZero();
   }
 
   @Test

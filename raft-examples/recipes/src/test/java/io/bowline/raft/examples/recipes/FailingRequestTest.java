@@ -125,7 +125,7 @@ class FailingRequestTest {
   @Test
   void haltNamesTheCommandAndThePropertyEndsItOnlyForTheListedGroups() throws Exception {
     node.propose(DIVIDE.command(0L)).join();
-    assertThat(halts.take()).contains("command 'divide'", PROPERTY);
+    assertThat(halts.take()).contains("command 'divide'", PROPERTY + "=GROUP");
 
     node.close();
     System.setProperty(PROPERTY, "failing-too");

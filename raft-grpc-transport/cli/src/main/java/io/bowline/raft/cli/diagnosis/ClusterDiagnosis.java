@@ -118,7 +118,7 @@ public final class ClusterDiagnosis {
       }
     }
     for (List<Map.Entry<String, FailureView>> same : byCause.values()) {
-      boolean isTableMismatch = same.get(0).getValue().getWork().equals("tables");
+      boolean isTableMismatch = StatusCodes.isTableMismatch(same.get(0).getValue());
       report(
           isTableMismatch ? Kind.TABLE_MISMATCH : Kind.WORK_FAILING,
           host.getNode()
@@ -244,7 +244,7 @@ public final class ClusterDiagnosis {
         hosts,
         HostView::getNode,
         host -> (host.getVersion() + " at feature level " + host.getFeatureLevel()).strip(),
-        "finish the upgrade");
+        "resolve any findings, then finish the upgrade or roll it back");
   }
 
   /**
@@ -364,7 +364,7 @@ public final class ClusterDiagnosis {
         all,
         node,
         seen -> seen.group().getApplicationLevel(),
-        "finish the upgrade");
+        "resolve any findings, then finish the upgrade or roll it back");
     for (String setting : new TreeSet<>(best.getConfigMap().keySet())) {
       reportIfDifferent(
           Kind.SETTINGS_DIFFER,

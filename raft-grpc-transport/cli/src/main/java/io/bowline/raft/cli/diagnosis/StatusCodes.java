@@ -3,6 +3,7 @@ package io.bowline.raft.cli.diagnosis;
 import io.bowline.raft.core.ServingProblem;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.FailureView;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.ReplicationView;
 import io.bowline.raft.runtime.observe.HealthState.Problem;
@@ -24,6 +25,10 @@ public final class StatusCodes {
     return view.getTroubleCode().isEmpty()
         ? HALTED.matcher(view.getTrouble()).find()
         : view.getRole().equals("HALTED");
+  }
+
+  public static boolean isTableMismatch(FailureView failure) {
+    return failure.getWork().equals("tables");
   }
 
   static boolean isRemoved(GroupView view) {

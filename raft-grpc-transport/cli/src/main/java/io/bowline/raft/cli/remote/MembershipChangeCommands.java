@@ -317,13 +317,15 @@ public abstract class MembershipChangeCommands {
       description =
           "Raises the group's application level, which allows the application to use "
               + "newer commands. Cannot be undone, so it first compares the replicas' states,"
-              + " however long that takes, and refuses if they differ.")
+              + " however long that takes, and refuses if they differ or report a table mismatch.")
   public int raiseApplicationLevel(
       @Parameters(
               paramLabel = "LEVEL",
               description = "The new level, which every member must support.")
           int level,
-      @Option(names = "--skip-comparison", description = "Do not compare the replicas first.")
+      @Option(
+              names = "--skip-comparison",
+              description = "Do not compare the replicas or check their tables first.")
           boolean skipsComparison,
       @Mixin ChangeOptions options)
       throws InterruptedException {

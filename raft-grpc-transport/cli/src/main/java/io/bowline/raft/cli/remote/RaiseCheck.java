@@ -4,9 +4,11 @@ import static io.bowline.raft.cli.remote.AdminRequestRunner.refused;
 
 import io.bowline.raft.cli.diagnosis.Finding;
 import io.bowline.raft.cli.diagnosis.GroupCondition;
+import io.bowline.raft.cli.diagnosis.StatusCodes;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.AdminOutcome;
+import io.bowline.raft.grpc.proto.FailureView;
 import io.bowline.raft.grpc.proto.MemberView;
 import java.time.Duration;
 import java.util.List;
@@ -14,7 +16,7 @@ import java.util.Optional;
 
 /**
  * Compares a group's replicas before its application level is raised, because the raise rules out
- * the rollback that a divergence needs.
+ * the rollback that a divergence or a table mismatch needs.
  *
  * <p>Only a proven difference counts. A replica that cannot be compared is named, and the raise
  * goes on. The check waits for an election, a restarting member and another caller's comparison,
@@ -22,6 +24,8 @@ import java.util.Optional;
  */
 final class RaiseCheck {
   private static final long RETRY_DELAY_MILLIS = 1_000;
+  private static final String NOT_RAISED =
+      ". The level was not raised; --skip-comparison overrides this check";
 
   /** Short, because a firewall may keep a running member from this command for good. */
   private static final Duration MAX_MEMBER_WAIT = Duration.ofSeconds(10);
@@ -48,6 +52,10 @@ final class RaiseCheck {
       GroupCondition group = new GroupCondition(survey, survey.groups().values().iterator().next());
       if (group.best().getSettings().getApplicationLevel() >= level) {
         return Optional.empty();
+      }
+      Optional<AdminOutcome> mismatch = tableMismatch(group);
+      if (mismatch.isPresent()) {
+        return mismatch;
       }
       List<MemberView> missing = missingMembers(group);
       AdminOutcome obstacle;
@@ -88,6 +96,22 @@ final class RaiseCheck {
     }
   }
 
+  /** The comparison cannot find this, because replicas can hold equal bytes that none decodes. */
+  private static Optional<AdminOutcome> tableMismatch(GroupCondition group) {
+    for (Survey.Seen seen : group.reports()) {
+      for (FailureView failure : seen.group().getFailuresList()) {
+        if (group.isMember(seen) && StatusCodes.isTableMismatch(failure)) {
+          String problem = seen.host().getNode() + ": " + failure.getLastError();
+          return Optional.of(
+              refused(
+                  "TABLE_MISMATCH",
+                  problem + ". See docs/guide/releases.md#table-checks" + NOT_RAISED));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
   private static boolean hasPassed(Duration wait, long startNanos) {
     return wait.minusNanos(System.nanoTime() - startNanos).isNegative();
   }
@@ -121,8 +145,7 @@ final class RaiseCheck {
     Optional<AdminOutcome> refusal = Optional.empty();
     for (Finding finding : result.findings()) {
       if (finding.kind() == Finding.Kind.DIVERGED) {
-        String remedy = ". The level was not raised; --skip-comparison overrides this check";
-        refusal = Optional.of(refused("DIVERGED", finding.text() + remedy));
+        refusal = Optional.of(refused("DIVERGED", finding.text() + NOT_RAISED));
       } else {
         remote.printProgress("warning: " + finding.text());
       }
