@@ -18,15 +18,18 @@ import java.util.Set;
  * @param duplicateGroups the groups that several of the host's directories store, which is a fault
  * @param heardHosts this host, and the hosts from which its autopilot has had a report in the last
  *     5 s. Empty without autopilot
+ * @param destroyedGroups the group and bootstrap ID of each request to destroy a replica that this
+ *     process has accepted in the last 30 s
  */
 public record HostInventory(
     List<ClosedReplica> closed,
     List<GroupId> rootGroups,
     Map<NodeId, String> zones,
     List<GroupId> duplicateGroups,
-    Set<NodeId> heardHosts) {
+    Set<NodeId> heardHosts,
+    Map<GroupId, FoundingId> destroyedGroups) {
   /**
-   * Creates an inventory without duplicate groups or heard hosts.
+   * Creates an inventory without duplicate groups, heard hosts or destroyed groups.
    *
    * @param closed see the record
    * @param rootGroups see the record
@@ -34,7 +37,7 @@ public record HostInventory(
    */
   public HostInventory(
       List<ClosedReplica> closed, List<GroupId> rootGroups, Map<NodeId, String> zones) {
-    this(closed, rootGroups, zones, List.of(), Set.of());
+    this(closed, rootGroups, zones, List.of(), Set.of(), Map.of());
   }
 
   /**
@@ -56,6 +59,7 @@ public record HostInventory(
    * @param zones the zone of each listed host
    * @param duplicateGroups the groups that are stored twice
    * @param heardHosts the hosts that have reported lately
+   * @param destroyedGroups the groups that were destroyed here lately
    */
   public HostInventory {
     closed = List.copyOf(closed);
@@ -63,5 +67,6 @@ public record HostInventory(
     zones = Map.copyOf(zones);
     duplicateGroups = List.copyOf(duplicateGroups);
     heardHosts = Set.copyOf(heardHosts);
+    destroyedGroups = Map.copyOf(destroyedGroups);
   }
 }

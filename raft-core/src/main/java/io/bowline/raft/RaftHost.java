@@ -21,6 +21,7 @@ import io.bowline.raft.host.rebuild.HostDirectoryLayout;
 import io.bowline.raft.logging.BuildVersion;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostDrain;
 import io.bowline.raft.model.HostReplacement;
@@ -454,15 +455,16 @@ public final class RaftHost implements AutoCloseable {
       }
     }
     List<GroupId> duplicates = storedReplicas().duplicateGroups();
+    Map<GroupId, FoundingId> destroyed = storedReplicas().guard().justDestroyed();
     Autopilot autopilot = services.autopilot();
     if (autopilot == null) {
-      return new HostInventory(closed, List.of(), Map.of(), duplicates, Set.of());
+      return new HostInventory(closed, List.of(), Map.of(), duplicates, Set.of(), destroyed);
     }
     Map<NodeId, String> zones = new TreeMap<>();
     autopilot.list().hosts().forEach((id, host) -> zones.put(id, host.zone()));
     Set<NodeId> heard = new TreeSet<>(autopilot.reportingHosts().keySet());
     heard.add(node());
-    return new HostInventory(closed, autopilot.rootGroups(), zones, duplicates, heard);
+    return new HostInventory(closed, autopilot.rootGroups(), zones, duplicates, heard, destroyed);
   }
 
   /**

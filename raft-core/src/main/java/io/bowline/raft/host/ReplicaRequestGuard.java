@@ -3,6 +3,7 @@ package io.bowline.raft.host;
 import static io.bowline.raft.host.autopilot.ReplicaStore.DESTROY_SILENCE_NANOS;
 
 import io.bowline.raft.host.common.HostMessage;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -63,8 +64,10 @@ public final class ReplicaRequestGuard {
    */
   private long completeSince;
 
-  /** When this host accepted each recent request to destroy a group, oldest first. */
-  private final Map<GroupId, Long> destroyedAt = new LinkedHashMap<>();
+  private record Destroy(FoundingId bootstrapId, long nanos) {}
+
+  /** The recent requests to destroy a group that this host has accepted, oldest first. */
+  private final Map<GroupId, Destroy> destroys = new LinkedHashMap<>();
 
   /**
    * Creates the guard of a host that has just started.
@@ -99,12 +102,12 @@ public final class ReplicaRequestGuard {
   }
 
   /** Records an accepted request to destroy the group, whether or not it found a replica. */
-  synchronized void recordDestroy(GroupId group) {
-    destroyedAt.remove(group);
+  synchronized void recordDestroy(GroupId group, FoundingId bootstrapId) {
+    destroys.remove(group);
     long now = clock.getAsLong();
-    destroyedAt.put(group, now);
-    Iterator<Long> oldest = destroyedAt.values().iterator();
-    while (now - oldest.next() >= DESTROY_SILENCE_NANOS || destroyedAt.size() > MAX_GROUPS) {
+    destroys.put(group, new Destroy(bootstrapId, now));
+    Iterator<Destroy> oldest = destroys.values().iterator();
+    while (now - oldest.next().nanos() >= DESTROY_SILENCE_NANOS || destroys.size() > MAX_GROUPS) {
       oldest.remove();
     }
   }
@@ -114,14 +117,22 @@ public final class ReplicaRequestGuard {
    * destroyed before its leader, which then reports the replica as missing.
    */
   synchronized boolean wasJustDestroyed(GroupId group) {
-    Long at = destroyedAt.get(group);
-    return at != null && clock.getAsLong() - at < DESTROY_SILENCE_NANOS;
+    Destroy last = destroys.get(group);
+    return last != null && clock.getAsLong() - last.nanos() < DESTROY_SILENCE_NANOS;
   }
 
   /** Whether the group {@link #wasJustDestroyed}, and after the given time. */
   synchronized boolean wasDestroyedSince(GroupId group, long nanos) {
-    Long at = destroyedAt.get(group);
-    return at != null && at - nanos > 0 && wasJustDestroyed(group);
+    Destroy last = destroys.get(group);
+    return last != null && last.nanos() - nanos > 0 && wasJustDestroyed(group);
+  }
+
+  /** Returns the bootstrap ID of each group that {@link #wasJustDestroyed}. */
+  public synchronized Map<GroupId, FoundingId> justDestroyed() {
+    Map<GroupId, FoundingId> groups = new LinkedHashMap<>();
+    destroys.forEach((group, destroy) -> groups.put(group, destroy.bootstrapId()));
+    groups.keySet().removeIf(group -> !wasJustDestroyed(group));
+    return groups;
   }
 
   private void record(GroupId group, long instant) {

@@ -175,7 +175,7 @@ public final class ReplicaRequestHandler implements MultiGroupServices.RequestHa
     if (request instanceof HostMessage.DestroyReplica destroy) {
 
       if (directory.reasonNotToDestroy(group, destroy.bootstrapId()) == null) {
-        guard.recordDestroy(group);
+        guard.recordDestroy(group, destroy.bootstrapId());
       }
       CompletableFuture<HostResult> all = directory.destroy(group, destroy.bootstrapId(), current);
       for (var copy : duplicates(destroy, directory).entrySet()) {

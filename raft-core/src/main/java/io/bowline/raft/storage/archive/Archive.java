@@ -17,10 +17,12 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +55,16 @@ public final class Archive {
     /** Returns the consecutive entries after the backup, up to {@link #last}. */
     public Cursor entries() {
       return archive.read(backup.last().index() + 1, last.index());
+    }
+
+    /**
+     * Returns the last index of a newer backup that was not chosen because it is lost or corrupt.
+     */
+    public Optional<Long> skippedBackup() {
+      return Stream.concat(
+              archive.missingBackups(), archive.backups.stream().map(other -> other.last().index()))
+          .filter(index -> backup.last().index() < index && index <= last.index())
+          .max(Comparator.naturalOrder());
     }
   }
 
@@ -181,7 +193,8 @@ public final class Archive {
     if (matchName(absolute).matches()) {
       return disk.exists(absolute) ? List.of(absolute) : List.of();
     }
-    return disk.list(directory).stream()
+    // A FileDisk lists no symbolic link, but an archive may be one. "." follows it.
+    return disk.list(disk instanceof FileDisk ? directory.resolve(".") : directory).stream()
         .filter(FOLDER_NAME.asMatchPredicate())
         .map(directory::resolve)
         .toList();
@@ -231,6 +244,14 @@ public final class Archive {
   /** Returns whether the archiver has found that the group no longer has this history. */
   public boolean hasDiverged() {
     return manifest != null && manifest.state() == FolderManifest.State.DIVERGED;
+  }
+
+  /** Returns the last index of each recent backup that is pruned or lost, in ascending order. */
+  Stream<Long> missingBackups() {
+    return manifest == null
+        ? Stream.empty()
+        : manifest.backups().stream()
+            .filter(index -> backups.stream().noneMatch(backup -> backup.last().index() == index));
   }
 
   boolean hasLostItsEnd() {
@@ -295,10 +316,8 @@ public final class Archive {
   /** Like {@link #highestTerm()}, over all folders of this group that lie next to this one. */
   public long highestTermOfAnyHistory() throws IOException {
     Path parent = Objects.requireNonNull(folder().toAbsolutePath().getParent());
-    // A FileDisk lists no symbolic link, but a folder may be given through one. "." follows it.
-    Path directory = folder.disk() instanceof FileDisk ? parent.resolve(".") : parent;
     long term = highestTerm();
-    for (ArchiveFolder other : folders(folder.disk(), directory, group)) {
+    for (ArchiveFolder other : folders(folder.disk(), parent, group)) {
       try {
         if (!other.bootstrapId().equals(bootstrapId())) {
           term = Math.max(term, new Archive(other, group).highestTerm());

@@ -50,7 +50,8 @@ public final class ArchiveCheck {
       Archive successor = folder.successorIn(folders);
       Instant end = now;
       if (successor != null) {
-        end = successor.firstDate();
+        // The successor began earlier if a rewind was undone by putting the old data back.
+        end = later(successor.firstDate(), folder.lastDate());
       } else if (folder.isDestroyed()) {
         end = folder.lastDate();
       } else if (folder.ranges().isEmpty()) {
@@ -124,9 +125,26 @@ public final class ArchiveCheck {
           "has lost the backup that restores "
               + promised
               + ": put the file back, or acknowledge the loss with --since");
+    } else {
+      folder.missingBackups().forEach(index -> checkMissingBackup(folder, index, promised));
     }
     if (folder.hasLostItsEnd()) {
       fail(folder, "has lost its last segment: put the file back, or restart the archiver");
+    }
+  }
+
+  /**
+   * Fails unless the next backup precedes the window. An older backup is no substitute, because its
+   * replay may cross a release of the service.
+   */
+  private void checkMissingBackup(Archive folder, long index, Instant start) {
+    if (folder.backups().stream()
+        .noneMatch(next -> next.last().index() > index && !next.date().isAfter(start))) {
+      fail(
+          folder,
+          "has lost the backup of entry "
+              + index
+              + ": put the file back, or request a backup and then acknowledge the loss with --since");
     }
   }
 

@@ -124,11 +124,6 @@ public final class Archiver implements Closeable {
         : "folder " + open.files.path() + ": " + policy.describe(open.manifest.keep());
   }
 
-  /** Returns whether the open folder had begun by the given date. */
-  public synchronized boolean hasFolderSince(Instant date) {
-    return open != null && open.manifest.created() <= date.toEpochMilli();
-  }
-
   /** Returns the date of the last fsynced record, or 0 if it cannot be restored. */
   public synchronized long restorableUntil() {
     ArchiveSegment tail = open == null || !open.isEndRestorable() ? null : open.segments.tail();
@@ -347,8 +342,12 @@ public final class Archiver implements Closeable {
                 0,
                 0,
                 0,
+                List.of(),
                 FolderManifest.State.FOLLOWING);
-    return backups.isEmpty() ? manifest : manifest.withBackup(backups.get(0));
+    for (ArchivedBackup backup : backups) {
+      manifest = manifest.withBackup(backup);
+    }
+    return manifest;
   }
 
   /**

@@ -12,8 +12,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
+import java.util.List;
 import java.util.Properties;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  *     backup
  * @param firstTerm the term of the first backup, even if that is pruned; 0 before the first backup
  * @param lastSegment the number of the last segment that has a record
+ * @param backups the last index of each recent backup, in ascending order, even if it is pruned
  */
 record FolderManifest(
     String cluster,
@@ -37,11 +41,15 @@ record FolderManifest(
     long windowStart,
     long firstTerm,
     long lastSegment,
+    List<Long> backups,
     State state) {
   static final String NAME = "MANIFEST";
   private static final String VERSION = "1";
   private static final String CHECKSUM = "checksum=";
   private static final int MAX_BYTES = 4096;
+
+  /** Keeps the file below {@link #MAX_BYTES}. */
+  private static final int MAX_BACKUPS = 150;
 
   /** How the folder relates to the live group. Each state ends if the archived history returns. */
   enum State {
@@ -53,21 +61,25 @@ record FolderManifest(
 
   FolderManifest withState(State next) {
     return new FolderManifest(
-        cluster, keep, backupEvery, created, windowStart, firstTerm, lastSegment, next);
+        cluster, keep, backupEvery, created, windowStart, firstTerm, lastSegment, backups, next);
   }
 
   FolderManifest withLastSegment(long number) {
     return new FolderManifest(
-        cluster, keep, backupEvery, created, windowStart, firstTerm, number, state);
+        cluster, keep, backupEvery, created, windowStart, firstTerm, number, backups, state);
   }
 
-  /** Starts the window at this backup, unless an earlier one has started it. */
+  /** Records a backup, which starts the window unless an earlier one has started it. */
   FolderManifest withBackup(ArchivedBackup backup) {
-    long date = backup.date().toEpochMilli();
-    return firstTerm > 0
-        ? this
-        : new FolderManifest(
-            cluster, keep, backupEvery, created, date, backup.last().term(), lastSegment, state);
+    TreeSet<Long> indexes = new TreeSet<>(backups);
+    indexes.add(backup.last().index());
+    if (indexes.size() > MAX_BACKUPS) {
+      indexes.pollFirst();
+    }
+    long start = firstTerm > 0 ? windowStart : backup.date().toEpochMilli();
+    long term = firstTerm > 0 ? firstTerm : backup.last().term();
+    return new FolderManifest(
+        cluster, keep, backupEvery, created, start, term, lastSegment, List.copyOf(indexes), state);
   }
 
   FolderManifest withPolicy(Duration newKeep, Duration newBackupEvery, long now) {
@@ -75,7 +87,7 @@ record FolderManifest(
     boolean grows = firstTerm > 0 && newKeep.compareTo(keep) > 0;
     long start = grows ? Math.max(windowStart, now - keep.toMillis()) : windowStart;
     return new FolderManifest(
-        cluster, newKeep, newBackupEvery, created, start, firstTerm, lastSegment, state);
+        cluster, newKeep, newBackupEvery, created, start, firstTerm, lastSegment, backups, state);
   }
 
   /** Replaces the folder's manifest atomically. The caller holds the folder's lock. */
@@ -91,6 +103,7 @@ record FolderManifest(
             "window-start=" + windowStart,
             "first-term=" + firstTerm,
             "last-segment=" + lastSegment,
+            "backups=" + String.join(",", backups.stream().map(String::valueOf).toList()),
             "state=" + state,
             "");
     Path temp = folder.resolve(NAME + ".tmp");
@@ -133,6 +146,10 @@ record FolderManifest(
           Long.parseLong(field.apply("window-start")),
           Long.parseLong(field.apply("first-term")),
           Long.parseLong(field.apply("last-segment")),
+          Stream.of(field.apply("backups").split(",", -1))
+              .filter(index -> !index.isEmpty())
+              .map(Long::valueOf)
+              .toList(),
           State.valueOf(field.apply("state")));
     } catch (IllegalArgumentException | DateTimeParseException malformed) {
       return null;

@@ -127,6 +127,33 @@ class ArchiveCheckTest {
   }
 
   @Test
+  void lostLaterBackupFailsUntilItIsReplacedAndAcknowledged() throws IOException {
+    fixture.appendUpTo(12, 2_000);
+    disk.lose(fixture.backUp(12, 2_000).file());
+    restart();
+    fixture.appendUpTo(14, 3_000);
+    assertThat(check(3_000, 3_000)).isNotEmpty();
+
+    fixture.backUp(14, 3_000);
+
+    assertFails(3_000, "lost the backup of entry 12");
+    assertThat(check(3_000, 3_000)).isEmpty();
+  }
+
+  @Test
+  void folderOfAnUndoneRewindIsCheckedForItsOwnPeriod() throws IOException {
+    FoundingId rewound = new FoundingId(1, 2);
+    fixture.archiver.append(
+        new Committed<>(rewound, 5, new AppliedEntries(EntryBatch.EMPTY, 4 * HOUR, 0)), 4 * HOUR);
+    fixture.begin(10, 5 * HOUR);
+    assertThat(check(0, 5 * HOUR)).isEmpty();
+
+    disk.overwrite(DIRECTORY.resolve("orders." + rewound).resolve("MANIFEST"), new byte[1]);
+
+    assertFails(5 * HOUR, "MANIFEST is corrupt");
+  }
+
+  @Test
   void destructionDoesNotHideAnotherHistory() throws IOException {
     assertThatIOException().isThrownBy(() -> fixture.archiver.compareHistory(entry(10, 3, 77)));
     fixture.archiver.close();

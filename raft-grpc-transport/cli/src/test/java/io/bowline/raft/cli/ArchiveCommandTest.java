@@ -320,6 +320,32 @@ class ArchiveCommandTest {
         .until(() -> !folders(ORDERS).get(0).isDestroyed());
   }
 
+  @Test
+  @Tag("slow")
+  void onlyARequestToDestroyProvesThatAnAbsentGroupIsDestroyed() throws Exception {
+    start(0);
+    RaftHost host = hosts.get(0);
+    Membership alone = Membership.of(Member.voter(host.node(), address(0)));
+    GroupId closed = GroupId.of("closed");
+    RaftNode<?, ?> node =
+        describe(host, closed).directory(directory.resolve("own")).bootstrap(alone);
+    GroupAdmin admin = GroupAdmin.of(host, TIMEOUT);
+    assertThat(admin.create(ORDERS, alone).get().problems()).isEmpty();
+    startArchiverWith("--all");
+    Stream.of(ROOT, closed, ORDERS).forEach(group -> awaitArchived(group, 1));
+
+    node.close();
+    // The request for the closed group names another group's bootstrap ID.
+    for (GroupId group : List.of(closed, ORDERS)) {
+      admin.destroy(group, folders(ORDERS).get(0).bootstrapId(), List.of(host.node())).get();
+    }
+
+    awaitProgress("orders: the group is destroyed"); // a survey handles the groups in order
+    assertThat(run("archive list " + archive() + " --max-age 0", 1))
+        .contains("closed is stale", "orders is destroyed")
+        .doesNotContain("orders is stale");
+  }
+
   private final class ArchiveGauge implements RaftMetrics.Sink {
     @Override
     public void set(String name, long value) {

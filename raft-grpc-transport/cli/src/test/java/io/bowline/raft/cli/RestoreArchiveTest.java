@@ -27,6 +27,7 @@ import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.ArchivePolicy;
 import io.bowline.raft.storage.archive.Archiver;
 import io.bowline.raft.storage.directory.LogInspector;
@@ -76,7 +77,7 @@ class RestoreArchiveTest {
         new Archiver(
             new FileDisk(), archive, "shop", GroupId.of("orders"), new ArchivePolicy(day, day))) {
       append(archiver, 10, EntryBatch.EMPTY);
-      backUp(archiver, MEMBERS, 3);
+      backUp(archiver, MEMBERS, new EntryId(10, 3));
       for (long index = 11; index <= 15; index++) {
         append(archiver, index, command(index, index == 14 ? "deleteAll" : "put"));
       }
@@ -89,18 +90,17 @@ class RestoreArchiveTest {
         SETTINGS);
   }
 
+  private Archiver newArchiver(String cluster) {
+    ArchivePolicy daily = new ArchivePolicy(Duration.ofDays(1), null);
+    return new Archiver(new FileDisk(), archive, cluster, GroupId.of("orders"), daily);
+  }
+
   /** Adds a second folder of the group, which has only a backup, from 09:01. */
   private void addHistory(String cluster, long term) throws IOException {
-    try (Archiver archiver =
-        new Archiver(
-            new FileDisk(),
-            archive,
-            cluster,
-            GroupId.of("orders"),
-            new ArchivePolicy(Duration.ofDays(1), null))) {
+    try (Archiver archiver = newArchiver(cluster)) {
       AppliedEntries reply = new AppliedEntries(EntryBatch.EMPTY, millis(60), 10);
       archiver.append(new Outcome.Committed<>(FoundingId.of(members(3)), 10, reply), millis(60));
-      backUp(archiver, members(3), term);
+      backUp(archiver, members(3), new EntryId(10, term));
     }
   }
 
@@ -124,8 +124,7 @@ class RestoreArchiveTest {
         .build();
   }
 
-  private void backUp(Archiver archiver, Membership members, long term) throws IOException {
-    EntryId last = new EntryId(10, term);
+  private void backUp(Archiver archiver, Membership members, EntryId last) throws IOException {
     SnapshotFiles files =
         new SnapshotFiles(new FileDisk(), Files.createTempDirectory(root, "snapshots"), 0);
     SnapshotMeta meta =
@@ -338,13 +337,7 @@ class RestoreArchiveTest {
 
   @Test
   void dryRunFindsACorruptEntryInAnEarlierSegment() throws IOException {
-    try (Archiver restarted =
-        new Archiver(
-            new FileDisk(),
-            archive,
-            "shop",
-            GroupId.of("orders"),
-            new ArchivePolicy(Duration.ofDays(1), null))) {
+    try (Archiver restarted = newArchiver("shop")) {
       append(restarted, 16, command(16, "put"));
     }
     corruptEntry(file(".entries"), 13);
@@ -353,6 +346,37 @@ class RestoreArchiveTest {
 
     assertThat(refused.err()).contains("is corrupt after entry 12");
     assertThat(refused.exit()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void warnsIfItMustUseAnOlderBackup(boolean isLost) throws IOException {
+    try (Archiver restarted = newArchiver("shop")) {
+      append(restarted, 15, EntryBatch.EMPTY);
+      backUp(restarted, MEMBERS, new EntryId(15, 3));
+    }
+    assertThat(restore(archive, "orders", "--dry-run").err()).doesNotContain("warning");
+    Path newest = Archive.find(new FileDisk(), archive).get(0).backups().get(1).file();
+    if (isLost) {
+      Files.delete(newest);
+    } else {
+      Files.write(newest, new byte[100]);
+    }
+
+    assertThat(restore(archive, "orders", "--dry-run --before=15@3").err())
+        .doesNotContain("warning");
+    CommandOutput done = restore(archive, "orders", "");
+    assertThat(done.err()).contains("warning: the backup of entry 15 is lost or corrupt");
+    assertThat(done.exit()).isZero();
+  }
+
+  @Test
+  void archiveMayBeASymbolicLink() throws IOException {
+    archive = Files.createSymbolicLink(root.resolve("link"), archive);
+
+    addHistory("shop", 1_000_004);
+
+    assertThat(restore(archive, "orders", "--before=14@3").out()).contains("terms above 2000004");
   }
 
   @Test

@@ -4,7 +4,6 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.Survey.Seen;
-import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.ArchivePolicy;
@@ -213,10 +212,7 @@ public final class ArchiveRunner implements Closeable {
     return line -> out.accept(group + ": " + line);
   }
 
-  /**
-   * Returns whether an absent group is destroyed, and records that in its folder. Hosts keep no
-   * record of a destroyed group, so the proof is that none has it although all have their data.
-   */
+  /** Returns whether an absent group is destroyed, and records that in its folder. */
   private boolean stopIfDestroyed(GroupId group, RemoteCluster.View view) throws IOException {
     List<Archive> folders = foldersOfAbsentGroups.get(group);
     if (folders == null) {
@@ -230,8 +226,7 @@ public final class ArchiveRunner implements Closeable {
       if (folder.isDestroyed() && !followed.containsKey(group)) {
         return true;
       }
-      if (view.isAbsentEverywhere(group)
-          && view.survey().hosts().stream().allMatch(host -> hasOutlived(host, folder))) {
+      if (view.provesDestruction(group, folder.bootstrapId())) {
         GroupArchiver driver = followed.remove(group);
         if (driver != null) {
           driver.archiver.close();
@@ -242,19 +237,6 @@ public final class ArchiveRunner implements Closeable {
       }
     }
     return false;
-  }
-
-  /** Returns whether a host of the folder's cluster runs a group that existed when it ended. */
-  private boolean hasOutlived(HostView host, Archive folder) {
-    return host.getCluster().equals(folder.cluster())
-        && host.getGroupsList().stream()
-            .anyMatch(
-                replica -> {
-                  GroupArchiver other = followed.get(GroupId.of(replica.getGroup()));
-                  return other != null
-                      && replica.getFounding().equals(String.valueOf(other.archiver.bootstrapId()))
-                      && other.archiver.hasFolderSince(folder.lastDate());
-                });
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.bowline.raft.grpc.Survey.Seen;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.grpc.proto.HostView;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,12 +42,22 @@ final class RemoteCluster {
           .toList();
     }
 
+    /**
+     * Returns whether a host has just accepted a request to destroy the group, and none has it any
+     * more. Absence alone proves nothing, because the group may be closed or its files lost.
+     */
+    boolean provesDestruction(GroupId group, FoundingId bootstrapId) {
+      return survey.hosts().stream()
+              .map(host -> host.getInventory().getDestroyedGroupsOrDefault(group.value(), ""))
+              .anyMatch(bootstrapId.toString()::equals)
+          && isAbsentEverywhere(group);
+    }
+
     /** Returns whether every known host has answered in full, and none runs or stores the group. */
-    boolean isAbsentEverywhere(GroupId group) {
+    private boolean isAbsentEverywhere(GroupId group) {
       List<HostView> hosts = survey.hosts();
       List<String> nodes = hosts.stream().map(HostView::getNode).toList();
       return !groups.containsKey(group.value())
-          && !hosts.isEmpty()
           && hosts.stream().allMatch(host -> provesAbsence(host, group))
           && groups.values().stream()
               .flatMap(List::stream)

@@ -28,6 +28,7 @@ import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.ObjDoubleConsumer;
 import picocli.CommandLine;
@@ -163,6 +164,16 @@ public final class RestoreCommand implements Callable<Integer> {
       EscapingPrinter.printError(
           spec,
           "warning: the group continued with another history, which this folder does not hold");
+    }
+    Optional<Long> skipped = chosen.skippedBackup();
+    if (skipped.isPresent()) {
+      EscapingPrinter.printError(
+          spec,
+          "warning: the backup of entry "
+              + skipped.get()
+              + " is lost or corrupt, so the restore uses that of "
+              + chosen.backup().date()
+              + ". The data is right only if every release since then applies commands alike");
     }
     return chosen;
   }

@@ -201,6 +201,10 @@ final class StatusCodec {
     inventory.duplicateGroups().stream()
         .filter(isSelected)
         .forEach(group -> view.addDuplicateGroups(group.value()));
+    inventory.destroyedGroups().entrySet().stream()
+        .filter(entry -> isSelected.test(entry.getKey()))
+        .forEach(
+            entry -> view.putDestroyedGroups(entry.getKey().value(), entry.getValue().toString()));
     inventory.heardHosts().stream().map(NodeId::value).sorted().forEach(view::addHeardHosts);
     inventory.zones().forEach((node, zone) -> view.putZones(node.value(), zone));
     return view;
