@@ -194,8 +194,11 @@ public final class Archive {
       return disk.exists(absolute) ? List.of(absolute) : List.of();
     }
     // A FileDisk lists no symbolic link, but an archive may be one. "." follows it.
-    return disk.list(disk instanceof FileDisk ? directory.resolve(".") : directory).stream()
+    List<String> names = disk.list(disk instanceof FileDisk ? directory.resolve(".") : directory);
+    return names.stream()
         .filter(FOLDER_NAME.asMatchPredicate())
+        // A copy made on macOS can have a metadata file "._NAME" next to each folder.
+        .filter(name -> !name.startsWith("._") || !names.contains(name.substring(2)))
         .map(directory::resolve)
         .toList();
   }

@@ -249,4 +249,13 @@ class ArchiverTest {
       }
     }
   }
+
+  @Test
+  void metadataFileOfMacOsIsNotAGroup() throws IOException {
+    fixture.begin(10, 1_000);
+    disk.create(ArchiveFixture.DIRECTORY.resolve("._orders." + ArchiveFixture.ID)).close();
+
+    assertThat(Archive.folderPaths(disk, ArchiveFixture.DIRECTORY))
+        .containsExactly(ArchiveFixture.FOLDER);
+  }
 }
