@@ -276,7 +276,9 @@ final class NodeOpener<C, R> {
       initial.check(problems);
     }
     problems.unless(
-        group == null || !host.groups.containsKey(group),
+        group == null
+            || !host.groups.containsKey(group)
+            || host.directories.stream().anyMatch(one -> one.belongsToRetry(group)),
         "group=%s is open on this host already",
         group);
     problems.throwIfAny();

@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +47,9 @@ final class OpenAttempts {
   /** The groups that the application is opening by itself, once for each call. */
   private final List<GroupId> directOpens = new ArrayList<>();
 
+  /** The groups whose latest open was a retry, which the application may not know of. */
+  private final Set<GroupId> openedByRetry = new TreeSet<>();
+
   OpenAttempts(LongSupplier clock) {
     this.clock = clock;
   }
@@ -63,6 +68,7 @@ final class OpenAttempts {
 
   synchronized void forgetFailure(GroupId group) {
     failures.remove(group);
+    openedByRetry.remove(group);
   }
 
   /** Returns false if the application is opening the replica, or has opened it meanwhile. */
@@ -74,11 +80,19 @@ final class OpenAttempts {
     return true;
   }
 
-  synchronized void endRetry(GroupId group) {
+  synchronized void endRetry(GroupId group, boolean isOpen) {
+    if (isOpen) {
+      openedByRetry.add(group);
+    }
     Retry retry = retries.remove(group);
     if (retry != null) {
       retry.end().countDown();
     }
+  }
+
+  /** Whether a retry is opening the replica, or was the last to open it. */
+  synchronized boolean belongsToRetry(GroupId group) {
+    return isRetrying(group) || openedByRetry.contains(group);
   }
 
   synchronized boolean isRetrying(GroupId group) {

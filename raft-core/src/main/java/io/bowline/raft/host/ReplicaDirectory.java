@@ -289,7 +289,7 @@ public final class ReplicaDirectory {
       logger.withContext(self, group).info("retrying a failed open", "error", openError(group));
       return openUnlessOpen(group, application::resume, false).run();
     } finally {
-      attempts.endRetry(group);
+      attempts.endRetry(group, isOpen(group));
     }
   }
 
@@ -309,9 +309,10 @@ public final class ReplicaDirectory {
       for (ReplicaDirectory directory : directories) {
         directory.attempts.beginDirectOpen(group);
         begun.add(directory.attempts);
-        if (directory.isOpen(group)) {
-          throw new HostException("group '" + group + "' is open on this host already");
-        }
+        directory.closeIfOpenedByRetry(group);
+      }
+      if (directories.stream().anyMatch(directory -> directory.isOpen(group))) {
+        throw new HostException("group '" + group + "' is open on this host already");
       }
       T node = opener.open();
       begun.forEach(attempts -> attempts.forgetFailure(group));
@@ -321,6 +322,20 @@ public final class ReplicaDirectory {
       throw new HostException("interrupted while autopilot was opening group '" + group + "'", e);
     } finally {
       begun.forEach(attempts -> attempts.endDirectOpen(group));
+    }
+  }
+
+  public boolean belongsToRetry(GroupId group) {
+    return attempts.belongsToRetry(group);
+  }
+
+  /** An application that was told of a failed open may open the replica with its own settings. */
+  private void closeIfOpenedByRetry(GroupId group) {
+    Replica replica = openGroups.replica(group);
+    if (replica != null && belongsToRetry(group)) {
+      replica.closer().get().join();
+      // The retries continue if the application's open fails.
+      attempts.onFailed(group, "the application's own open has not succeeded");
     }
   }
 

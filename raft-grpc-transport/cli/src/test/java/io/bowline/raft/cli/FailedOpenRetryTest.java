@@ -107,6 +107,19 @@ class FailedOpenRetryTest {
   }
 
   @Test
+  void applicationsOpenReplacesOnlyANodeThatARetryOpened() throws Exception {
+    placedFactory = WORKS;
+    await().atMost(TIMEOUT).until(() -> host.groups().containsKey(ORDERS));
+    assertThatThrownBy(() -> resume(FAILS)).hasMessageContaining("no licence");
+    await().atMost(TIMEOUT).until(() -> host.groups().containsKey(ORDERS));
+
+    RaftNode<String, Long> own = resume(WORKS);
+
+    await().atMost(TIMEOUT).until(own::isLeader);
+    assertThatThrownBy(() -> resume(WORKS)).hasMessageContaining("open on this host already");
+  }
+
+  @Test
   void applicationsFailedOpenKeepsTheErrorAndTheRetries() {
     assertThatThrownBy(() -> resume(FAILS)).hasMessageContaining("no licence");
     assertThat(host.inventory().closed().get(0).lastError()).isPresent();
