@@ -164,10 +164,16 @@ final class SetSortingSerializer extends ContainerSerializer<Collection<?>>
       Collection<?> set, JsonGenerator out, SerializerProvider provider) throws IOException {
     ByteArrayOutputStream array = new ByteArrayOutputStream();
     ObjectIdDetector buffer = new ObjectIdDetector(mapper.createGenerator(array), out);
+    // Start at the set's own depth, so that Jackson's nesting limit covers the whole value.
+    // Otherwise a cycle overflows the stack, and a value can be too deep to decode.
+    int depth = Math.max(0, out.getOutputContext().getNestingDepth() - 1);
     try (buffer) {
+      for (int i = 0; i < depth; i++) {
+        buffer.writeStartArray();
+      }
       standard.serialize(set, buffer, provider);
     }
-    List<String> elements = split(array.toString(UTF_8));
+    List<String> elements = split(array.toString(UTF_8).substring(depth));
     if (!buffer.hasObjectIds) {
       elements.sort(ORDER);
     }
@@ -176,7 +182,10 @@ final class SetSortingSerializer extends ContainerSerializer<Collection<?>>
     }
   }
 
-  /** Returns the text of each element of a JSON array that has no white space. */
+  /**
+   * Returns the text of each element of a JSON array without white space, and ignores what follows
+   * the array.
+   */
   private static List<String> split(String array) throws IOException {
     List<String> elements = new ArrayList<>();
     try (JsonParser in = SPLITTER.createParser(array.toCharArray())) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.DayOfWeek.FRIDAY;
 import static java.time.DayOfWeek.MONDAY;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIdentityInfo;
@@ -11,6 +12,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.ObjectIdGenerators;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
@@ -51,6 +53,10 @@ class StableSetsTest {
   @JsonIdentityInfo(generator = ObjectIdGenerators.IntSequenceGenerator.class)
   static final class Person {
     public Set<Person> friends = Set.of();
+  }
+
+  static final class Team {
+    public Set<Team> partners = Set.of();
   }
 
   @Test
@@ -114,6 +120,28 @@ class StableSetsTest {
 
     assertThat(json(Set.of(number, text))).isEqualTo("['" + text + "'," + number + "]");
     assertThat(json(deep)).isEqualTo("[0,".repeat(60) + "[]" + "]".repeat(60));
+  }
+
+  @Test
+  void nestingLimitCountsTheLevelsAroundASortedSet() {
+    Object deepest = 1;
+    for (int i = 0; i < 1_000; i++) {
+      deepest = i % 100 == 50 ? Set.of(deepest, 0) : List.of(0, deepest);
+    }
+    Object tooDeep = List.of(deepest);
+
+    assertThat(json(deepest)).isEqualTo("[0,".repeat(1_000) + "1" + "]".repeat(1_000));
+    assertThatThrownBy(() -> json(tooDeep))
+        .hasRootCauseInstanceOf(StreamConstraintsException.class);
+  }
+
+  /** A stack overflow would halt even a service that rejects exceptions. */
+  @Test
+  void cycleThroughASortedSetFailsAtTheNestingLimit() {
+    Team team = new Team();
+    team.partners = Set.of(team, new Team());
+
+    assertThatThrownBy(() -> json(team)).hasRootCauseInstanceOf(StreamConstraintsException.class);
   }
 
   @Test
