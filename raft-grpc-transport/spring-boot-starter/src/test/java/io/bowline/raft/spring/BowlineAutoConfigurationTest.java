@@ -45,6 +45,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -518,6 +519,17 @@ class BowlineAutoConfigurationTest {
       var health = context.getBean(HealthIndicator.class).health();
       assertThat(health.getStatus()).isEqualTo(Status.DOWN);
       assertThat(health.getDetails().get("client")).asString().contains("OutOfMemoryError");
+    }
+  }
+
+  @ImportAutoConfiguration(PlatformAutoConfiguration.class)
+  static class PlatformUser {}
+
+  @Test
+  void availabilityFromAnotherAutoConfigurationReplacesTheStarters() throws IOException {
+    try (var context = application("bowline.start=bootstrap").sources(PlatformUser.class).run()) {
+      assertThat(context.getBean(ApplicationAvailability.class))
+          .isInstanceOf(PlatformAutoConfiguration.Availability.class);
     }
   }
 
