@@ -143,7 +143,10 @@ final class StableTypeChecker {
           check(mapper.constructType(subtype.getType()), field);
         }
       }
-    } catch (JsonMappingException | RuntimeException | LinkageError e) {
+    } catch (OutOfMemoryError e) {
+      throw e;
+    } catch (JsonMappingException | RuntimeException | Error e) {
+      // The static initializer of a class that the program never uses can throw any Error.
       warn("may be unable to encode " + nameOf(field) + ": " + e.getMessage());
     }
   }

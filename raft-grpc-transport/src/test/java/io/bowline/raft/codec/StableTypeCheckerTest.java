@@ -244,6 +244,25 @@ class StableTypeCheckerTest {
     assertThat(warnings.containing()).isEmpty();
   }
 
+  static final class Gateway {
+    static final String DEFAULT_URL = readUrl();
+    public String url = DEFAULT_URL;
+
+    private static String readUrl() {
+      throw new AssertionError("no gateway is configured");
+    }
+  }
+
+  record Invoice(long cents, Gateway gateway) {}
+
+  @Test
+  void errorInTheInitializerOfAnUnusedClassIsOnlyAWarning() {
+    byte[] bytes = JacksonCodec.stable(Invoice.class).encode(new Invoice(1, null));
+
+    assertThat(bytes).asString().isEqualTo("{\"cents\":1}");
+    assertOnlyWarning("Invoice.gateway", "no gateway is configured");
+  }
+
   private void assertOnlyWarning(String... fragments) {
     assertThat(warnings.containing()).singleElement().asString().contains(fragments);
   }
