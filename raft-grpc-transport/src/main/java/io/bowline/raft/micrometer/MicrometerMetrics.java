@@ -229,7 +229,11 @@ public final class MicrometerMetrics implements RaftMetrics {
     @Override
     public void close() {
       closed = true;
-      registered.forEach(registry::remove);
+      // The registry removes by name and tags, so a second removal would hit a reopened node.
+      synchronized (MicrometerMetrics.this) {
+        registered.forEach(registry::remove);
+        registered.clear();
+      }
       onClose.run();
     }
   }

@@ -53,6 +53,17 @@ class MicrometerMetricsTest {
   }
 
   @Test
+  void lateCloseOfAReplacedNodeKeepsTheNewNodesMeters() {
+    sink.set("bowline.peer.state", NodeId.of("n2"), 1);
+    open().set("bowline.peer.state", NodeId.of("n2"), 2);
+
+    sink.remove(NodeId.of("n2"));
+    sink.close();
+
+    assertThat(registry.get("bowline.peer.state").gauge().value()).isEqualTo(2);
+  }
+
+  @Test
   void counterAccumulates() {
     sink.add("bowline.proposals.appended.total", 64);
     sink.add("bowline.proposals.appended.total", 1);
