@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *       member has them, call {@link #skipGap}. After a start, an error or a change of member,
  *       first pass the entry at {@link #comparisonIndex} to {@link #compareHistory}.
  *   <li>If {@link #isBackupDue}, write a backup to {@link #beginBackup}.
- *   <li>Call {@link #prune} about once a minute.
+ *   <li>Call {@link #checkFiles} and {@link #prune} about once a minute.
  * </ol>
  *
  * <p>Every step may be retried after an exception. Thread-safe: steps 2 and 3 read whole backups
@@ -364,6 +364,21 @@ public final class Archiver implements Closeable {
       }
     }
     return latest == null ? null : latest.keep();
+  }
+
+  /**
+   * Checks that the newest backup and the sealed segments after it exist, with their full lengths.
+   * After a loss, a backup is due, and {@link #restorableUntil} is 0 until one is published.
+   *
+   * @return false if this call has found a loss
+   */
+  public synchronized boolean checkFiles() throws IOException {
+    ArchivedBackup backup = open == null ? null : open.newestBackup;
+    if (open == null || backup == null || !open.isEndRestorable() || open.hasFilesFrom(backup)) {
+      return true;
+    }
+    open.newestBackup = null;
+    return false;
   }
 
   /** Returns whether to take a backup now. Attempts back off, because each compacts the log. */

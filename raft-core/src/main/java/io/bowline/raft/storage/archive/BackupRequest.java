@@ -23,8 +23,11 @@ public record BackupRequest(Disk disk, Path folder) {
     }
   }
 
+  /** Also returns true if the folder is gone, because a request may have gone with it. */
   public boolean isPending() throws IOException {
-    return disk.exists(folder.resolve(WAITING)) || disk.exists(folder.resolve(STARTED));
+    return disk.exists(folder.resolve(WAITING))
+        || disk.exists(folder.resolve(STARTED))
+        || !disk.exists(folder);
   }
 
   void start() throws IOException {

@@ -2,8 +2,10 @@ package io.bowline.raft.storage.archive;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.storage.snapshot.BackupFormat;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 
 /** The folder that an archiver writes, and its position in it. Guarded by the archiver. */
@@ -77,6 +79,15 @@ final class LockedFolder {
   /** Returns whether the newest backup and the entries after it reach the last record. */
   boolean isEndRestorable() {
     return newestBackup != null && newestBackup.last().index() >= segments.continuousAfter();
+  }
+
+  boolean hasFilesFrom(ArchivedBackup backup) throws IOException {
+    try {
+      BackupFormat.verifyLength(files.disk(), backup.file());
+      return segments.hasSealedEntriesAfter(backup.last().index());
+    } catch (NoSuchFileException | StorageException lostOrTruncated) {
+      return false;
+    }
   }
 
   /** After a raise, a restore must not need the handlers of the old level. */

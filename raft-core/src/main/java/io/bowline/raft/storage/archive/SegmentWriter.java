@@ -6,6 +6,7 @@ import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.storage.archive.ArchiveFolder.Content;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +77,19 @@ final class SegmentWriter {
     return continuousAfter;
   }
 
+  /** Returns whether files of full length still hold every sealed entry after the index. */
+  boolean hasSealedEntriesAfter(long index) throws IOException {
+    long reached = index;
+    for (ArchiveSegment segment : folder.sealedSegments()) {
+      if (segment.after() <= reached
+          && reached < segment.last()
+          && folder.size(folder.sealedFile(segment)) >= segment.bytes()) {
+        reached = segment.last();
+      }
+    }
+    return tail == null || reached >= (tailIsOpen ? tail.after() : tail.last());
+  }
+
   /** Reads the last intact record of a folder that has just been opened. */
   @Nullable ArchiveRecord readLastRecord() throws IOException {
     List<ArchiveRecord> records = tail == null ? List.of() : folder.readSealed(tail).records();
@@ -118,6 +132,11 @@ final class SegmentWriter {
 
   private void write(Path file, ArchiveRecord record, int offset) throws IOException {
     try (DiskFile open = disk.open(file)) {
+      if (open.size() < offset) {
+        // No reader could pass the hole that this write would leave, so the file counts as lost.
+        throw new NoSuchFileException(
+            file.toString(), null, "truncated, or replaced by an older copy");
+      }
       open.write(record.encode(offset), offset);
       open.force();
     }

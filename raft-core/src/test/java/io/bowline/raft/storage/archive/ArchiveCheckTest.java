@@ -98,6 +98,53 @@ class ArchiveCheckTest {
     assertFails(1_000, file + " is corrupt");
   }
 
+  @ParameterizedTest
+  @CsvSource({".backup, true", ".backup, false", ".entries, true", ".entries, false"})
+  void backupIsDueAfterANeededFileIsLostOrTruncated(String suffix, boolean isLost)
+      throws IOException {
+    fixture.appendUpTo(12, 2_000);
+    restart();
+    assertThat(fixture.archiver.checkFiles()).isTrue();
+    fixture.appendUpTo(14, 3_000);
+    assertThat(fixture.archiver.checkFiles()).isTrue();
+    Path file = fixture.files(suffix).get(0);
+    if (isLost) {
+      disk.lose(file);
+    } else {
+      disk.overwrite(file, Arrays.copyOf(disk.content(file), 50));
+    }
+
+    boolean isComplete = fixture.archiver.checkFiles();
+
+    assertThat(fixture.archiver.restorableUntil()).isZero();
+    assertThat(isComplete).isFalse();
+    assertThat(fixture.archiver.isBackupDue(3_000)).isTrue();
+    fixture.backUp(14, 3_000);
+    assertThat(fixture.archiver.checkFiles()).isTrue();
+    assertThat(fixture.archiver.restorableUntil()).isEqualTo(3_000);
+    assertThat(check(0, 3_000)).as("the new backup does not hide the loss").isNotEmpty();
+  }
+
+  @Test
+  void entriesAreFetchedAgainAfterAnOlderCopyReplacesTheOpenSegment() throws IOException {
+    Path file = fixture.files(".open").get(0);
+    byte[] copy = disk.content(file).clone();
+    fixture.appendUpTo(12, 2_000);
+    disk.overwrite(file, copy);
+
+    assertThatIOException().isThrownBy(() -> fixture.appendUpTo(14, 3_000));
+    assertThat(fixture.mark(14, 3_000)).isFalse();
+    fixture.appendUpTo(14, 3_000);
+
+    assertThat(check(0, 3_000)).isEmpty();
+    assertThat(fixture.indexAt(3_000)).isEqualTo(14);
+  }
+
+  @Test
+  void requestInAMissingFolderDoesNotCountAsAnswered() throws IOException {
+    assertThat(new BackupRequest(disk, DIRECTORY.resolve("moved")).isPending()).isTrue();
+  }
+
   @Test
   void folderThatLosesAllFilesUnderTheArchiverFailsUntilAcknowledged() throws IOException {
     for (Path file : fixture.files("")) {

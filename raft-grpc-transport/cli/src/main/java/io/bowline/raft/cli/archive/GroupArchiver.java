@@ -40,6 +40,7 @@ final class GroupArchiver {
   private long reportNanos = System.nanoTime();
 
   // Owned by the thread that maintains.
+  private final StateReporter checking;
   private final StateReporter pruning;
   private long nextPruneNanos = System.nanoTime();
   private long backupBytes;
@@ -51,6 +52,7 @@ final class GroupArchiver {
     this.out = out;
     this.state = new StateReporter(out);
     this.policy = new StateReporter(out);
+    this.checking = new StateReporter(out);
     this.pruning = new StateReporter(out);
   }
 
@@ -116,10 +118,11 @@ final class GroupArchiver {
     }
   }
 
-  /** Prunes the archive and takes a backup, each if it is due. */
+  /** Checks the files, prunes the archive and takes a backup, each if it is due. */
   void maintain() {
     if (archiver.bootstrapId() != null && System.nanoTime() - nextPruneNanos >= 0) {
       nextPruneNanos = System.nanoTime() + MINUTE_NANOS;
+      checkFiles();
       try {
         int files = archiver.prune(System.currentTimeMillis());
         pruning.report("");
@@ -136,6 +139,17 @@ final class GroupArchiver {
       }
     } catch (IOException e) {
       out.accept("the backup failed, will retry: " + describe(e));
+    }
+  }
+
+  private void checkFiles() {
+    try {
+      checking.report(
+          archiver.checkFiles()
+              ? ""
+              : "a file is lost or truncated, so a backup is due. Run 'archive verify' with --max-age");
+    } catch (IOException e) {
+      checking.report("cannot check the files, will retry: " + describe(e));
     }
   }
 
