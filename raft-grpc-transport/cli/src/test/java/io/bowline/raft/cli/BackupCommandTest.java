@@ -10,7 +10,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class BackupCommandTest {
   @Test
-  void writesABackupWithAndWithoutATimeout(@TempDir Path directory) throws Exception {
+  void writesABackupWithAndWithoutATimeoutAndWarnsOnAFollower(@TempDir Path directory)
+      throws Exception {
     try (AdminFixture cluster = new AdminFixture(directory, "table")) {
       cluster.bootstrap("orders", 1);
 
@@ -19,6 +20,16 @@ class BackupCommandTest {
 
       assertThat(directory.resolve("default.backup")).isNotEmptyFile();
       assertThat(directory.resolve("limited.backup")).isNotEmptyFile();
+
+      cluster.bootstrap("users", 2);
+      String backup = "backup %s --group users --only --nodes %s";
+      assertThat(
+              cluster.assertSucceeds(
+                  backup.formatted(directory.resolve("n1.backup"), cluster.address(1))))
+          .doesNotContain("warning");
+      cluster.assertSucceeds(
+          backup.formatted(directory.resolve("n2.backup"), cluster.address(2)),
+          "n2 is not the leader");
     }
   }
 }

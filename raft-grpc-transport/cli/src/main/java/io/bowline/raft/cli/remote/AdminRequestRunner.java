@@ -181,6 +181,12 @@ public final class AdminRequestRunner {
           unknownOutcome == null ? target.group().getMembershipIndex() : expectedMembershipIndex;
       builder.getChangeBuilder().setAt(expectedMembershipIndex);
     }
+    if (builder.hasBackup() && !group.hasLeader()) {
+      remote.printProgress(
+          "warning: "
+              + target.host().getNode()
+              + " is not the leader, so its backup may lack acknowledged writes");
+    }
     AdminOutcome outcome = send(target, builder.build(), parts);
     if (builder.hasBootstrap()) {
       firstHost = outcome.getLeader();
