@@ -362,6 +362,7 @@ public final class DatabaseStore implements StateStore {
       return new RestoreResult.Retry();
     } else if (mayRepeatHealing(thrown) && !stage.isStopped() && retryTimer.tryPauseRestoring()) {
       damage.markUnusable(thrown);
+      damage.onStorageOutage();
       return new RestoreResult.Retry();
     }
     // Until the database is touched, the error comes from the snapshot's file or from the log.

@@ -635,6 +635,40 @@ class DamagedDatabaseTest {
         .contains(BAD_SECTOR, "Replace the disk", "damaged-database.md");
   }
 
+  @Test
+  void groupSurvivesRepeatedOutagesThatStopAllVoters() {
+    start(Layout.GROUP_DIRECTORY);
+
+    for (int outage = 0; outage < 5; outage++) {
+      failsEveryBatch = true;
+      failsEveryRestore = true;
+      cluster.get(() -> cluster.leader(GROUP).node(GROUP).propose("meets the error"));
+      cluster.simulation.run(Duration.ofSeconds(20));
+      failsEveryBatch = false;
+      failsEveryRestore = false;
+
+      cluster.machines.forEach(machine -> assertThat(status(machine).haltedBecause()).isNull());
+      awaitHealed();
+    }
+  }
+
+  @Test
+  void readErrorsThatAreOverAnHourApartNeverHaltTheVoters() {
+    scrubBytesPerSecond = 0;
+    start(Layout.HOST_DIRECTORY);
+
+    for (int outage = 0; outage < 4; outage++) {
+      for (Machine machine : cluster.machines) {
+        cluster.get(() -> machine.node(GROUP).read(BAD_SECTOR, ReadMode.anyMember()));
+      }
+      cluster.simulation.run(Duration.ofMinutes(65));
+
+      cluster.machines.forEach(machine -> assertThat(status(machine).haltedBecause()).isNull());
+      awaitHealed();
+    }
+    assertThat(losses()).containsOnly(4);
+  }
+
   @ParameterizedTest
   @CsvSource({"false, true, damaged-database.md", "true, false, health.md#failed-write"})
   void errorThatMayNotHealHaltsWithItsRunbook(boolean healing, boolean isRead, String runbook) {
