@@ -10,6 +10,29 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} has no leader and cannot accept writes'
           runbook: docs/operations/no-leader.md
+      - alert: BowlineLeaderNotServing
+        # An unhealthy leader stays in office if no other voter can do better, as when most disks are full.
+        # The first term excludes a leader whose host alone is still starting.
+        expr: >-
+          avg by (job, group) (bowline_serving) <= 0.5
+          and on (job, group) (bowline_leading == 1 and bowline_serving == 0)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'At least half of the members of group {{ $labels.group }} are unhealthy, including its leader; run bowline doctor'
+          runbook: docs/operations/health.md#unhealthy-states
+      - alert: BowlineNoGroupOpen
+        # A host exports no metrics of Bowline until its first open ends. A retired job has no series up.
+        expr: >-
+          count by (job) (last_over_time(bowline_serving[1d]))
+          and on (job) up unless on (job) bowline_serving
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'No host of {{ $labels.job }} reports an open group; check that the hosts run, and read their logs'
+          runbook: docs/operations/README.md#troubleshooting
       - alert: BowlineNodeHalted
         expr: bowline_halted == 1
         labels:

@@ -20,6 +20,42 @@ tests:
           - {labels: '{alertname="BowlineCertificateExpires", instance="a", severity="warning"}', value: 1}
           - {labels: '{alertname="BowlineCertificateExpires", instance="c", severity="warning"}', value: 1}
 
+  - name: a leader stays in office without serving
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{group="full",node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{group="full",node="n1"}', values: 0x10}
+      - {series: 'bowline_leading{group="full",node="n2"}', values: 0x10}
+      - {series: 'bowline_serving{group="full",node="n2"}', values: 1x10}
+      - {series: 'bowline_leading{group="starting",node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{group="starting",node="n1"}', values: 0x10}
+      - {series: 'bowline_serving{group="starting",node="n2"}', values: 1x10}
+      - {series: 'bowline_serving{group="starting",node="n3"}', values: 1x10}
+      - {series: 'bowline_leading{group="degraded",node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{group="degraded",node="n1"}', values: 1x10}
+      - {series: 'bowline_leading{group="degraded",node="n2"}', values: 0x10}
+      - {series: 'bowline_serving{group="degraded",node="n2"}', values: 0x10}
+    promql_expr_test:
+      - expr: count by (alertname, group) (ALERTS{alertstate="firing",severity="critical"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="BowlineLeaderNotServing", group="full"}', value: 1}
+
+  - name: all hosts restart and answer scrapes, but open no group
+    interval: 1m
+    input_series:
+      - {series: 'up{job="stuck"}', values: 1 1 0 1 0 1 0 1 0 1 0}
+      - {series: 'bowline_serving{job="stuck"}', values: 1 1 stale}
+      - {series: 'up{job="restarted"}', values: 1x10}
+      - {series: 'bowline_serving{job="restarted"}', values: 1 1 stale 1x7}
+      - {series: 'up{job="retired"}', values: 1 1 stale}
+      - {series: 'bowline_serving{job="retired"}', values: 1 1 stale}
+    promql_expr_test:
+      - expr: count by (alertname, job) (count_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BowlineNoGroupOpen", job="stuck"}', value: 1}
+
   - name: a removed node keeps running
     interval: 1m
     input_series:

@@ -8,6 +8,7 @@ import io.bowline.raft.cli.diagnosis.GroupCondition;
 import io.bowline.raft.cli.output.EscapingPrinter;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
+import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.MemberView;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -85,6 +86,12 @@ public final class DoctorCommand implements Callable<Integer> {
           new Finding(
               Kind.NOT_CHECKED,
               "no group was checked, because the nodes report none: check --nodes and --group"));
+    } else if (survey.groups().isEmpty()
+        && survey.hosts().stream().anyMatch(DoctorCommand::needsRootGroup)) {
+      missed.add(
+          new Finding(
+              Kind.ROOT_MISSING,
+              "no host that answers has opened its root group: if this lasts, read the hosts' logs"));
     }
     survey
         .groups()
@@ -102,6 +109,11 @@ public final class DoctorCommand implements Callable<Integer> {
               }
             });
     return missed;
+  }
+
+  /** Only autopilot has a list of hosts. A limited certificate may not see the root group. */
+  private static boolean needsRootGroup(HostView host) {
+    return host.getInventory().getZonesCount() > 0 && !host.getInventory().getHidesGroups();
   }
 
   private static List<String> answeringMembers(GroupCondition group) {

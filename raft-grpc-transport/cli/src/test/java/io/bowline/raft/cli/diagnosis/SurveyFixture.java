@@ -43,7 +43,7 @@ public final class SurveyFixture {
     return new SurveyFixture("VOTER", "VOTER", "VOTER");
   }
 
-  HostView.Builder host(String node) {
+  public HostView.Builder host(String node) {
     return hosts.get(node);
   }
 

@@ -23,6 +23,19 @@ class DoctorCommandTest {
   }
 
   @Test
+  void hostsWithoutAnOpenGroupAreAFindingOnlyUnderAutopilot() {
+    List.of("n1", "n2", "n3").forEach(node -> cluster.host(node).clearGroups());
+    assertThat(new DoctorCommand().missedChecks(cluster.survey())).isEmpty();
+
+    cluster.host("n1").getInventoryBuilder().putZones("n1", "");
+
+    assertThat(new DoctorCommand().missedChecks(cluster.survey()))
+        .singleElement()
+        .asString()
+        .contains("has opened its root group", "[root_missing]");
+  }
+
+  @Test
   void groupThatTheComparisonMissedIsAFinding() {
     DoctorCommand doctor = new DoctorCommand();
     Survey survey = cluster.survey();
