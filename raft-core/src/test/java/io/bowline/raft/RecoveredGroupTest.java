@@ -178,7 +178,8 @@ class RecoveredGroupTest {
     assertThat(member("n3").machine().sum()).isEqualTo(before * 31 + "alone".hashCode());
     assertThat(member("n3").machine().applied).as("nothing is applied twice").isEqualTo(1);
     assertThatThrownBy(() -> open("n1", "new1", "n1", GroupBuilder::join))
-        .hasMessageContaining("holds state with bootstrap ID");
+        .hasMessageContaining("holds state with bootstrap ID")
+        .hasMessageContaining("this data directory has no log");
     for (String id : List.of("n1", "n4")) {
       open(id, "new" + id.substring(1), "new" + id, GroupBuilder::join);
       change(admin -> admin.add(NodeId.of(id), "local:" + id.substring(1)));

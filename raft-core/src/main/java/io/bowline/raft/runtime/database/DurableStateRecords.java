@@ -222,9 +222,11 @@ final class DurableStateRecords {
               + id
               + " up to "
               + last
-              + ", but this data directory has bootstrap ID "
-              + own
-              + ": "
+              + ", but this data directory has "
+              + (own == null
+                  ? "no log. Check its path and its mount. If the log is lost, see "
+                      + "docs/operations/autopilot.md#a-lost-disk. Otherwise "
+                  : "bootstrap ID " + own + ": ")
               + REMEDY);
     }
   }

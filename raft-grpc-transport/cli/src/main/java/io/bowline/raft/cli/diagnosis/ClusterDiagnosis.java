@@ -307,9 +307,10 @@ public final class ClusterDiagnosis {
             && voters >= METADATA_SNAPSHOT_VOTERS
             && best.getSettings().getFeatureLevel() < METADATA_SNAPSHOT_LEVEL,
         "group %s copies its whole database to compact its log: once you need no rollback, run"
-            + " admin raise-feature-level %d (see docs/operations/upgrade.md)",
+            + " admin raise-feature-level %d --group %s (see docs/operations/upgrade.md)",
         id,
-        METADATA_SNAPSHOT_LEVEL);
+        METADATA_SNAPSHOT_LEVEL,
+        id);
     reportIf(
         Kind.SINGLE_VOTER,
         voters == 1,
@@ -390,10 +391,11 @@ public final class ClusterDiagnosis {
             && supported.getCount() == best.getMembersCount()
             && supported.getMin() > best.getSettings().getApplicationLevel(),
         "group %s is at application level %d: once you need no rollback, run"
-            + " admin raise-application-level %d (see docs/guide/releases.md)",
+            + " admin raise-application-level %d --group %s (see docs/guide/releases.md)",
         group.id(),
         best.getSettings().getApplicationLevel(),
-        supported.getMin());
+        supported.getMin(),
+        group.id());
   }
 
   /** Reports one pair of members, because all pairs of the two versions have the same cause. */

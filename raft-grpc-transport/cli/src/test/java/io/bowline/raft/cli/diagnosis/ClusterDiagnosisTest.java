@@ -75,7 +75,7 @@ class ClusterDiagnosisTest {
         "PT1S on n2 and n3, PT5S on n1",
         host -> host.getGroupsBuilder(0).putConfig("electionTimeout", "PT5S"));
     assertOnlyNote(
-        "raise-feature-level 3",
+        "raise-feature-level 3 --group ",
         host ->
             host.getGroupsBuilder(0).setDatabaseBytes(0).getSettingsBuilder().setFeatureLevel(2));
   }
@@ -88,7 +88,7 @@ class ClusterDiagnosisTest {
     assertThat(ClusterDiagnosis.of(cluster.survey()).notes())
         .singleElement()
         .asString()
-        .contains("raise-application-level 2");
+        .contains("raise-application-level 2 --group ");
     assertThat(ClusterDiagnosis.of(cluster.survey()).findings()).isEmpty();
 
     cluster.silent.add("n3");
