@@ -253,6 +253,9 @@ public final class GroupAdmin {
    * replica that is being moved. Repeat the call until it is done: a host that misses it keeps its
    * replica, and a majority that misses it restores the others after 30 s.
    *
+   * <p>The call refuses a root group that is open on this host, because no host is ready without
+   * it.
+   *
    * @param group the group ID
    * @param bootstrapId the group's bootstrap ID
    * @return the outcome for each host, as for {@link #destroy(GroupId, FoundingId, Collection)}
@@ -262,7 +265,16 @@ public final class GroupAdmin {
     if (autopilot == null) {
       throw new IllegalStateException("the host runs without autopilot: pass the hosts");
     }
-    return destroy(group, bootstrapId, autopilot.knownHosts());
+    Set<NodeId> hosts = autopilot.knownHosts();
+    if (autopilot.rootGroups().contains(group)) {
+      HostResult refusal =
+          HostResult.refused(
+              "'" + group + "' is a root group, not a placed one. To destroy it, pass the hosts");
+      Map<NodeId, CompletableFuture<HostResult>> results = new TreeMap<>();
+      hosts.forEach(host -> results.put(host, CompletableFuture.completedFuture(refusal)));
+      return GroupsOutcome.of(results, HostCallbacks.executor(environment));
+    }
+    return destroy(group, bootstrapId, hosts);
   }
 
   private Map<NodeId, CompletableFuture<Reply>> sendToAll(

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.groups;
 
 import static io.bowline.raft.testkit.groups.AutopilotCluster.listOf;
 import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.GroupAdmin;
@@ -67,6 +68,18 @@ class PlacementTest {
       cluster.hosts.await(group + " is placed", () -> isPlaced(group));
       cluster.hosts.write(group, "probe");
     }
+  }
+
+  @Test
+  void destroyWithoutHostsRefusesTheRootGroup() {
+    GroupAdmin admin = GroupAdmin.of(cluster.host(1).host(), Duration.ofSeconds(5));
+    FoundingId bootstrapId = requireNonNull(cluster.leaderStatus(GROUP).founding().founding());
+
+    GroupsOutcome<NodeId> outcome = cluster.hosts.get(() -> admin.destroy(GROUP, bootstrapId));
+
+    assertThat(outcome.problems().keySet()).hasSize(3).allMatch(outcome::isRefused);
+    assertThat(cluster.destroyed).isEmpty();
+    createAll();
   }
 
   @Test
