@@ -741,7 +741,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     // An earlier interrupt is often the reason for the close, so it must not skip the wait.
     boolean wasInterrupted = Thread.interrupted();
     try {
-      done.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      done.get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
       return true;
     } catch (InterruptedException e) {
       wasInterrupted = true;

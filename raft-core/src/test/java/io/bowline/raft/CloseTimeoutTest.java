@@ -1,0 +1,24 @@
+package io.bowline.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.time.temporal.ChronoUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests closing a node with a timeout that does not fit into a long of nanoseconds. */
+@Timeout(60)
+class CloseTimeoutTest {
+  @Test
+  void closeWithAnUnlimitedTimeoutWaitsForTheNode(@TempDir Path directory) throws Exception {
+    try (ThreeNodeFixture three = new ThreeNodeFixture(directory, (id, host) -> {})) {
+      three.commit("x");
+      var leader = three.node(three.leader());
+
+      assertThat(leader.close(ChronoUnit.FOREVER.getDuration())).isTrue();
+      assertThat(leader.unclosed()).isEmpty();
+    }
+  }
+}
