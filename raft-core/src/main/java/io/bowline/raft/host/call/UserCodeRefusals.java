@@ -1,15 +1,26 @@
 package io.bowline.raft.host.call;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CodingErrorAction;
 
 /**
  * Turns an exception from the application's code into a refusal. Fatal JVM errors are rethrown,
  * except for a query's lack of memory.
  */
 public final class UserCodeRefusals {
+  /** The limit that {@link Rejection} documents. */
+  private static final int MAX_REJECTION_BYTES = 1_024;
+
+  /** An exception's message can quote a whole request or row. */
+  private static final int MAX_FAILURE_BYTES = 16_384;
+
   private UserCodeRefusals() {}
 
   /** Returns the refusal for a command that the codec failed to encode. */
@@ -42,7 +53,7 @@ public final class UserCodeRefusals {
       return new Refusal.Unconfirmed("this replica cannot read its database: " + thrown);
     }
     return thrown instanceof Rejection
-        ? new Refusal.Invalid(String.valueOf(thrown.getMessage()))
+        ? new Refusal.Invalid(truncate(String.valueOf(thrown.getMessage()), MAX_REJECTION_BYTES))
         : failure("the query threw ", thrown);
   }
 
@@ -50,6 +61,16 @@ public final class UserCodeRefusals {
     if (thrown instanceof Error error && UserCodeGuard.isFatal(error)) {
       throw error;
     }
-    return new Refusal.Invalid(prefix + thrown);
+    return new Refusal.Invalid(truncate(prefix + thrown, MAX_FAILURE_BYTES));
+  }
+
+  /** Returns the leading whole characters that fit into {@code maxBytes} of UTF-8. */
+  private static String truncate(String text, int maxBytes) {
+    CharBuffer characters = CharBuffer.wrap(text);
+    UTF_8
+        .newEncoder()
+        .onMalformedInput(CodingErrorAction.REPLACE)
+        .encode(characters, ByteBuffer.allocate(maxBytes), true);
+    return text.substring(0, characters.position());
   }
 }

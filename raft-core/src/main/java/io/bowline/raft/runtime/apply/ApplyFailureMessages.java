@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.apply;
 
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.runtime.exec.TimerFailedException;
@@ -52,10 +53,18 @@ final class ApplyFailureMessages {
         + thrown
         + (thrown instanceof Rejection ? " (only a RocksService's handlers may throw this)" : "")
         + ": no entry is skipped; fix the state machine and restart"
-        + (cursor.commandType() != null && thrown instanceof Exception
+        + (cursor.commandType() != null && isRejectable(thrown)
             ? ", or, if the stored data decodes, see the runbook for"
                 + " -Dbowline.rejectingExceptions=GROUP"
             : "");
+  }
+
+  /** A RocksService never rejects a command for a cause that other replicas may not meet. */
+  private static boolean isRejectable(Throwable thrown) {
+    return thrown instanceof Exception
+        && !UserCodeGuard.isCausedBy(thrown, Error.class)
+        && !UserCodeGuard.isCausedBy(thrown, StorageException.class)
+        && !UserCodeGuard.isCausedBy(thrown, InterruptedException.class);
   }
 
   /** Describes an exception thrown on the apply stage outside a batch. */

@@ -139,9 +139,14 @@ public final class UserCodeGuard {
 
   /** Whether the exception or one of its first causes is an {@link OutOfMemoryError}. */
   public static boolean isCausedByOutOfMemory(@Nullable Throwable thrown) {
+    return isCausedBy(thrown, OutOfMemoryError.class);
+  }
+
+  /** Whether the exception or one of its first causes has the given type. */
+  public static boolean isCausedBy(@Nullable Throwable thrown, Class<? extends Throwable> type) {
     Throwable cause = thrown;
     for (int i = 0; cause != null && i < MAX_CAUSES; i++, cause = cause.getCause()) {
-      if (cause instanceof OutOfMemoryError) {
+      if (type.isInstance(cause)) {
         return true;
       }
     }

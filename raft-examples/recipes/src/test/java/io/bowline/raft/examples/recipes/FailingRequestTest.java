@@ -15,7 +15,10 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.KeyCodec;
 import io.bowline.raft.rocksdb.RocksService;
@@ -53,6 +56,12 @@ class FailingRequestTest {
   private static final TimerTable<Long> EXPIRY = TimerTable.of("expiry", KeyCodec.int64());
   private static final CommandType<Long, Long> EXPIRE =
       CommandType.of("expire", Codec.int64(), Codec.int64());
+  private static final CommandType<Long, Long> OVERFLOW =
+      CommandType.of("overflow", Codec.int64(), Codec.int64());
+  private static final QueryType<String, Long> REJECT =
+      QueryType.of("reject", Codec.utf8(), Codec.int64());
+  private static final QueryType<String, Long> PARSE =
+      QueryType.of("parse", Codec.utf8(), Codec.int64());
   private static final QueryType<Long, Long> EXPORT =
       QueryType.of("export", Codec.int64(), Codec.int64())
           .waitingOn(any -> "", (any, reply) -> true);
@@ -75,6 +84,17 @@ class FailingRequestTest {
                 EXPIRY.schedule(tx, key, Duration.ZERO);
                 return key;
               })
+          .command(
+              OVERFLOW,
+              (any, tx) -> {
+                throw new IllegalStateException(new StackOverflowError());
+              })
+          .lookup(
+              REJECT,
+              (view, reason) -> {
+                throw new Rejection(reason);
+              })
+          .lookup(PARSE, (view, text) -> Long.parseLong(text))
           .timers(
               EXPIRY,
               (key, tx) -> {
@@ -138,6 +158,35 @@ class FailingRequestTest {
     try (var client = node.clientBuilder().timeout(TIMEOUT).open()) {
       assertThat(client.submitAndWait(DIVIDE, 0L).toString()).contains("the handler threw");
       assertThat(client.submitAndWait(DIVIDE, 5L).orElseThrow()).isEqualTo(12);
+    }
+  }
+
+  @Test
+  void haltForAWrappedErrorDoesNotSuggestTheProperty() throws Exception {
+    node.propose(OVERFLOW.command(0L)).join();
+
+    assertThat(halts.take()).contains("StackOverflowError").doesNotContain(PROPERTY);
+  }
+
+  @Test
+  void queryRejectionIsTruncatedBetweenCharacters() throws Exception {
+    assertThat(refusalDetail(REJECT, "no such row")).isEqualTo("no such row");
+    // Each euro sign takes three of the 1,024 bytes.
+    assertThat(refusalDetail(REJECT, "€".repeat(400))).isEqualTo("€".repeat(341));
+  }
+
+  @Test
+  void queryExceptionThatQuotesItsInputIsTruncated() throws Exception {
+    assertThat(refusalDetail(PARSE, "x".repeat(20_000)))
+        .contains("NumberFormatException")
+        .hasSize(16_384);
+  }
+
+  private String refusalDetail(QueryType<String, Long> type, String request) throws Exception {
+    try (var client = node.clientBuilder().timeout(TIMEOUT).open()) {
+      Outcome<Long> outcome = client.readAndWait(type, request);
+      return outcome.fold(
+          String::valueOf, refusal -> ((Refusal.Invalid) refusal).detail(), String::valueOf);
     }
   }
 
