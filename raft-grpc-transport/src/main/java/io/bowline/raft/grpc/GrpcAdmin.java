@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,8 +59,34 @@ public final class GrpcAdmin implements AutoCloseable {
     void accept(AdminReply reply) throws IOException;
   }
 
+  /**
+   * A channel that shuts down after its last user has released it. An earlier shutdown would fail
+   * the calls that are about to start, with an error that says nothing about the node.
+   */
+  private static final class SharedChannel {
+    final ManagedChannel channel;
+
+    /** The calls in progress, plus one while the channel is in {@code channels}. */
+    private final AtomicInteger users = new AtomicInteger(1);
+
+    SharedChannel(ManagedChannel channel) {
+      this.channel = channel;
+    }
+
+    SharedChannel retain() {
+      users.incrementAndGet();
+      return this;
+    }
+
+    void release() {
+      if (users.decrementAndGet() == 0) {
+        channel.shutdown();
+      }
+    }
+  }
+
   private final AccessControl accessControl;
-  private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+  private final Map<String, SharedChannel> channels = new ConcurrentHashMap<>();
 
   /** Parent context of every call, so that {@link #close} can cancel them all. */
   private final Context.CancellableContext rootContext = Context.ROOT.withCancellation();
@@ -151,8 +178,8 @@ public final class GrpcAdmin implements AutoCloseable {
   private AdminReply call(String address, Duration timeout, Exchange exchange) throws IOException {
     String target = withoutConnectionNumber(address);
     HostPort.parse("address", target);
-    ManagedChannel channel =
-        channels.computeIfAbsent(address, any -> GrpcChannels.forOperator(target, accessControl));
+    SharedChannel shared =
+        channels.compute(address, (any, open) -> (open == null ? connect(target) : open).retain());
     if (rootContext.isCancelled()) {
       close();
     }
@@ -162,12 +189,12 @@ public final class GrpcAdmin implements AutoCloseable {
       CallOptions options =
           CallOptions.DEFAULT.withDeadlineAfter(
               TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
-      return exchange.execute(channel, options);
+      return exchange.execute(shared.channel, options);
     } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() != Status.Code.ABORTED && channels.remove(address, channel)) {
+      if (e.getStatus().getCode() != Status.Code.ABORTED && channels.remove(address, shared)) {
         // Discard the failed channel, so that the next call connects afresh with the latest
         // certificate.
-        channel.shutdown();
+        shared.release();
       }
       throw new IOException(
           GrpcChannels.wasRefused(e.getStatus())
@@ -176,7 +203,12 @@ public final class GrpcAdmin implements AutoCloseable {
           e);
     } finally {
       call.detachAndCancel(before, null);
+      shared.release();
     }
+  }
+
+  private SharedChannel connect(String target) {
+    return new SharedChannel(GrpcChannels.forOperator(target, accessControl));
   }
 
   /**
@@ -193,9 +225,9 @@ public final class GrpcAdmin implements AutoCloseable {
 
   /** Makes the next call to this address connect again. Calls in progress continue. */
   void disconnect(String address) {
-    ManagedChannel channel = channels.remove(address);
-    if (channel != null) {
-      channel.shutdown();
+    SharedChannel shared = channels.remove(address);
+    if (shared != null) {
+      shared.release();
     }
   }
 
@@ -215,7 +247,7 @@ public final class GrpcAdmin implements AutoCloseable {
   @Override
   public void close() {
     rootContext.cancel(null);
-    channels.values().forEach(ManagedChannel::shutdownNow);
+    channels.values().forEach(shared -> shared.channel.shutdownNow());
     accessControl.close();
   }
 }
