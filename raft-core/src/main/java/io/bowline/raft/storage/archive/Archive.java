@@ -413,7 +413,9 @@ public final class Archive {
     if (last == null) {
       return new Target(this, backup, base, backup.date(), false);
     }
-    DatedEntries overlap = entry(base.index());
+    // A search for an entry that no segment holds would fail on any damage at the archive's end.
+    boolean isArchived = segmentBytes(base.index(), base.index()) > 0;
+    DatedEntries overlap = isArchived ? entry(base.index()) : null;
     if (overlap != null && !overlap.entries().last().equals(base)) {
       throw new StorageException(
           backup.file()

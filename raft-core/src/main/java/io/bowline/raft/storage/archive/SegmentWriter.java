@@ -60,7 +60,7 @@ final class SegmentWriter {
     if (extent != null) {
       // After a failed fsync, the page cache can hold bytes that no later fsync would write.
       ArchiveRecord last = content.records().get(content.records().size() - 1);
-      write(file, last, (int) extent.bytes() - last.bytes());
+      write(file, last, (int) extent.bytes() - last.bytes(), folder.size(file));
       WholeFile.publish(disk, file, folder.sealedFile(extent));
     } else if (content.corrupt()) {
       WholeFile.publish(disk, file, file.resolveSibling(file.getFileName() + ".corrupt"));
@@ -113,7 +113,7 @@ final class SegmentWriter {
       segment = ArchiveSegment.before(segment == null ? 1 : segment.number() + 1, record);
       sealTailAndCreate(folder.openFile(segment.number()));
     }
-    write(folder.openFile(segment.number()), record, (int) segment.bytes());
+    write(folder.openFile(segment.number()), record, (int) segment.bytes(), segment.bytes());
     advanceTo(segment.with(record));
     tailIsOpen = true;
     failed = false;
@@ -130,12 +130,13 @@ final class SegmentWriter {
     disk.syncDirectory(folder.path());
   }
 
-  private void write(Path file, ArchiveRecord record, int offset) throws IOException {
+  private void write(Path file, ArchiveRecord record, int offset, long expectedSize)
+      throws IOException {
     try (DiskFile open = disk.open(file)) {
-      if (open.size() < offset) {
-        // No reader could pass the hole that this write would leave, so the file counts as lost.
+      if (open.size() != expectedSize) {
+        // This write would leave a hole or overwrite other records, so the file counts as lost.
         throw new NoSuchFileException(
-            file.toString(), null, "truncated, or replaced by an older copy");
+            file.toString(), null, "truncated, or replaced by another copy");
       }
       open.write(record.encode(offset), offset);
       open.force();

@@ -141,6 +141,34 @@ class ArchiveCheckTest {
   }
 
   @Test
+  void longerFileThatReplacesTheOpenSegmentIsNotOverwritten() throws IOException {
+    CrashDisk volume = new CrashDisk();
+    new ArchiveFixture(volume).begin(10, 1_000).appendUpTo(14, 2_000);
+    Path file = fixture.files(".open").get(0);
+    disk.overwrite(file, volume.content(file));
+
+    assertThatIOException().isThrownBy(() -> fixture.mark(10, 3_000));
+    assertThat(fixture.mark(14, 3_000)).isTrue();
+
+    assertThat(check(0, 3_000)).isEmpty();
+    assertThat(fixture.indexAt(2_000)).isEqualTo(14);
+  }
+
+  @Test
+  void timeBeforeACorruptRecordOfTheOpenSegmentCanBeRestored() throws IOException {
+    fixture.appendUpTo(12, 2_000);
+    Path file = fixture.files(".open").get(0);
+    int intactBytes = disk.content(file).length;
+    fixture.appendUpTo(14, 3_000);
+    fixture.appendUpTo(16, 4_000);
+
+    ArchiveFixture.flipByte(disk, file, intactBytes + 200);
+
+    assertFails(4_000, "is corrupt");
+    assertThat(fixture.indexAt(2_000)).isEqualTo(12);
+  }
+
+  @Test
   void requestInAMissingFolderDoesNotCountAsAnswered() throws IOException {
     assertThat(new BackupRequest(disk, DIRECTORY.resolve("moved")).isPending()).isTrue();
   }
