@@ -15,6 +15,9 @@ final class ClientCounters {
   final AtomicLong sessions = new AtomicLong();
   private volatile @Nullable String leader;
 
+  /** See {@link RaftClient#isGroupReplaced}. */
+  volatile boolean groupReplaced;
+
   void recordLeader(String address) {
     if (!address.equals(leader)) {
       leader = address;

@@ -116,6 +116,12 @@ final class PinnedGroupIdentity {
     return refusal != null && rejectedBy.containsAll(all);
   }
 
+  /** Whether the group seems replaced. Most addresses suffice, because a host may be down. */
+  boolean isReplaced(Collection<String> all) {
+    return refusal instanceof Refusal.OtherFounding
+        && all.stream().filter(rejectedBy::contains).count() > all.size() / 2;
+  }
+
   /** Whether another attempt could reach a different node, although every address has refused. */
   boolean mayReachAnotherNode(Collection<String> all) {
     return all.size() == 1 && rejections < REFUSALS_FROM_SOLE_ADDRESS;

@@ -490,6 +490,18 @@ public final class RaftClient<C, R> implements AutoCloseable {
   }
 
   /**
+   * Returns whether another group has taken the name of this client's group, as after a restore.
+   * Check that the new group has the right data, and then open a new client. Only calls update the
+   * result; this method sends nothing.
+   *
+   * @return true if most known addresses have answered {@link Refusal.OtherFounding} since the last
+   *     successful call
+   */
+  public boolean isGroupReplaced() {
+    return counters.groupReplaced;
+  }
+
+  /**
    * Closes the client without blocking. Idempotent.
    *
    * <p>Pending calls complete as {@code Unknown} if they may have been applied, otherwise as {@code

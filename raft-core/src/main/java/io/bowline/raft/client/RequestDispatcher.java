@@ -329,9 +329,13 @@ final class RequestDispatcher {
     if (done) {
       router.succeeded(link, leads);
       pinned.clearRejections();
+      counters.groupReplaced = false;
     }
     redirectOrBackOff(link, redirect, backOff);
     if (!pinned.mayReachAnotherNode(router.addresses())) {
+      if (pinned.isReplaced(router.addresses())) {
+        counters.groupReplaced = true;
+      }
       failIfRejectedByAll();
     }
   }

@@ -380,6 +380,28 @@ class RaftClientLeaderTest extends RaftClientTestBase {
   }
 
   @Test
+  void reportsGroupAsReplacedAfterMostNodesRefuseUntilACallSucceeds() {
+    ScriptedConnection connection = connected();
+    nodes.bootstrapId = null;
+    outcomes.add(client.submit("x"));
+    connection.disconnect("reset");
+    for (int i = 0; i < 2; i++) {
+      assertThat(client.isGroupReplaced()).isFalse();
+      time.advance(Duration.ofMillis(400));
+      ScriptedConnection wrongGroup = nodes.last().open();
+      wrongGroup.refuse(wrongGroup.lastRequest(), OTHER);
+    }
+    assertThat(client.isGroupReplaced()).isTrue();
+
+    time.advance(Duration.ofMillis(400));
+    ScriptedConnection good = nodes.last().open();
+    good.reply(new ClientReply.Founded(good.lastRequest().id(), BOOTSTRAP_ID));
+    good.done(good.lastRequest(), 9, "y");
+
+    assertThat(client.isGroupReplaced()).isFalse();
+  }
+
+  @Test
   void failsFastWhenNoNodeServesTheGroup() {
     nodes.bootstrapId = null;
     CompletableFuture<Outcome<String>> outcome = client.submit("x");

@@ -15,8 +15,8 @@ import org.springframework.context.annotation.Configuration;
 class Boot4HealthConfiguration {
   @Bean
   @ConditionalOnMissingBean(name = "bowlineHealthIndicator")
-  HealthIndicator bowlineHealthIndicator(GroupHealth group) {
+  HealthIndicator bowlineHealthIndicator(HealthSource source) {
     return () ->
-        (group.isServing() ? Health.up() : Health.down()).withDetails(group.details()).build();
+        (source.isServing() ? Health.up() : Health.down()).withDetails(source.details()).build();
   }
 }

@@ -20,6 +20,7 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
@@ -30,6 +31,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 @AutoConfiguration(after = BowlineAutoConfiguration.class)
 @Conditional(ClientAutoConfiguration.AddressesSet.class)
 @ConditionalOnMissingBean(RaftClient.class)
+@Import({Boot3HealthConfiguration.class, Boot4HealthConfiguration.class})
 final class ClientAutoConfiguration {
   /** Unlike {@code ConditionalOnProperty}, also matches a YAML list. */
   static final class AddressesSet extends SpringBootCondition {
@@ -80,5 +82,10 @@ final class ClientAutoConfiguration {
       client.close(); // It must not reach the real group.
     }
     return client;
+  }
+
+  @Bean
+  HealthSource bowlineClientHealth(RaftClient<Command, Reply> raftClient) {
+    return new ClientHealth(raftClient);
   }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches the node's health from listener events, so that health probes never block. Thread-safe.
  */
-final class GroupHealth {
+final class GroupHealth implements HealthSource {
   private record Leader(String id, long term) {}
 
   private volatile boolean serving;
@@ -25,11 +25,13 @@ final class GroupHealth {
     this.clientFailure = clientFailure;
   }
 
-  boolean isServing() {
+  @Override
+  public boolean isServing() {
     return serving && clientFailure.get().isEmpty();
   }
 
-  Map<String, Object> details() {
+  @Override
+  public Map<String, Object> details() {
     Leader known = leader;
     String why = stopReason;
     Map<String, Object> details = new LinkedHashMap<>();

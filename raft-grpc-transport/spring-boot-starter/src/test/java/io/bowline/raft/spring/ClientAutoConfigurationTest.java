@@ -16,7 +16,11 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 
 class ClientAutoConfigurationTest {
@@ -33,6 +37,15 @@ class ClientAutoConfigurationTest {
         .properties(properties);
   }
 
+  private static SpringApplicationBuilder member(String address, Path directory) {
+    return application(
+        TypedService.class,
+        "bowline.start=bootstrap",
+        "bowline.node=n1",
+        "bowline.members.n1=" + address,
+        "bowline.directory=" + directory);
+  }
+
   private static String freeAddress() throws IOException {
     try (ServerSocket free = new ServerSocket(0)) {
       return "127.0.0.1:" + free.getLocalPort();
@@ -43,15 +56,7 @@ class ClientAutoConfigurationTest {
   void propertiesAloneConnectAClientToItsCluster(@TempDir Path directory) throws Exception {
     String address = freeAddress();
     String addresses = "bowline.client.addresses=" + address;
-    try (var member =
-            application(
-                    TypedService.class,
-                    addresses,
-                    "bowline.start=bootstrap",
-                    "bowline.node=n1",
-                    "bowline.members.n1=" + address,
-                    "bowline.directory=" + directory)
-                .run();
+    try (var member = member(address, directory).properties(addresses).run();
         var caller =
             application(
                     Caller.class,
@@ -70,6 +75,31 @@ class ClientAutoConfigurationTest {
           .isInstanceOf(CommandTooLargeException.class);
       assertThat(stranger.getBean(Caller.class).client().submitAndWait(Lengths.LENGTH, "abc"))
           .isInstanceOf(Outcome.NotCommitted.class);
+    }
+  }
+
+  @Test
+  void clientIsDownButLiveAfterItsGroupIsCreatedAgain(@TempDir Path directory) throws Exception {
+    String address = freeAddress();
+    try (var caller = application(Caller.class, "bowline.client.addresses=" + address).run()) {
+      RaftClient<Command, Reply> client = caller.getBean(Caller.class).client();
+      HealthIndicator indicator = caller.getBean(HealthIndicator.class);
+      var original = member(address, directory.resolve("original")).run();
+      try (original) {
+        assertThat(client.submitAndWait(Lengths.LENGTH, "abc").orElseThrow()).isEqualTo(3);
+      }
+      assertThat(indicator.health().getStatus()).isEqualTo(Status.UP);
+
+      var replacement = member(address, directory.resolve("replacement")).run();
+      try (replacement) {
+        assertThat(client.submitAndWait(Lengths.LENGTH, "abc"))
+            .isNotInstanceOf(Outcome.Committed.class);
+      }
+
+      assertThat(indicator.health().getStatus()).isEqualTo(Status.DOWN);
+      assertThat(indicator.health().getDetails().toString()).contains("OtherFounding");
+      assertThat(caller.getBean(ApplicationAvailability.class).getLivenessState())
+          .isEqualTo(LivenessState.CORRECT);
     }
   }
 

@@ -1,0 +1,10 @@
+package io.bowline.raft.spring;
+
+import java.util.Map;
+
+/** Supplies the {@code bowline} health indicator's state. Thread-safe, and never blocks. */
+interface HealthSource {
+  boolean isServing();
+
+  Map<String, Object> details();
+}
