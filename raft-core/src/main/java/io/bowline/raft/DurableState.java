@@ -180,7 +180,7 @@ public interface DurableState extends Snapshottable {
   /**
    * Describes a mismatch between the service and its data that does not stop the node. The node
    * reports it as the failing work {@code tables}. Called like {@link #databaseMetrics}, and after
-   * each restore.
+   * each restore or hash.
    *
    * @return the current problem; empty by default
    */

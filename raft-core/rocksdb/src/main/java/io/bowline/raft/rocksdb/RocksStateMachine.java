@@ -35,6 +35,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
@@ -399,12 +400,13 @@ public sealed class RocksStateMachine<C, R>
   public StateSnapshot snapshot() {
     // The node compacts its log after this snapshot. Without the sync, a crash could leave the
     // database older than the log, and the restart would need a whole restore.
-    return capture(engine.beginSync());
+    return capture(engine.beginSync(), row -> {});
   }
 
   @Override
   public StateSnapshot canonicalForm() {
-    return capture(() -> {});
+    // Replicas can hold equal bytes that this version of the service cannot read.
+    return capture(() -> {}, tables.newScanCheck());
   }
 
   @Override
@@ -414,16 +416,16 @@ public sealed class RocksStateMachine<C, R>
 
   @Override
   public StateSnapshot scrubbingView() {
-    return engine.fileVerifier().orElseGet(this::canonicalForm);
+    return engine.fileVerifier().orElseGet(() -> capture(() -> {}, row -> {}));
   }
 
-  private StateSnapshot capture(Runnable beforeWriting) {
+  private StateSnapshot capture(Runnable beforeWriting, Consumer<Map.Entry<byte[], byte[]>> onRow) {
     Engine.View view = engine.openView();
     return new StateSnapshot() {
       @Override
       public void writeTo(OutputStream out) throws IOException {
         beforeWriting.run();
-        SnapshotFormat.write(new RocksView(view, () -> false), out);
+        SnapshotFormat.write(new RocksView(view, () -> false), out, onRow);
       }
 
       @Override

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +34,8 @@ final class SnapshotFormat {
 
   private SnapshotFormat() {}
 
-  static void write(RocksView view, OutputStream stream) throws IOException {
+  static void write(RocksView view, OutputStream stream, Consumer<Map.Entry<byte[], byte[]>> onRow)
+      throws IOException {
     DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream, BUFFER_BYTES));
     out.writeInt(MAGIC);
     out.writeInt(VERSION);
@@ -44,6 +46,7 @@ final class SnapshotFormat {
       out.write(entry.getKey());
       out.writeInt(entry.getValue().length);
       out.write(entry.getValue());
+      onRow.accept(entry);
     }
     out.writeInt(END);
     out.flush();

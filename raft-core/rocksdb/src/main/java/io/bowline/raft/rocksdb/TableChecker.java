@@ -10,6 +10,7 @@ import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -26,16 +28,17 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>A stored table is not declared, as after a rename. The replica is refused.
- *   <li>A sampled row does not decode. This is only reported, because one bad row would otherwise
- *       keep every node from starting after a power cut.
+ *   <li>A row does not decode, in a sample or in a comparison of the replicas. This is only
+ *       reported, because one bad row would otherwise keep every node from starting after a power
+ *       cut.
  *   <li>A handler uses an undeclared table. On disk this is only reported, because throwing on the
  *       upgraded members alone would make them diverge. In memory it fails the test.
  *   <li>A handler writes a value that does not decode. This is checked only in memory, where it
  *       fails the test.
  * </ol>
  *
- * <p>All reads are {@linkplain Engine#probe probes}, so the work depends on the number of tables
- * and not of rows. A probe without an answer proves nothing, and passes.
+ * <p>All of its own reads are {@linkplain Engine#probe probes}, so the work depends on the number
+ * of tables and not of rows. A probe without an answer proves nothing, and passes.
  *
  * <p>Thread-safe.
  */
@@ -53,8 +56,10 @@ final class TableChecker {
   private final boolean failsOnUse;
   private final Set<TableId> usedUndeclared = new ConcurrentSkipListSet<>();
 
-  /** Describes one bad row of each table that has one. Guarded by this object. */
-  private final SortedMap<TableId, String> badRows = new TreeMap<>();
+  private record BadRow(KeySpan fromKey, String description) {}
+
+  /** One bad row of each table that has one. Guarded by this object. */
+  private final SortedMap<TableId, BadRow> badRows = new TreeMap<>();
 
   TableChecker(Engine engine, DeclaredTables declared, boolean failsOnUse) {
     this.engine = engine;
@@ -102,7 +107,7 @@ final class TableChecker {
     }
     badRows.clear();
     declared.active().values().forEach(this::sample);
-    badRows.values().forEach(problem -> LOG.warn(null, problem + "; see " + RUNBOOK));
+    badRows.values().forEach(row -> LOG.warn(null, row.description() + "; see " + RUNBOOK));
 
     Set<TableId> unknown = findUnknownTables();
     if (unknown.isEmpty()) {
@@ -171,23 +176,49 @@ final class TableChecker {
     return head != null && !head.isEmpty();
   }
 
-  /** Updates the table's entry in {@link #badRows}, unless neither end can be read. */
+  /** Updates the table's entry in {@link #badRows}, unless none of its rows can be read. */
   private void sample(Table<?, ?> table) {
     KeySpan all = table.range().span;
-    for (KeySpan end : List.of(all, all.reversed())) {
-      List<Map.Entry<byte[], byte[]>> rows = engine.probe(end, ROWS_PER_END);
-      if (rows == null) {
-        continue;
-      }
-      badRows.remove(table.id);
-      for (Map.Entry<byte[], byte[]> row : rows) {
-        Throwable thrown = UserCodeGuard.attempt(() -> table.requireDecodable(row));
-        if (thrown != null) {
-          badRows.put(table.id, describeRow(table, row.getKey(), thrown));
+    BadRow known = badRows.get(table.id);
+    for (KeySpan part :
+        known == null
+            ? List.of(all, all.reversed())
+            : List.of(known.fromKey(), all, all.reversed())) {
+      List<Map.Entry<byte[], byte[]>> rows = engine.probe(part, ROWS_PER_END);
+      if (rows != null) {
+        badRows.remove(table.id);
+        if (!rows.stream().allMatch(row -> checkRow(table, row))) {
           return;
         }
       }
     }
+  }
+
+  /** Returns a check for the rows of one scan, which records the first bad row of each table. */
+  Consumer<Map.Entry<byte[], byte[]>> newScanCheck() {
+    if (!declared.isComplete()) {
+      return row -> {};
+    }
+    Map<TableId, Table<?, ?>> readable = new HashMap<>(declared.active());
+    return row -> {
+      Table<?, ?> table = readable.get(TableId.ofKey(row.getKey()));
+      if (table != null && table.range().span.contains(row.getKey()) && !checkRow(table, row)) {
+        readable.remove(table.id);
+      }
+    };
+  }
+
+  /** Returns whether the row decodes, and records it otherwise. */
+  private boolean checkRow(Table<?, ?> table, Map.Entry<byte[], byte[]> row) {
+    Throwable thrown = UserCodeGuard.attempt(() -> table.requireDecodable(row));
+    if (thrown != null) {
+      byte[] key = row.getKey();
+      synchronized (this) {
+        badRows.put(
+            table.id, new BadRow(table.range().span.from(key), describeRow(table, key, thrown)));
+      }
+    }
+    return thrown == null;
   }
 
   private static String describeRow(Table<?, ?> table, byte[] key, Throwable thrown) {
@@ -215,7 +246,7 @@ final class TableChecker {
           "this version of the service cannot read "
               + join(badRows.keySet())
               + ". If it has changed a key or a value type, roll it back. For example, "
-              + badRows.get(badRows.firstKey()));
+              + badRows.values().iterator().next().description());
     }
     return problems.isEmpty() ? Optional.empty() : Optional.of(String.join("; also, ", problems));
   }

@@ -11,6 +11,7 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -134,6 +135,29 @@ class DeclaredTablesTest {
       assertThat(machine.checkStoredTables()).isEmpty();
       assertThat(machine.tableProblem().orElseThrow())
           .contains("cannot read timer table 'holds' and table 'jobs'");
+    }
+  }
+
+  @Test
+  void comparisonReportsABadValueInTheMiddleUntilItIsDeleted() throws Exception {
+    Table<Long, Long> numbers = Table.of("jobs", KeyCodec.int64(), Codec.int64());
+    store(
+        tx -> {
+          LongStream.range(0, 100).forEach(i -> tx.put(numbers, i, i));
+          tx.put(JOBS, 50L, "x");
+          HOLDS.put(tx, "seat", 5);
+        });
+
+    try (var machine = service.tables(numbers).timerTables(HOLDS).open(directory)) {
+      assertThat(machine.checkStoredTables()).isEmpty();
+      assertThat(machine.tableProblem()).isEmpty();
+      try (var form = machine.canonicalForm()) {
+        form.writeTo(OutputStream.nullOutputStream());
+      }
+      assertThat(machine.tableProblem().orElse("")).contains("cannot read table 'jobs'.");
+
+      run(machine, tx -> tx.delete(numbers, 50L));
+      assertThat(machine.tableProblem()).isEmpty();
     }
   }
 

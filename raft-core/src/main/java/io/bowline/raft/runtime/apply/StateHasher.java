@@ -168,6 +168,7 @@ public final class StateHasher {
       OutputStream out = new BufferedOutputStream(sink, CHUNK_BYTES);
       view.writeTo(out);
       out.flush();
+      store.onHashed();
       hash = new StateHash(form.version(), HexFormat.of().formatHex(digest.digest()));
     } catch (Throwable e) {
       onFailure(request, e);

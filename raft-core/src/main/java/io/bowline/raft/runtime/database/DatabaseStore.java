@@ -641,6 +641,11 @@ public final class DatabaseStore implements StateStore {
   }
 
   @Override
+  public void onHashed() {
+    sampler.reportTableProblem();
+  }
+
+  @Override
   public void stop() {
     syncer.stop();
     snapshots.stop();

@@ -166,6 +166,9 @@ public interface StateStore {
     return 0;
   }
 
+  /** Reports what a hash has found in the tables. Called on the hashing thread. */
+  default void onHashed() {}
+
   /** Cancels the timers, and fails pending and future snapshot requests. */
   default void stop() {}
 }

@@ -86,6 +86,8 @@ class DoctorDivergenceTest {
 
   /** A release that holds the same bytes as its peers, but cannot decode them. */
   private static final class MismatchedState extends State implements DurableState {
+    volatile boolean isNoticed = true;
+
     @Override
     public void apply(CommittedBatch<String, String> batch) {
       super.apply(batch);
@@ -94,7 +96,7 @@ class DoctorDivergenceTest {
 
     @Override
     public Optional<String> tableProblem() {
-      return Optional.of("cannot read table 'loans'");
+      return isNoticed ? Optional.of("cannot read table 'loans'") : Optional.empty();
     }
 
     @Override
@@ -257,6 +259,23 @@ class DoctorDivergenceTest {
     assertThat(refused.exit()).isEqualTo(1);
     assertThat(nodes).allMatch(node -> node.applicationLevel() == 1);
     assertThat(run("admin", "raise-application-level", "2", "--skip-comparison").exit()).isZero();
+  }
+
+  @Test
+  void raiseRefusesATableMismatchThatItsOwnComparisonFinds() throws Exception {
+    startAndUpgrade();
+    nodes.get(1).close();
+    MismatchedState state = new MismatchedState();
+    state.isNoticed = false;
+    states.set(1, state);
+    resumeUpgraded(1);
+    awaitOutput("is equal on n1, n2, n3", "doctor", "--compare-state");
+    state.onHash = () -> state.isNoticed = true;
+
+    CommandOutput refused = run("admin", "raise-application-level", "2");
+
+    assertThat(refused.out()).contains("refused TABLE_MISMATCH", "n2");
+    assertThat(nodes).allMatch(node -> node.applicationLevel() == 1);
   }
 
   @Test

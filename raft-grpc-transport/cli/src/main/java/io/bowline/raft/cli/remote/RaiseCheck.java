@@ -53,7 +53,7 @@ final class RaiseCheck {
       if (group.best().getSettings().getApplicationLevel() >= level) {
         return Optional.empty();
       }
-      Optional<AdminOutcome> mismatch = tableMismatch(group);
+      Optional<AdminOutcome> mismatch = tableMismatch(survey);
       if (mismatch.isPresent()) {
         return mismatch;
       }
@@ -84,7 +84,8 @@ final class RaiseCheck {
         } else if (result.wasBusy()) {
           obstacle = refused("NOT_HASHED", "another comparison is running: try again after it");
         } else if (result.findings().isEmpty() || remote.only || keptItsLeader(group)) {
-          return Optional.empty();
+          // The replicas decode their rows while they hash them.
+          return tableMismatch(remote.survey(admin));
         } else {
           obstacle = refused("NOT_LEADER", "the leader changed during the comparison: try again");
         }
@@ -96,7 +97,13 @@ final class RaiseCheck {
     }
   }
 
-  /** The comparison cannot find this, because replicas can hold equal bytes that none decodes. */
+  /** Equal hashes do not rule this out: replicas can hold equal bytes that none decodes. */
+  private static Optional<AdminOutcome> tableMismatch(Survey survey) {
+    return survey.groups().values().stream()
+        .flatMap(reports -> tableMismatch(new GroupCondition(survey, reports)).stream())
+        .findFirst();
+  }
+
   private static Optional<AdminOutcome> tableMismatch(GroupCondition group) {
     for (Survey.Seen seen : group.reports()) {
       for (FailureView failure : seen.group().getFailuresList()) {
