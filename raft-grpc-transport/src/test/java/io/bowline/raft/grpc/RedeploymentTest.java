@@ -22,6 +22,12 @@ import org.junit.jupiter.api.Test;
 /** Runs hosts in class loaders of their own, as a servlet container does. */
 @Tag("slow")
 class RedeploymentTest {
+  /**
+   * Keeps the loaders from being collected. When the JVM unloads a copy of Netty's native library,
+   * that copy unregisters the native methods of the one on the class path, which later tests use.
+   */
+  private static final List<URLClassLoader> LOADERS = new ArrayList<>();
+
   private final Logger shared = Logger.getLogger("io.grpc.internal.ServerImpl");
 
   public static final class Application implements Callable<AutoCloseable> {
@@ -74,6 +80,7 @@ class RedeploymentTest {
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       urls.add(Path.of(entry).toUri().toURL());
     }
-    return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+    LOADERS.add(new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()));
+    return LOADERS.get(LOADERS.size() - 1);
   }
 }
