@@ -213,9 +213,7 @@ public final class ApplyPipeline extends Actor implements ApplyStage {
 
   /** Counts the database of this node's lost replica as lost too. Thread-safe. */
   public void onReplacingLostVoter() {
-    if (store instanceof DatabaseStore database) {
-      database.onReplacingLostVoter();
-    }
+    store.onReplacingLostVoter();
   }
 
   /** Whether the state is invalid, or older than it has been before. Thread-safe. */

@@ -307,6 +307,7 @@ public final class DatabaseStore implements StateStore {
   }
 
   /** Reports that this replica is replacing a lost voter of the same node. Thread-safe. */
+  @Override
   public void onReplacingLostVoter() {
     lossTracker.onReplacingLostVoter();
   }

@@ -166,6 +166,9 @@ public interface StateStore {
     return 0;
   }
 
+  /** Notes that this replica replaces a voter whose data was lost. */
+  default void onReplacingLostVoter() {}
+
   /** Reports what a hash has found in the tables. Called on the hashing thread. */
   default void onHashed() {}
 
