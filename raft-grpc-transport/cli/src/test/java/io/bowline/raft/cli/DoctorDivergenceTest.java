@@ -45,6 +45,7 @@ class DoctorDivergenceTest {
 
   @TempDir Path directory;
   private final List<RaftHost> hosts = new ArrayList<>();
+  private final List<GrpcTransport> transports = new ArrayList<>();
   private final List<State> states = new ArrayList<>();
   private final List<RaftNode<String, String>> nodes = new ArrayList<>();
 
@@ -120,13 +121,19 @@ class DoctorDivergenceTest {
 
   private void start() throws Exception {
     for (String id : List.of("n1", "n2", "n3")) {
-      GrpcTransport grpc = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
-      RaftHost host =
-          RaftHost.builder().cluster(ClusterId.of("c")).node(NodeId.of(id)).transport(grpc).open();
-      hosts.add(host);
-      grpc.serveAdmin(host);
+      startHost(id);
     }
     openGroups(1);
+  }
+
+  private RaftHost startHost(String id) throws Exception {
+    GrpcTransport grpc = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
+    RaftHost host =
+        RaftHost.builder().cluster(ClusterId.of("c")).node(NodeId.of(id)).transport(grpc).open();
+    hosts.add(host);
+    transports.add(grpc);
+    grpc.serveAdmin(host);
+    return host;
   }
 
   private void openGroups(int level) throws Exception {
@@ -275,6 +282,34 @@ class DoctorDivergenceTest {
     CommandOutput refused = run("admin", "raise-application-level", "2");
 
     assertThat(refused.out()).contains("refused TABLE_MISMATCH", "n2");
+    assertThat(nodes).allMatch(node -> node.applicationLevel() == 1);
+  }
+
+  @Test
+  void raiseComparesAgainIfAMemberDoesNotReportItsTableChecks() throws Exception {
+    startAndUpgrade();
+    awaitOutput("is equal on n1, n2, n3", "doctor", "--compare-state");
+    int follower = nodes.get(1).isLeader() ? 2 : 1;
+    nodes.get(follower).close();
+    MismatchedState state = new MismatchedState();
+    state.isNoticed = false;
+    states.set(follower, state);
+    resumeUpgraded(follower);
+    awaitOutput("is equal on n1, n2, n3", "doctor", "--compare-state");
+
+    // The follower keeps replicating, but is hidden from the command until the next comparison.
+    RaftHost empty = startHost("n4");
+    GrpcTransport transport = transports.get(follower);
+    state.onHash =
+        () -> {
+          state.isNoticed = true;
+          transport.serveAdmin(empty);
+        };
+    states.get(0).onHash =
+        () -> states.get(0).onHash = () -> transport.serveAdmin(hosts.get(follower));
+
+    assertThat(run("admin", "raise-application-level", "2").out())
+        .contains("refused TABLE_MISMATCH");
     assertThat(nodes).allMatch(node -> node.applicationLevel() == 1);
   }
 

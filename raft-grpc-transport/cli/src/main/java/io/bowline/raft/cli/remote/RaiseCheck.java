@@ -85,7 +85,13 @@ final class RaiseCheck {
           obstacle = refused("NOT_HASHED", "another comparison is running: try again after it");
         } else if (result.findings().isEmpty() || remote.only || keptItsLeader(group)) {
           // The replicas decode their rows while they hash them.
-          return tableMismatch(remote.survey(admin));
+          Survey after = remote.survey(admin);
+          mismatch = tableMismatch(after);
+          Optional<AdminOutcome> lost = lostMember(group, after);
+          if (mismatch.isPresent() || lost.isEmpty()) {
+            return mismatch;
+          }
+          obstacle = lost.get();
         } else {
           obstacle = refused("NOT_LEADER", "the leader changed during the comparison: try again");
         }
@@ -117,6 +123,25 @@ final class RaiseCheck {
       }
     }
     return Optional.empty();
+  }
+
+  /** A member that stopped answering may have failed a table check during the comparison. */
+  private static Optional<AdminOutcome> lostMember(GroupCondition before, Survey after) {
+    List<String> answering =
+        after.groups().values().stream()
+            .flatMap(List::stream)
+            .map(seen -> seen.host().getNode())
+            .toList();
+    return before.reports().stream()
+        .filter(before::isMember)
+        .map(seen -> seen.host().getNode())
+        .filter(node -> !answering.contains(node))
+        .findFirst()
+        .map(
+            node ->
+                refused(
+                    AdminRequestRunner.NO_ANSWER,
+                    node + " did not answer after the comparison: try again"));
   }
 
   private static boolean hasPassed(Duration wait, long startNanos) {
