@@ -26,6 +26,7 @@ enum Peer {
   METADATA("Metadata service", Kind.METADATA),
   ETCD("etcd", Kind.METADATA),
   BANK("Bank with TLS", Kind.BANK),
+  BANK_BASELINE("Bank baseline", Kind.BANK),
   ETCD_TLS("etcd with TLS", Kind.BANK);
 
   /** The service that a system provides. */
@@ -55,6 +56,11 @@ enum Peer {
   /** Whether the system stores keys, and is not a counter. */
   boolean isStore() {
     return kind != Kind.COUNTER;
+  }
+
+  /** Whether the system is its kind's reference, on the Bowline version of {@code --baseline}. */
+  boolean isBaseline() {
+    return this == BASELINE || this == BANK_BASELINE;
   }
 
   boolean isEtcd() {
@@ -94,7 +100,7 @@ enum Peer {
       case AERON -> new AeronCounter();
       case METADATA -> new BowlineStore(keys);
       case ETCD -> new EtcdStore(keys, etcdProgram, null);
-      case BANK -> new BowlineBank(keys, certificates);
+      case BANK, BANK_BASELINE -> new BowlineBank(keys, certificates);
       case ETCD_TLS -> new EtcdStore(keys, etcdProgram, certificates);
     };
   }

@@ -39,7 +39,7 @@ final class PeersMain extends Benchmark {
       split = ",",
       defaultValue = "BOWLINE,GROUPS,PLAIN,JRAFT,AERON,METADATA,ETCD,BANK,ETCD_TLS",
       description =
-          "The systems to measure. PLAIN is replication without Raft, and BANK is the README's service. TLS and BASELINE are optional.")
+          "The systems to measure. PLAIN is replication without Raft, and BANK is the README's service. TLS, BASELINE and BANK_BASELINE are optional.")
   private Set<Peer> systems = Set.of();
 
   @Option(
@@ -236,15 +236,20 @@ final class PeersMain extends Benchmark {
       String jars = System.getProperty("jraft.libraries");
       require(jars != null, "SOFAJRaft's libraries are missing: start the comparison with Maven");
       return List.of(Path.of(jars, "*"));
-    } else if (system != Peer.BASELINE) {
+    } else if (!system.isBaseline()) {
       return List.of();
     } else if (baseline == null) {
-      throw new ParameterException(spec.commandLine(), "the system BASELINE needs --baseline");
+      throw new ParameterException(
+          spec.commandLine(), "the system " + system + " needs --baseline");
     }
     List<Path> classes =
-        List.of(
-            baseline.resolve("raft-core/target/classes"),
-            baseline.resolve("raft-grpc-transport/target/classes"));
+        new ArrayList<>(
+            List.of(
+                baseline.resolve("raft-core/target/classes"),
+                baseline.resolve("raft-grpc-transport/target/classes")));
+    if (system.isStore()) {
+      classes.add(baseline.resolve("raft-core/rocksdb/target/classes"));
+    }
     require(
         classes.stream().allMatch(Files::isDirectory),
         "--baseline " + baseline + " is not a compiled checkout: run mvn compile in it");

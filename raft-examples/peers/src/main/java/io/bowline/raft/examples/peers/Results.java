@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /**
  * Collects the windows, and prints them as tables. A figure is the median over the rounds, with the
@@ -18,6 +19,8 @@ import java.util.function.ToDoubleFunction;
  */
 final class Results {
   private static final Set<Peer> RAFT_PEERS = EnumSet.of(Peer.JRAFT, Peer.AERON);
+  private static final List<Peer> BASELINES =
+      Stream.of(Peer.values()).filter(Peer::isBaseline).toList();
 
   private static final double MIN_BASELINE_RATIO = 0.95;
 
@@ -87,8 +90,11 @@ final class Results {
             Window::rate),
         1,
         true);
-    for (Workload workload : Peer.BOWLINE.workloads()) {
-      printCostTarget("Server CPU time", Peer.BOWLINE, Peer.BASELINE, workload, Window::cpuMicros);
+    for (Peer baseline : BASELINES) {
+      for (Workload workload : baseline.workloads()) {
+        printCostTarget(
+            "Server CPU time", baseline.kind.reference(), baseline, workload, Window::cpuMicros);
+      }
     }
   }
 
@@ -98,10 +104,12 @@ final class Results {
    */
   List<String> regressions() {
     List<String> titles = new ArrayList<>();
-    for (Workload workload : Peer.BOWLINE.workloads()) {
-      List<Double> ratios = ratios(Peer.BOWLINE, Peer.BASELINE, workload, Window::rate);
-      if (!ratios.isEmpty() && Collections.max(ratios) < MIN_BASELINE_RATIO) {
-        titles.add(workload.title + ", ratio " + range("%.2f", ratios));
+    for (Peer baseline : BASELINES) {
+      for (Workload workload : baseline.workloads()) {
+        List<Double> ratios = ratios(baseline.kind.reference(), baseline, workload, Window::rate);
+        if (!ratios.isEmpty() && Collections.max(ratios) < MIN_BASELINE_RATIO) {
+          titles.add(workload.title + ", ratio " + range("%.2f", ratios));
+        }
       }
     }
     return titles;
