@@ -156,7 +156,14 @@ class LostDirectoryTest {
     members.close(copied);
     members.copy(copied, "backup");
     members.open(copied, RESUME);
-    await().until(() -> members.node(copied).leader() != null);
+    // Only a peer that has met this start can detect the copy. Following it proves that.
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .until(
+            () -> {
+              members.leader().admin().transfer(NodeId.of(copied)).join();
+              return NodeId.of(copied).equals(members.node(away).leader());
+            });
     members.close(away);
     committed(members.leader().propose("precious"));
     // Stop all nodes, to check that restarted peers still detect a node that runs on an old copy
