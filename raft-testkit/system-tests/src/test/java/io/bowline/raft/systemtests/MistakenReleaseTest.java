@@ -119,9 +119,13 @@ class MistakenReleaseTest {
     assertThat(raise.output()).contains("DIVERGED");
 
     allowsUndeclaredTables = true;
-    for (int host = 0; host < HOSTS; host++) {
-      rollBack(host);
-    }
+    deploy(0, Release.FIRST);
+    assertNoRowIsLost();
+    // The other two remember the comparison until they restart.
+    awaitFinding("n2, n3 differ", "[diverged]");
+    assertNoSnapshotWasRestored(0);
+    rollBack(1);
+    rollBack(2);
   }
 
   private List<String> commandLine(LocalCluster cluster, int host) {
@@ -156,6 +160,10 @@ class MistakenReleaseTest {
     deploy(host, Release.FIRST);
     assertNoRowIsLost();
     awaitSuccess("doctor");
+    assertNoSnapshotWasRestored(host);
+  }
+
+  private void assertNoSnapshotWasRestored(int host) throws Exception {
     assertThat(Files.readString(nodes.log(host))).doesNotContain("state restored from a snapshot");
   }
 
