@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds a host that serves a group which is not open on this host, so that a client needs the
+ * Finds a host that serves a group which has no member on this host, so that a client needs the
  * address of only one live host.
  *
  * <ol>

@@ -6,6 +6,7 @@ import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
@@ -129,13 +130,25 @@ public final class InboundRouter implements TransportHandler {
       }
       Replica node = groups.replica(group);
       if (node == null) {
-        redirect(batch.subList(from, to), group, buffer);
+        Refusal notServed =
+            new Refusal.NotServed("node " + self + " serves no group '" + group + "'");
+        redirect(batch.subList(from, to), group, notServed, buffer);
+      } else if (isJoining(node.runtime()) && services.autopilot() != null) {
+        // The replica knows no member, and never will if its move was abandoned.
+        Refusal joining = NodeRuntime.notBootstrapped(node.runtime().bootstrapStatus());
+        batch.subList(from, to).forEach(request -> node.runtime().refusals().count(joining));
+        redirect(batch.subList(from, to), group, joining, buffer);
       } else {
         dispatch(node, batch.subList(from, to), replies, buffer);
       }
       from = to;
     }
     buffer.flush();
+  }
+
+  private static boolean isJoining(NodeRuntime runtime) {
+    return runtime.bootstrapId() == null
+        && runtime.bootstrapStatus().state() == Founding.State.JOINING;
   }
 
   /**
@@ -152,13 +165,14 @@ public final class InboundRouter implements TransportHandler {
     }
   }
 
-  /** Answers requests for a group that is not open here. Autopilot knows whom to ask about it. */
-  private void redirect(List<ClientRequest> batch, GroupId group, ReplyBuffer buffer) {
+  /** Answers requests for a group that has no member here. Autopilot knows whom to ask about it. */
+  private void redirect(
+      List<ClientRequest> batch, GroupId group, Refusal ifNotFound, ReplyBuffer buffer) {
     // Keep only the IDs, so that a waiting request holds no payload.
     List<Long> ids = batch.stream().map(ClientRequest::id).toList();
     Autopilot autopilot = services.autopilot();
     if (autopilot == null) {
-      refuse(ids, group, null, buffer);
+      refuse(ids, ifNotFound, null, buffer);
       return;
     }
     var unused =
@@ -167,17 +181,15 @@ public final class InboundRouter implements TransportHandler {
             .locate(group, ids.size(), autopilot)
             .thenAccept(
                 address -> {
-                  refuse(ids, group, address.orElse(null), buffer);
+                  refuse(ids, ifNotFound, address.orElse(null), buffer);
                   buffer.flush();
                 });
   }
 
-  private void refuse(List<Long> ids, GroupId group, @Nullable String address, ReplyBuffer buffer) {
+  private static void refuse(
+      List<Long> ids, Refusal ifNotFound, @Nullable String address, ReplyBuffer buffer) {
     // Clients of all releases follow an address in NotLeader, but ignore one in NotServed.
-    Refusal refusal =
-        address != null
-            ? new Refusal.NotLeader()
-            : new Refusal.NotServed("node " + self + " serves no group '" + group + "'");
+    Refusal refusal = address != null ? new Refusal.NotLeader() : ifNotFound;
     ids.forEach(id -> buffer.add(new ClientReply.Refused(id, refusal, null, address)));
   }
 }

@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests clients whose only address is that of a host without a replica of their group. */
+/** Tests clients whose only address is that of a host that is not a member of their group. */
 class GroupLocatorTest {
   private final AutopilotCluster cluster = new AutopilotCluster(Layout.HOST_DIRECTORY, 2);
   private final GroupId group = cluster.hosts.groups.keySet().stream().skip(1).toList().get(0);
@@ -42,6 +42,14 @@ class GroupLocatorTest {
     cluster.host(1).host().setAutopilotPaused(true);
     cluster.lists[3] = AutopilotCluster.listOf(4, 5) + ",absent=absent:1";
     cluster.run(3);
+
+    assertThat(write(clientOf(cluster.host(4)))).isInstanceOf(Outcome.Committed.class);
+  }
+
+  @Test
+  void clientFindsItsGroupThroughAHostWhoseReplicaNeverJoined() {
+    create();
+    cluster.host(4).join(group);
 
     assertThat(write(clientOf(cluster.host(4)))).isInstanceOf(Outcome.Committed.class);
   }
