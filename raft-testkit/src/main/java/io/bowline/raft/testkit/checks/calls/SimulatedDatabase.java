@@ -86,7 +86,10 @@ public final class SimulatedDatabase<C, R>
    */
   private boolean hasFailedRead;
 
-  /** Whether a write has met a lack of descriptors. All writes then fail until a reopening. */
+  /**
+   * Whether a write has met a lack of descriptors. All writes then fail until it is reopened or
+   * replaced.
+   */
   private boolean hasStopped;
 
   /** Creates an empty database. The supplier's state machines must be {@link Snapshottable}. */
@@ -208,6 +211,7 @@ public final class SimulatedDatabase<C, R>
     corruption = null;
     failsReads = false;
     hasFailedRead = false;
+    hasStopped = false;
     unsynced.clear();
     durableRecords.clear();
     durableState = null;
