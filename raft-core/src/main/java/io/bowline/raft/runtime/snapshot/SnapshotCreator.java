@@ -80,6 +80,10 @@ public final class SnapshotCreator {
   private final RuntimeConfig config;
   private final RaiseSnapshotTimer raiseTimer;
   private final WakeupTimer ticker;
+
+  /** Finds the end of a copy's grace period, so that a full disk need not wait for a tick. */
+  private final WakeupTimer graceTimer;
+
   private final Runnable wake;
 
   /** Any thread may add a request, or refuse the waiting ones. */
@@ -117,6 +121,7 @@ public final class SnapshotCreator {
     this.config = context.config();
     this.wake = context.wake();
     this.ticker = new WakeupTimer(environment, SnapshotPolicy.TICK_NANOS, wake);
+    this.graceTimer = new WakeupTimer(environment, SnapshotPolicy.OPEN_GRACE_NANOS / 5, wake);
     this.raiseTimer =
         new RaiseSnapshotTimer(
             files,
@@ -288,12 +293,23 @@ public final class SnapshotCreator {
   }
 
   private void onTick(LongPredicate logReaches) {
-    boolean hasFull = policy.usesMetadata() && !files.keptFull().isEmpty();
+    boolean hasFull = hasCopies();
     boolean expires = policy.onTick(hasFull, environment.nanoTime());
     if (hasFull || policy.awaitsRetry() || job != null) {
       ticker.arm();
     }
-    if (hasFull && job == null) {
+    reviewCopies(expires, logReaches);
+  }
+
+  private boolean hasCopies() {
+    return policy.usesMetadata() && !files.keptFull().isEmpty();
+  }
+
+  private void reviewCopies(boolean expires, LongPredicate logReaches) {
+    if (policy.awaitsReader(environment.nanoTime())) {
+      graceTimer.arm();
+    }
+    if (hasCopies() && job == null) {
       database.reviewCopies(expires, last.index(), logReaches);
     }
   }
@@ -307,8 +323,11 @@ public final class SnapshotCreator {
    */
   void takeIfDue(SessionTable sessions, LongPredicate logReaches) {
     collectResult();
+    boolean isGraceDue = graceTimer.resetIfDue();
     if (ticker.resetIfDue()) {
       onTick(logReaches);
+    } else if (isGraceDue) {
+      reviewCopies(false, logReaches);
     }
     Job running = job;
     if (running != null) {
@@ -460,7 +479,7 @@ public final class SnapshotCreator {
    */
   boolean isRequested() {
     Job running = runningJob();
-    return (!requests.isEmpty() || ticker.isDue())
+    return (!requests.isEmpty() || ticker.isDue() || graceTimer.isDue())
         && (running == null || running.plan().kind().isFull());
   }
 
@@ -500,6 +519,7 @@ public final class SnapshotCreator {
   /** Fails the pending requests because the node is stopping. Thread-safe. */
   void stop() {
     ticker.cancel();
+    graceTimer.cancel();
     raiseTimer.stop();
     completeRequests(new NotTaken(Reason.CLOSED, "the node is closed or has halted"));
   }

@@ -255,6 +255,36 @@ class DiskSpacePolicyTest {
     assertThat(holdsCopy(leader)).isFalse();
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4})
+  void fullNodeDeletesANewCopySoonAfterItsGracePeriod(int secondsIntoTick) {
+    start(Layout.GROUP_DIRECTORY);
+    runSeconds(secondsIntoTick);
+    Machine full = follower(1);
+    copy(full);
+    leaveFree(full, 0);
+
+    runSeconds(4);
+    assertThat(holdsCopy(full)).isTrue();
+    runSeconds(3);
+    assertThat(holdsCopy(full)).isFalse();
+  }
+
+  @Test
+  void repairFinishesAfterALackOfDescriptorsHasFailedIt() {
+    start(Layout.GROUP_DIRECTORY);
+    SimulatedDatabase<String, Long> database = database(follower(1));
+    database.corrupt(Corruption.MERGE, () -> {});
+    database.setLacksDescriptors(true);
+    cluster.write(GROUP, "fails on the follower");
+    cluster.await("the restore fails", database::hasStopped);
+
+    database.setLacksDescriptors(false);
+
+    cluster.await("the follower heals", () -> restores == 1);
+    cluster.awaitHealthy();
+  }
+
   @Test
   void unreadCopyMakesRoomForTheNext() {
     start(Layout.GROUP_DIRECTORY);
