@@ -167,10 +167,11 @@ public final class ReplicaRequestSender {
       sender.send(pending.host, guarded(pending));
     }
     sender.send(pending.host, pending.request);
-    Runnable unused =
+    Runnable cancelRetry =
         environment.schedule(
             environment.nanoTime() + retryNanos,
             () -> attempt(id, Math.min(2 * retryNanos, RETRY_NANOS)));
+    var unused = pending.reply.thenRun(cancelRetry);
   }
 
   private synchronized String describeTimeout(Pending pending) {
