@@ -281,6 +281,7 @@ public final class NodeRuntime {
   private LogWriter newLogStage() {
     return new LogWriter(
         storage,
+        () -> snapshots.newest() != null,
         environment,
         environment.executor(NodeEnvironment.Stage.LOG),
         setup.config().idleNanos(),

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +72,7 @@ public final class LogWriter extends Actor {
       @Nullable SnapshotMeta snapshot) {}
 
   private final RaftStorage storage;
+  private final BooleanSupplier hasIntactSnapshot;
   private final Listener listener;
   private final HaltHandler node;
   private final boolean runsInline;
@@ -104,6 +106,7 @@ public final class LogWriter extends Actor {
 
   public LogWriter(
       RaftStorage storage,
+      BooleanSupplier hasIntactSnapshot,
       NodeEnvironment environment,
       Executor executor,
       long idleNanos,
@@ -112,6 +115,7 @@ public final class LogWriter extends Actor {
       HaltHandler node) {
     super(executor);
     this.storage = storage;
+    this.hasIntactSnapshot = hasIntactSnapshot;
     this.runsInline = environment.allowsInlineExecution() && storage.onlyHandsOver();
     this.environment = environment;
     this.idleTimer = new WakeupTimer(environment, idleNanos, this::startQueuedWrites);
@@ -284,8 +288,7 @@ public final class LogWriter extends Actor {
     if (diskSpaceTimer.resetIfDue() && closeState == CloseState.OPEN) {
       long upTo = releaseTo.getAndSet(0);
       if (upTo > 0 && diskFull && state == State.WRITING) {
-        storage.compact(upTo);
-        listener.onCompacted(storage.beginsBehind());
+        compactStorage(upTo);
       }
       storage.seekRoom();
       // No notification arrives if the disk is still full.
@@ -331,6 +334,16 @@ public final class LogWriter extends Actor {
     long upTo = compactTo.getAndSet(0);
     releaseTo.updateAndGet(index -> index <= upTo ? 0 : index);
     if (state == State.IDLE) {
+      compactStorage(upTo);
+    }
+  }
+
+  /**
+   * Drops a request whose snapshots were all found corrupt while it waited, because the log may now
+   * be the only copy of its entries. The next snapshot makes a new request.
+   */
+  private void compactStorage(long upTo) {
+    if (hasIntactSnapshot.getAsBoolean()) {
       storage.compact(upTo);
       listener.onCompacted(storage.beginsBehind());
     }

@@ -32,6 +32,7 @@ class LogWriterTest {
   private @Nullable Error storageThrows;
   private boolean completesSynchronously;
   private boolean nonBlocking;
+  private boolean hasIntactSnapshot = true;
   private RaftStorage.RoomListener diskSpaceListener = lack -> {};
 
   private LogWriter writer = writer();
@@ -40,6 +41,7 @@ class LogWriterTest {
     LogWriter created =
         new LogWriter(
             storage(),
+            () -> hasIntactSnapshot,
             environment(),
             executor::add,
             IDLE,
@@ -74,6 +76,8 @@ class LogWriterTest {
             (self, method, arguments) -> {
               if (method.getName().equals("logBytes")) {
                 return 0L; // read only for metrics
+              } else if (method.getName().equals("beginsBehind")) {
+                return 0L;
               } else if (method.getName().equals("onlyHandsOver")) {
                 return nonBlocking;
               }
@@ -103,7 +107,7 @@ class LogWriterTest {
   private final class Recorder implements LogWriter.Listener {
     @Override
     public void onCompacted(long index) {
-      throw new AssertionError("unexpected compaction");
+      events.add("compacted");
     }
 
     @Override
@@ -131,6 +135,22 @@ class LogWriterTest {
     writer.saveTermAndVote(number, Ballot.NONE);
     writer.wake();
     runAll();
+  }
+
+  @Test
+  void waitingCompactionIsDroppedIfNoSnapshotStaysIntact() {
+    write(1);
+    writer.compact(5);
+    hasIntactSnapshot = false;
+    pendingWrites.remove().completed(null);
+    runAll();
+    assertThat(calls).doesNotContain("compact");
+
+    hasIntactSnapshot = true;
+    writer.compact(5);
+    runAll();
+    assertThat(calls).containsOnlyOnce("compact");
+    assertThat(events).containsExactly("durable 1", "compacted");
   }
 
   @Test
