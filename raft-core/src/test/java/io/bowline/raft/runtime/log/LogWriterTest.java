@@ -32,6 +32,7 @@ class LogWriterTest {
   private @Nullable Error storageThrows;
   private boolean completesSynchronously;
   private boolean nonBlocking;
+  private boolean expectsCompaction;
   private boolean hasIntactSnapshot = true;
   private RaftStorage.RoomListener diskSpaceListener = lack -> {};
 
@@ -107,6 +108,7 @@ class LogWriterTest {
   private final class Recorder implements LogWriter.Listener {
     @Override
     public void onCompacted(long index) {
+      assertThat(expectsCompaction).as("a compaction is expected").isTrue();
       events.add("compacted");
     }
 
@@ -147,6 +149,7 @@ class LogWriterTest {
     assertThat(calls).doesNotContain("compact");
 
     hasIntactSnapshot = true;
+    expectsCompaction = true;
     writer.compact(5);
     runAll();
     assertThat(calls).containsOnlyOnce("compact");
