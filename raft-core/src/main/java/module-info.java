@@ -53,6 +53,8 @@ module io.bowline.raft {
       io.bowline.raft.testkit;
   opens io.bowline.raft.disk to
       io.bowline.raft.testkit;
+  opens io.bowline.raft.disk.bulk to
+      io.bowline.raft.testkit;
   opens io.bowline.raft.bootstrap to
       io.bowline.raft.testkit;
   opens io.bowline.raft.storage.shared.format to

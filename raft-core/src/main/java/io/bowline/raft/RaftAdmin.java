@@ -474,6 +474,9 @@ public final class RaftAdmin {
    * finish within the timeout set by {@link #within}. Without one, it fails only after a minute in
    * which it makes no progress.
    *
+   * <p>A sink that writes to a node's own disk should fsync about every 32 MiB. One large fsync at
+   * the end stalls the log, and can cause an election.
+   *
    * @param sink written and flushed on a host thread; it may block, and it is not closed
    * @return the outcome of the backup
    */

@@ -43,17 +43,17 @@ class ArchitectureTest {
 
   @ArchTest static final ArchRule threadsUseNothing = mayUse(RAFT + ".threads");
 
-  @ArchTest static final ArchRule diskUsesNothing = mayUse(RAFT + ".disk", RAFT + ".logging");
+  @ArchTest static final ArchRule diskUsesNothing = mayUse(RAFT + ".disk..", RAFT + ".logging");
 
   @ArchTest
   static final ArchRule snapshotsUseTheDisk =
-      mayUse(RAFT + ".storage.snapshot", RAFT + ".disk", RAFT + ".model", RAFT + ".logging");
+      mayUse(RAFT + ".storage.snapshot", RAFT + ".disk..", RAFT + ".model", RAFT + ".logging");
 
   @ArchTest
   static final ArchRule archiveUsesNoLog =
       mayUse(
           RAFT + ".storage.archive",
-          RAFT + ".disk",
+          RAFT + ".disk..",
           RAFT + ".logging",
           RAFT + ".model",
           RAFT + ".storage.snapshot");
@@ -99,7 +99,7 @@ class ArchitectureTest {
   static final ArchRule theSharedLogUsesSnapshots =
       mayUse(
           RAFT + ".storage.shared..",
-          RAFT + ".disk",
+          RAFT + ".disk..",
           RAFT + ".logging",
           RAFT + ".model",
           RAFT + ".storage",
@@ -170,7 +170,7 @@ class ArchitectureTest {
       mayUse(
           RAFT + ".runtime..",
           RAFT + ".core",
-          RAFT + ".disk",
+          RAFT + ".disk..",
           RAFT + ".bootstrap",
           RAFT + ".logging",
           RAFT + ".model",

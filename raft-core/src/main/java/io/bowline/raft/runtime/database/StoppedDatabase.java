@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.bulk.PeriodicSyncFile;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
@@ -118,7 +119,7 @@ public final class StoppedDatabase {
       Path temp = work.resolve("backup");
       WholeFile.deleteIfThere(disk, temp);
       try (SnapshotReader snapshot = files.open(meta.last(), pace);
-          DiskFile file = disk.create(temp)) {
+          DiskFile file = new PeriodicSyncFile(disk.create(temp))) {
         BackupFormat.write(snapshot, bytes -> file.write(ByteBuffer.wrap(bytes), file.size()));
         file.force();
       }

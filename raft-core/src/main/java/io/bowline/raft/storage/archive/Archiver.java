@@ -5,6 +5,7 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.bulk.PeriodicSyncFile;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.AppliedEntries;
 import io.bowline.raft.model.EntryBatch;
@@ -429,7 +430,7 @@ public final class Archiver implements Closeable {
       this.coveredBytes = folder.bytesSinceBackup;
       this.temp = folder.files.path().resolve(TEMP);
       WholeFile.deleteIfThere(disk, temp);
-      this.file = disk.create(temp);
+      this.file = new PeriodicSyncFile(disk.create(temp));
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.bulk.PeriodicSyncFile;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotMeta;
 import java.io.IOException;
@@ -109,7 +110,7 @@ public final class BackupFormat {
     disk.createDirectories(directory);
     Path temp = directory.resolve(TEMP);
     SnapshotMeta meta;
-    try (DiskFile copy = disk.create(temp)) {
+    try (DiskFile copy = new PeriodicSyncFile(disk.create(temp))) {
       unpack(backup, copy::write);
       SnapshotReader reader = new SnapshotReader("the backup", copy, SnapshotPace.FREE, () -> {});
       meta = newMetadata.apply(reader.meta());

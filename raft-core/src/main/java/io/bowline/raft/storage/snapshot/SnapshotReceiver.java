@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.bulk.PeriodicSyncFile;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.SnapshotId;
@@ -33,7 +34,7 @@ final class SnapshotReceiver {
     Transfer(Message.SnapshotChunk first, DiskFile file) {
       this.id = first.id();
       this.last = first.last();
-      this.file = file;
+      this.file = new PeriodicSyncFile(file);
     }
 
     /**

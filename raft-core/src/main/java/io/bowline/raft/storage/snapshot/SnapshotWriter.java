@@ -3,6 +3,7 @@ package io.bowline.raft.storage.snapshot;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.bulk.PeriodicSyncFile;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.snapshot.SnapshotChunkHeader.Kind;
@@ -44,7 +45,7 @@ public final class SnapshotWriter implements Closeable {
       throws IOException {
     this.files = files;
     this.meta = meta;
-    this.file = file;
+    this.file = new PeriodicSyncFile(file);
     this.pace = pace;
     chunk.position(SnapshotChunkHeader.HEADER_BYTES);
     write(first, SnapshotMetadataCodec.encode(meta));

@@ -3,6 +3,7 @@ package io.bowline.raft.storage.shared.offline;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.bulk.PeriodicSyncFile;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryBatch;
@@ -131,7 +132,8 @@ public final class SharedLogEditor implements AutoCloseable {
     Path directory = view.snapshotDirectory(to);
     disk.createDirectories(directory);
     try (DiskFile source = disk.open(snapshot);
-        DiskFile copy = disk.create(directory.resolve(snapshot.getFileName()))) {
+        DiskFile copy =
+            new PeriodicSyncFile(disk.create(directory.resolve(snapshot.getFileName())))) {
       long size = source.size();
       ByteBuffer piece = ByteBuffer.allocate((int) Math.min(size, COPY_BYTES));
       for (long offset = 0; offset < size; offset += piece.capacity()) {

@@ -2,17 +2,16 @@ package io.bowline.raft.cli.remote;
 
 import com.google.protobuf.ByteString;
 import io.bowline.raft.cli.output.Table;
+import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.bulk.PeriodicSyncFile;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import java.io.IOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -60,13 +59,13 @@ final class BackupDownload {
 
   private AdminOutcome downloadTo(AdminRequestRunner runner, Path tempFile)
       throws IOException, InterruptedException {
-    try (FileChannel out = FileChannel.open(tempFile, StandardOpenOption.WRITE)) {
+    try (DiskFile out = new PeriodicSyncFile(FileDisk.throughPageCache().open(tempFile))) {
       GrpcAdmin.Receiver parts = reply -> append(runner, out, reply.getPart());
       AdminOutcome outcome = runner.run(group -> AdminRequest.newBuilder().setBackup(true), parts);
       while (mayResume(outcome) && !runner.isOverdue()) {
         Thread.sleep(RETRY_MILLIS);
         AdminRequest.Builder rest =
-            AdminRequest.newBuilder().setResumeBackup(head).setBackupOffset(out.position());
+            AdminRequest.newBuilder().setResumeBackup(head).setBackupOffset(out.size());
         AdminOutcome resumed = runner.run(group -> rest, parts);
         if (resumed.getKind() == AdminOutcome.Kind.DONE) {
           outcome = resumed;
@@ -86,7 +85,7 @@ final class BackupDownload {
                 + outcome.getBytes()
                 + " bytes: retry the backup");
       }
-      out.force(true);
+      out.force();
       return outcome;
     }
   }
@@ -98,10 +97,9 @@ final class BackupDownload {
         && System.nanoTime() - progressNanos < RESUME_NANOS;
   }
 
-  private void append(AdminRequestRunner runner, FileChannel out, ByteString part)
-      throws IOException {
+  private void append(AdminRequestRunner runner, DiskFile out, ByteString part) throws IOException {
     try {
-      part.writeTo(Channels.newOutputStream(out));
+      out.write(part.asReadOnlyByteBuffer(), out.size());
     } catch (IOException e) {
       failure = e;
       throw e;
@@ -109,6 +107,6 @@ final class BackupDownload {
     int missing = BackupFormat.HEAD_BYTES - head.size();
     head = head.concat(part.substring(0, Math.min(part.size(), missing)));
     progressNanos = System.nanoTime();
-    runner.setProgress(Table.formatBytes(out.position()) + " received so far");
+    runner.setProgress(Table.formatBytes(out.size()) + " received so far");
   }
 }
