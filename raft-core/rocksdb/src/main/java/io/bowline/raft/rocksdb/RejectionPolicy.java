@@ -1,11 +1,13 @@
 package io.bowline.raft.rocksdb;
 
+import static java.util.Collections.emptyNavigableMap;
+
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Rejection;
-import java.util.Collections;
+import io.bowline.raft.rocksdb.RocksTransaction.Limits;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -38,15 +40,54 @@ final class RejectionPolicy {
   /** Lists the groups, separated by commas, that reject exceptions whatever their service says. */
   static final String PROPERTY = "bowline.rejectingExceptions";
 
+  /** The limits of {@link RocksService#of}. Must never change, because they decide rejections. */
+  private static final long DEFAULT_LIMIT_BYTES = 16 << 20;
+
   /**
-   * The settings of a service. Each write limit holds from its application level until the next
-   * one. The map is never modified.
+   * The settings of a service. Each limit holds from its application level until the next one. The
+   * maps hold only the limits that the service has set itself, and are never modified.
+   *
+   * @param hasSafeDefaults whether the service began with {@link RocksService#of}
    */
-  record Rules(boolean rejectsExceptions, NavigableMap<Integer, Long> writeLimits) {
-    static final Rules DEFAULT = new Rules(false, Collections.emptyNavigableMap());
+  record Rules(
+      boolean hasSafeDefaults,
+      boolean rejectsUnchecked,
+      NavigableMap<Integer, Long> writeLimits,
+      NavigableMap<Integer, Long> readLimits) {
+    static final Rules NONE = new Rules(false, false, emptyNavigableMap(), emptyNavigableMap());
+    static final Rules SAFE = new Rules(true, true, emptyNavigableMap(), emptyNavigableMap());
+
+    Rules rejectingUnchecked() {
+      return new Rules(hasSafeDefaults, true, writeLimits, readLimits);
+    }
+
+    Rules withWriteLimits(NavigableMap<Integer, Long> limits) {
+      return new Rules(hasSafeDefaults, rejectsUnchecked, limits, readLimits);
+    }
+
+    Rules withReadLimits(NavigableMap<Integer, Long> limits) {
+      return new Rules(hasSafeDefaults, rejectsUnchecked, writeLimits, limits);
+    }
+
+    Limits limitsAt(int level) {
+      long write = limitAt(level, writeLimits, DEFAULT_LIMIT_BYTES);
+      return new Limits(write, limitAt(level, readLimits, Math.max(DEFAULT_LIMIT_BYTES, write)));
+    }
+
+    private long limitAt(int level, NavigableMap<Integer, Long> limits, long safeDefault) {
+      Map.Entry<Integer, Long> set = limits.floorEntry(level);
+      if (set != null) {
+        return set.getValue();
+      }
+      return hasSafeDefaults ? safeDefault : Long.MAX_VALUE;
+    }
 
     int impliedLevel() {
-      return writeLimits.isEmpty() ? 1 : writeLimits.lastKey();
+      return Math.max(lastLevel(writeLimits), lastLevel(readLimits));
+    }
+
+    private static int lastLevel(NavigableMap<Integer, Long> limits) {
+      return limits.isEmpty() ? 1 : limits.lastKey();
     }
   }
 
@@ -78,9 +119,8 @@ final class RejectionPolicy {
     }
   }
 
-  long maxWriteBytes(RocksTransaction tx) {
-    var limit = rules.writeLimits().floorEntry(tx.applicationLevel());
-    return limit == null ? Long.MAX_VALUE : limit.getValue();
+  Limits limits(RocksTransaction tx) {
+    return rules.limitsAt(tx.applicationLevel());
   }
 
   /**
@@ -92,10 +132,12 @@ final class RejectionPolicy {
     Rejection limitExceeded = tx.limitExceeded;
     tx.limitExceeded = null;
     RocksView.DecodingFailure undecodable = tx.decodingFailure;
-    // Kotlin and Scala handlers throw checked exceptions too. The service's option must not cover
-    // those, because members of an earlier release halt on them.
+    // Kotlin and Scala handlers throw checked exceptions too. rejectingExceptions() must not
+    // cover those, because members of an earlier release halt on them.
     boolean isCovered =
-        isListed || (rules.rejectsExceptions() && thrown instanceof RuntimeException);
+        isListed
+            || rules.hasSafeDefaults()
+            || (rules.rejectsUnchecked() && thrown instanceof RuntimeException);
     boolean mayReject = thrown instanceof Rejection || limitExceeded != null || isCovered;
     if (!mayReject && (undecodable == null || !thrown.equals(undecodable.cause()))) {
       throw thrown;
@@ -168,7 +210,7 @@ final class RejectionPolicy {
   }
 
   Map<String, Long> metrics() {
-    return isListed || rules.rejectsExceptions() || !rules.writeLimits().isEmpty()
+    return isListed || !rules.equals(Rules.NONE)
         ? Map.of("handler.exceptions", unexpectedExceptions.get())
         : Map.of();
   }

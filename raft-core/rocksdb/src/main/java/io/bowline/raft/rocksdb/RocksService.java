@@ -12,6 +12,7 @@ import io.bowline.raft.model.Reply;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
@@ -30,8 +31,7 @@ import java.util.stream.Stream;
  *   static final Table<String, Long> COUNTS = Table.of("counts", KeyCodec.utf8(), Codec.int64());
  *
  *   static final RocksService SERVICE =
- *       RocksService.create()
- *           .tables(COUNTS)
+ *       RocksService.of(COUNTS)
  *           .command(VISIT, (guest, tx) -> tx.merge(COUNTS, guest, 1L, Long::sum))
  *           .lookup(COUNT, (view, guest) -> view.get(COUNTS, guest).orElse(0L));
  * }
@@ -41,8 +41,8 @@ import java.util.stream.Stream;
  * }</pre>
  *
  * <p>Handlers must keep all state in the tables, and those of commands and timers must be
- * deterministic. To reject a command, throw a {@link Rejection}. Any other exception rolls back the
- * batch and halts the node, unless the service is {@link #rejectingExceptions}.
+ * deterministic. To reject a command, throw a {@link Rejection}. {@link #of} describes what happens
+ * to a command that throws another exception, or that is too large.
  *
  * <p>Immutable and thread-safe: each method returns a copy, and many groups may share a service.
  */
@@ -85,14 +85,42 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
     return new RocksService(handlers, tables, changed, config, rejections);
   }
 
-  /** Returns a service without commands, and with {@link RocksConfig#defaults}. */
+  /**
+   * Starts a new service in which a bad command fails alone, instead of halting every replica.
+   *
+   * <ul>
+   *   <li>The tables are declared, as with {@link #tables}.
+   *   <li>A handler's exception rejects its command, as with {@link #rejectingExceptions}, which
+   *       explains the risk of divergence. Here that includes a checked exception. An {@link
+   *       Error}, an interrupt, a storage error and a stored row that does not decode still halt
+   *       the node.
+   *   <li>Each command and timer may write 16 MiB and read 16 MiB, which suits a heap of 256 MiB or
+   *       more. These values never change, and do not depend on the heap. {@link
+   *       #maxWriteBytes(int, long) maxWriteBytes} and {@link #maxReadBytes(int, long)
+   *       maxReadBytes} replace them, from level 1 or from a later level.
+   * </ul>
+   *
+   * <p><b>A deployed service must not change from {@link #create} to this method,</b> because the
+   * limits change results: an upgraded member would reject a command that the others apply. It
+   * keeps {@code create()}, and adds each limit at a new application level.
+   *
+   * @throws IllegalArgumentException if two tables have the same name
+   */
+  public static RocksService of(Table<?, ?>... tables) {
+    return create().with(RejectionPolicy.Rules.SAFE).tables(tables);
+  }
+
+  /**
+   * Starts a service that has no table checks and no limits, and whose node halts if a handler
+   * throws anything but a {@link Rejection}. A new service should start with {@link #of}.
+   */
   public static RocksService create() {
     return new RocksService(
         ServiceHandlers.EMPTY,
         DeclaredTables.NONE,
         new Levels(0, 0),
         RocksConfig.defaults(),
-        RejectionPolicy.Rules.DEFAULT);
+        RejectionPolicy.Rules.NONE);
   }
 
   /**
@@ -146,8 +174,7 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * io.bowline.raft.GroupBuilder#applicationLevel}. If both are set and differ, the group does not
    * open.
    *
-   * @param level at least 1. It is raised to the highest level that a command or a write limit
-   *     mentions
+   * @param level at least 1. It is raised to the highest level that a command or a limit mentions
    * @throws IllegalArgumentException if the level is below 1
    */
   public RocksService applicationLevel(int level) {
@@ -227,7 +254,7 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * new {@linkplain RocksTransaction#applicationLevel application level}.
    */
   public RocksService rejectingExceptions() {
-    return with(new RejectionPolicy.Rules(true, rejections.writeLimits()));
+    return with(rejections.rejectingUnchecked());
   }
 
   /**
@@ -243,7 +270,8 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
   /**
    * Limits the writes of each command and timer, which stay on the heap until their batch ends.
    * Above the limit, every replica rejects the command, even if the handler catches the {@link
-   * Rejection}, and reports it as {@link #rejectingExceptions} does. By default there is no limit.
+   * Rejection}, and reports it as {@link #rejectingExceptions} does. The default is 16 MiB after
+   * {@link #of}, and no limit after {@link #create}.
    *
    * <p>Each distinct key that a handler writes or deletes counts with its table's name, its last
    * value and 129 more bytes. Setting a timer writes up to five keys. Once the timers before a
@@ -256,15 +284,56 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * @throws IllegalArgumentException if a value is too low, or the level already has a limit
    */
   public RocksService maxWriteBytes(int sinceLevel, long bytes) {
+    return with(
+        rejections.withWriteLimits(
+            plusLimit("maxWriteBytes", rejections.writeLimits(), sinceLevel, bytes)));
+  }
+
+  /**
+   * Limits the reads of each command and timer of a new service. A deployed service must use {@link
+   * #maxReadBytes(int, long)} instead, which describes the limit.
+   *
+   * @throws IllegalArgumentException as that method does
+   */
+  public RocksService maxReadBytes(long bytes) {
+    return maxReadBytes(1, bytes);
+  }
+
+  /**
+   * Limits the reads of each command and timer, because a handler may keep every row on the heap,
+   * as {@code scan(table).toList()} does. Above the limit, every replica rejects the command, even
+   * if the handler catches the {@link Rejection}, and reports it as {@link #rejectingExceptions}
+   * does. After {@link #of}, the default is the larger of 16 MiB and the write limit. After {@link
+   * #create}, there is no limit by default.
+   *
+   * <p>Each row that {@code get}, {@code scan} or {@code keys} returns counts every time, with its
+   * table's name, its encoded key, its encoded value (except for {@code keys}) and 129 more bytes.
+   * That includes the reads of {@code merge}, {@code remove} and a handler's {@link TimerTable}
+   * calls. A rollback does not reset the count. Missing keys and queries cost nothing. Once the
+   * timers before a command have together exceeded the limit, the other due timers wait for the
+   * next command.
+   *
+   * @param sinceLevel as for {@link #maxWriteBytes(int, long)}
+   * @param bytes at least 1,024, and at most about a tenth of the smallest heap
+   * @throws IllegalArgumentException if a value is too low, or the level already has a read limit
+   */
+  public RocksService maxReadBytes(int sinceLevel, long bytes) {
+    return with(
+        rejections.withReadLimits(
+            plusLimit("maxReadBytes", rejections.readLimits(), sinceLevel, bytes)));
+  }
+
+  private static NavigableMap<Integer, Long> plusLimit(
+      String setting, NavigableMap<Integer, Long> limits, int sinceLevel, long bytes) {
     if (bytes < 1_024) {
-      throw new IllegalArgumentException("maxWriteBytes=" + bytes + ": pass at least 1024 bytes");
+      throw new IllegalArgumentException(setting + "=" + bytes + ": pass at least 1024 bytes");
     }
-    var limits = new TreeMap<>(rejections.writeLimits());
-    if (limits.put(requireLevel("sinceLevel", sinceLevel), bytes) != null) {
+    NavigableMap<Integer, Long> copy = new TreeMap<>(limits);
+    if (copy.put(requireLevel("sinceLevel", sinceLevel), bytes) != null) {
       throw new IllegalArgumentException(
-          "maxWriteBytes is already set for level " + sinceLevel + ": change it at a new level");
+          setting + " is already set for level " + sinceLevel + ": change it at a new level");
     }
-    return with(new RejectionPolicy.Rules(rejections.rejectsExceptions(), limits));
+    return copy;
   }
 
   /** Sets the memory and options of the databases that this service opens. */

@@ -22,11 +22,16 @@ import org.jspecify.annotations.Nullable;
  * together. If an exception fails the batch, none of them is.
  */
 public final class RocksTransaction extends RocksView {
+  /** The most that one command or timer may write and read. */
+  record Limits(long writeBytes, long readBytes) {
+    static final Limits NONE = new Limits(Long.MAX_VALUE, Long.MAX_VALUE);
+  }
+
   /** Further signals are sent at once, because a needless signal only wakes a watch in vain. */
   private static final int MAX_HELD_SIGNALS = 1_000;
 
-  /** About the heap that a written key takes. Must never change, because it decides rejections. */
-  private static final long KEY_OVERHEAD_BYTES = 128;
+  /** About the heap that a row takes. Must never change, because it decides rejections. */
+  private static final long ROW_OVERHEAD_BYTES = 128;
 
   private static final long WARNING_BYTES = Runtime.getRuntime().maxMemory() / 4;
   private static final GuardedLogger LOG = GuardedLogger.of(RocksTransaction.class);
@@ -54,7 +59,18 @@ public final class RocksTransaction extends RocksView {
   /** The sum of {@link #writtenBytes} over the finished commands and timers of this batch. */
   long keptBytes;
 
-  private long maxWrittenBytes = Long.MAX_VALUE;
+  /**
+   * The size of the rows returned since the latest handler began. A rollback does not reset it,
+   * because the handler may still hold those rows.
+   */
+  private long readBytes;
+
+  /** The sum of {@link #readBytes} over this batch's finished handlers, also the rejected ones. */
+  long batchReadBytes;
+
+  /** {@link Limits#NONE} unless a handler is running. */
+  private Limits limits = Limits.NONE;
+
   private boolean hasWarned;
 
   /** Names the command type or the timer table in the log. */
@@ -112,18 +128,12 @@ public final class RocksTransaction extends RocksView {
     Optional<byte[]> previous = changes.put(key, value);
     if (previous == null || !overwritten.containsKey(key)) {
       overwritten.put(key, previous);
-      writtenBytes += KEY_OVERHEAD_BYTES + key.length + length(value);
+      writtenBytes += ROW_OVERHEAD_BYTES + key.length + length(value);
     } else {
       writtenBytes += length(value) - length(previous);
     }
-    if (writtenBytes > maxWrittenBytes) {
-      // Sessions store this text on every replica, so it must never change.
-      limitExceeded =
-          new Rejection(
-              "the writes exceed maxWriteBytes="
-                  + maxWrittenBytes
-                  + ": split the work into several commands");
-      throw limitExceeded;
+    if (writtenBytes > limits.writeBytes()) {
+      throw exceedLimit("the writes exceed maxWriteBytes=" + limits.writeBytes());
     }
     if (writtenBytes > WARNING_BYTES && !hasWarned) {
       hasWarned = true;
@@ -142,19 +152,35 @@ public final class RocksTransaction extends RocksView {
     return value.isPresent() ? value.get().length : 0;
   }
 
+  @Override
+  void countReturnedRow(int keyBytes, int valueBytes) {
+    readBytes += ROW_OVERHEAD_BYTES + keyBytes + valueBytes;
+    if (readBytes > limits.readBytes()) {
+      throw exceedLimit("the reads exceed maxReadBytes=" + limits.readBytes());
+    }
+  }
+
+  /** Sessions store the reason on every replica, so its text must never change. */
+  private Rejection exceedLimit(String problem) {
+    limitExceeded = new Rejection(problem + ": split the work into several commands");
+    return limitExceeded;
+  }
+
   /**
-   * Runs a handler with a limit on its writes. Above the limit, this method throws even if the
-   * handler caught the rejection, and the caller must clear {@link #limitExceeded}.
+   * Runs a handler with limits on its writes and reads. Above a limit, this method throws even if
+   * the handler caught the rejection, and the caller must clear {@link #limitExceeded}.
    */
-  <T> T runLimited(Object name, long maxBytes, Supplier<T> body) {
+  <T> T runLimited(Object name, Limits handlerLimits, Supplier<T> body) {
     handler = name;
-    maxWrittenBytes = maxBytes;
+    limits = handlerLimits;
+    readBytes = 0;
     try {
       T result = body.get();
       requireUsable();
       return result;
     } finally {
-      maxWrittenBytes = Long.MAX_VALUE;
+      limits = Limits.NONE;
+      batchReadBytes += readBytes;
     }
   }
 

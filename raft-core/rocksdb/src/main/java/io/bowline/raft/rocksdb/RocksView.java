@@ -47,7 +47,7 @@ public sealed class RocksView permits RocksTransaction {
   /** Why a key or value did not decode for the current command, which may have caught it. */
   @Nullable DecodingFailure decodingFailure;
 
-  /** Set once the running handler has exceeded its write limit, so that it cannot continue. */
+  /** Set once the running handler has exceeded a limit, so that it cannot continue. */
   @Nullable Rejection limitExceeded;
 
   private boolean finished;
@@ -85,7 +85,7 @@ public sealed class RocksView permits RocksTransaction {
     byte[] encoded = table.encodeKey(key);
     Optional<byte[]> changed = changes.get(encoded);
     if (changed != null) {
-      return changed.map(value -> decode(table, table::decodeValue, value));
+      return changed.map(value -> decodeValue(table, encoded, value));
     }
     byte[] stored;
     try {
@@ -98,7 +98,12 @@ public sealed class RocksView permits RocksTransaction {
       return Optional.empty();
     }
     onRowRead(encoded, stored);
-    return Optional.of(decode(table, table::decodeValue, stored));
+    return Optional.of(decodeValue(table, encoded, stored));
+  }
+
+  private <V> V decodeValue(Table<?, V> table, byte[] key, byte[] value) {
+    countReturnedRow(key.length, value.length);
+    return decode(table, table::decodeValue, value);
   }
 
   /** Returns all entries in ascending key order. See {@link #scan(Table.Range)}. */
@@ -121,15 +126,31 @@ public sealed class RocksView permits RocksTransaction {
    */
   public final <K, V> Stream<Map.Entry<K, V>> scan(Table.Range<K, V> range) {
     requireUsable(range.table);
-    return entries(range.span).map(entry -> decode(range.table, range.table::decode, entry));
+    return entries(range.span)
+        .map(
+            entry -> {
+              countReturnedRow(entry.getKey().length, entry.getValue().length);
+              return decode(range.table, range.table::decode, entry);
+            });
   }
 
   /** Like {@link #scan(Table.Range)}, but returns only the keys, and decodes no values. */
   public final <K> Stream<K> keys(Table.Range<K, ?> range) {
     requireUsable(range.table);
     return entries(range.span)
-        .map(entry -> decode(range.table, range.table::decodeKey, entry.getKey()));
+        .map(
+            entry -> {
+              countReturnedRow(entry.getKey().length, 0);
+              return decode(range.table, range.table::decodeKey, entry.getKey());
+            });
   }
+
+  /**
+   * Called before a row is decoded for the caller, whether it is stored, cached or uncommitted.
+   * Replicas differ in where they find a row and in how far they read ahead, but not in these
+   * calls. Only a transaction counts them.
+   */
+  void countReturnedRow(int keyBytes, int valueBytes) {}
 
   private <S, T> T decode(Table<?, ?> table, Function<S, T> decoder, S stored) {
     try {

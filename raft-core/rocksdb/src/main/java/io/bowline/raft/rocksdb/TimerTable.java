@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * EXPIRIES.schedule(tx, key, Duration.ofSeconds(30)); // set or renew, in a handler
  * EXPIRIES.remove(tx, key); // cancel
  *
- * RocksService.create().timers(EXPIRIES, (due, tx) -> tx.delete(VALUES, due)); // fire
+ * RocksService.of(VALUES).timers(EXPIRIES, (due, tx) -> tx.delete(VALUES, due)); // fire
  * }</pre>
  *
  * <p>A {@link TimedRocksApplication} fires its timers itself, with {@link

@@ -9,6 +9,7 @@ import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.RocksTransaction.Limits;
 import io.bowline.raft.rocksdb.ServiceHandlers.CommandHandler;
 import io.bowline.raft.rocksdb.ServiceHandlers.TimerHandler;
 import io.bowline.raft.runtime.exec.TimerFailedException;
@@ -75,11 +76,15 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
 
   @Override
   public Reply apply(Command command, RocksTransaction tx) throws Exception {
+    Limits limits = rejections.limits(tx);
     long keptBefore = tx.keptBytes;
+    long readBefore = tx.batchReadBytes;
     for (int fired = 0; fired < MAX_TIMERS_PER_COMMAND; fired++) {
       TimerHandler<?> due = earliest(tx, tx.timeNanos());
       // A batch cannot end between timers, so further ones wait for the next command.
-      if (due == null || tx.keptBytes - keptBefore > rejections.maxWriteBytes(tx)) {
+      if (due == null
+          || tx.keptBytes - keptBefore > limits.writeBytes()
+          || tx.batchReadBytes - readBefore > limits.readBytes()) {
         break;
       }
       fireFirst(due, tx);
@@ -99,8 +104,7 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
             name -> new OutcomeCounts(new LongAdder(), new LongAdder(), new LongAdder()));
     try {
       Reply reply =
-          tx.runLimited(
-              handler.type(), rejections.maxWriteBytes(tx), () -> handler.apply(command, tx));
+          tx.runLimited(handler.type(), rejections.limits(tx), () -> handler.apply(command, tx));
       counts.succeeded().increment();
       return reply;
     } catch (Exception e) {
@@ -131,7 +135,7 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
     try {
       tx.runLimited(
           name,
-          rejections.maxWriteBytes(tx),
+          rejections.limits(tx),
           () -> {
             timers.handler().accept(key, tx);
             return key;

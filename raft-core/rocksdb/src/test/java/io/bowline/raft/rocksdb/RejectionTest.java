@@ -201,7 +201,7 @@ class RejectionTest {
 
     assertThatThrownBy(
             () ->
-                new RejectionPolicy(RejectionPolicy.Rules.DEFAULT)
+                new RejectionPolicy(RejectionPolicy.Rules.NONE)
                     .rejectOrThrow(new Rejection("no"), "", tx))
         .isSameAs(error);
   }
