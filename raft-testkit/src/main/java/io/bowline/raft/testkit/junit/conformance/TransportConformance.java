@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.model.ClientReply;
@@ -38,6 +37,12 @@ import org.junit.jupiter.api.Test;
  *   }
  * }
  * }</pre>
+ *
+ * <p>The tests send every kind of Raft message, handshake message, client request, reply and
+ * refusal, and compare every field. A transport may omit only {@code SnapshotReply.window} and
+ * {@code HeartbeatReply.declinesLeadership}. Run the tests after each upgrade, because a release
+ * may add a kind or a field. The client tests are skipped unless the transport implements {@link
+ * ClientTransportProvider}.
  *
  * <p>The transport interface permits lost, delayed and duplicated messages. These tests are
  * stricter: they tolerate such faults only when a connection breaks or a queue is full, and require
@@ -320,10 +325,7 @@ public abstract class TransportConformance extends TransportHostMessageContract 
 
   /** Returns a client whose first request has reached a new host. */
   private TransportTestClient connectClient() throws IOException {
-    TransportTestHost host = start("n1").openGroup();
-    assumeTrue(
-        host.transport instanceof ClientTransportProvider, "the transport provides no clients");
-    TransportTestClient client = new TransportTestClient(host);
+    TransportTestClient client = newClient();
     awaitUntil("the client connects", () -> client.send(1));
     awaitUntil("its request arrives", client::isAllDelivered);
     return client;

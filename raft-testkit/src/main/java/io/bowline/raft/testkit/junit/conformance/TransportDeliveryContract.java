@@ -5,10 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Message;
-import io.bowline.raft.model.TermRun;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,56 +18,11 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests message delivery between two hosts that accept each other's handshake. */
-abstract class TransportDeliveryContract extends TransportTestBase {
+abstract class TransportDeliveryContract extends TransportEncodingContract {
   private static final int HEARTBEATS = 2_000;
   private static final int APPENDS = 300;
   private static final int SENDERS = 4;
   private static final int HEARTBEATS_PER_SENDER = 400;
-
-  @Test
-  final void messagesArriveUnchangedWithCorrectSender() throws IOException {
-    TransportTestHost n1 = start("n1").openGroup();
-    TransportTestHost n2 = start("n2").openGroup();
-    n1.setPeers(n2);
-    n2.setPeers(n1);
-    awaitConnected(n1, n2);
-    awaitConnected(n2, n1);
-    EntryId last = new EntryId(7, 3);
-    List<Message> requests =
-        List.of(
-            new Message.PreVote(n1.id, 4, last),
-            new Message.RequestVote(n1.id, 4, last, true),
-            new Message.RequestVote(n1.id, 5, last, false),
-            new Message.Heartbeat(n1.id, 4, 2, 9, 6, 1_000),
-            new Message.AppendEntries(n1.id, 4, 2, last, EntryBatch.EMPTY, 6));
-    List<Message> replies =
-        List.of(
-            new Message.PreVoteReply(n2.id, 4, true),
-            new Message.VoteReply(n2.id, 4, false),
-            new Message.HeartbeatReply(n2.id, 4, 2, 9),
-            new Message.AppendReply(n2.id, 4, 2, true, 7, 9, List.of()),
-            new Message.AppendReply(n2.id, 4, 2, false, 7, 9, List.of(new TermRun(3, 1, 9))));
-
-    for (Message request : requests) {
-      assertTrue(n1.send(n2, request), () -> "the transport dropped " + request);
-    }
-    for (Message reply : replies) {
-      assertTrue(n2.send(n1, reply), () -> "the transport dropped " + reply);
-    }
-
-    awaitUntil("all requests arrive", () -> n2.messages().containsAll(requests));
-    awaitUntil("all replies arrive", () -> n1.messages().containsAll(replies));
-    requireSender(n1, n2.received());
-    requireSender(n2, n1.received());
-  }
-
-  private static void requireSender(
-      TransportTestHost sender, List<TransportTestHost.Event.Received> received) {
-    for (TransportTestHost.Event.Received one : received) {
-      assertEquals(sender.peer(TransportTestHost.GROUP), one.from());
-      assertEquals(sender.id, one.message().from());
-    }
-  }
 
   @Test
   final void entriesArriveByteForByte() throws IOException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
@@ -125,6 +126,14 @@ abstract class TransportTestBase {
         TransportTestHost.start(create(address), name, cluster, maxMessageBytes);
     peers.add(peer);
     return peer;
+  }
+
+  /** Starts a host and connects a client. Skips the test if the transport provides no clients. */
+  final TransportTestClient newClient() throws IOException {
+    TransportTestHost host = start("n1").openGroup().openGroup(TransportSamples.OTHER_GROUP, 2);
+    assumeTrue(
+        host.transport instanceof ClientTransportProvider, "the transport provides no clients");
+    return new TransportTestClient(host);
   }
 
   /**

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class TransportTestClient implements ClientTransport.Listener {
   private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
+  private final List<ClientRequest> requests = new ArrayList<>();
   private final List<ClientReply> replies = new ArrayList<>();
   private final ClientTransport.Connection connection;
   private @Nullable ReplySink sink;
-  private int delivered;
   private int sent;
 
   TransportTestClient(TransportTestHost host) {
@@ -35,26 +35,35 @@ final class TransportTestClient implements ClientTransport.Listener {
 
   /** Sends a batch of queries, and returns whether the connection accepted it. */
   boolean send(int count) {
-    boolean accepted =
-        connection.send(
-            IntStream.rangeClosed(sent + 1, sent + count)
-                .<ClientRequest>mapToObj(
-                    id ->
-                        new ClientRequest.Query(
-                            id, TransportTestHost.GROUP, TIMEOUT_NANOS, Payload.EMPTY))
-                .toList());
-    sent += accepted ? count : 0;
+    return send(
+        IntStream.rangeClosed(sent + 1, sent + count)
+            .mapToObj(TransportTestClient::query)
+            .toList());
+  }
+
+  /** Sends a batch, and returns whether the connection accepted it. */
+  boolean send(List<ClientRequest> batch) {
+    boolean accepted = connection.send(batch);
+    sent += accepted ? batch.size() : 0;
     return accepted;
+  }
+
+  static ClientRequest query(long id) {
+    return new ClientRequest.Query(id, TransportTestHost.GROUP, TIMEOUT_NANOS, Payload.EMPTY);
   }
 
   private synchronized void onRequests(List<ClientRequest> batch, ReplySink from) {
     sink = from;
-    delivered += batch.size();
+    requests.addAll(batch);
   }
 
   /** The number of requests that have reached the host. */
   synchronized int delivered() {
-    return delivered;
+    return requests.size();
+  }
+
+  synchronized List<ClientRequest> requests() {
+    return List.copyOf(requests);
   }
 
   boolean isAllDelivered() {

@@ -82,6 +82,9 @@ final class TransportTestHost implements TransportHandler {
    */
   volatile @Nullable Class<? extends GroupWord> admitsAt = GroupWord.class;
 
+  /** If false, this host only records handshake messages, and the test sends them. */
+  volatile boolean runsHandshakes = true;
+
   /** A hook that is called for each received Raft message, on the transport's thread. */
   volatile BiConsumer<Peer, Message> onReceived = (peer, message) -> {};
 
@@ -156,7 +159,7 @@ final class TransportTestHost implements TransportHandler {
   public void opened(GroupLink link) {
     recordEvent(new Event.Opened(link));
     DirectoryState own = replicas.get(link.group());
-    if (own != null) {
+    if (own != null && runsHandshakes) {
       link.say(new GroupWord.Hello(link.group(), handshakeNumbers.incrementAndGet(), own));
     }
   }
@@ -164,6 +167,9 @@ final class TransportTestHost implements TransportHandler {
   @Override
   public void said(GroupLink link, GroupWord message) {
     recordEvent(new Event.HandshakeReceived(link, message));
+    if (!runsHandshakes) {
+      return;
+    }
     DirectoryState own = replicas.get(link.group());
     if (own == null) {
       link.refuse(id + " has no replica of " + link.group());

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Faulty transports that each violate a rule about the notices of watches. */
+/** Faulty transports that each violate a rule about clients. */
 final class FaultyClientTransports {
   private FaultyClientTransports() {}
 
@@ -35,6 +35,32 @@ final class FaultyClientTransports {
     }
   }
 
+  static final class LosesReadMode extends WithClients {
+    LosesReadMode(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    ClientRequest carryRequest(ClientRequest request) {
+      return request instanceof ClientRequest.Query query
+          ? new ClientRequest.Query(query.id(), query.group(), query.timeoutNanos(), query.query())
+          : request;
+    }
+  }
+
+  static final class LosesLeaderAddress extends WithClients {
+    LosesLeaderAddress(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    ClientReply carryReply(ClientReply reply) {
+      return reply instanceof ClientReply.Refused refused
+          ? new ClientReply.Refused(refused.id(), refused.refusal(), refused.leader(), null)
+          : reply;
+    }
+  }
+
   /** Connects clients to its own host, and limits their unanswered requests. */
   private abstract static class WithClients extends LoopbackTransport
       implements ClientTransportProvider {
@@ -42,6 +68,14 @@ final class FaultyClientTransports {
 
     WithClients(LoopbackNet net, @Nullable String address) {
       super(net, address);
+    }
+
+    ClientRequest carryRequest(ClientRequest request) {
+      return request;
+    }
+
+    ClientReply carryReply(ClientReply reply) {
+      return reply;
     }
 
     boolean isAnswer(ClientReply reply) {
@@ -77,7 +111,7 @@ final class FaultyClientTransports {
 
       @Override
       public boolean send(List<ClientRequest> batch) {
-        waiting.addAll(batch);
+        batch.forEach(request -> waiting.add(carryRequest(request)));
         deliverWaiting();
         return true;
       }
@@ -93,7 +127,7 @@ final class FaultyClientTransports {
       @Override
       public void reply(List<ClientReply> replies) {
         unanswered -= replies.stream().filter(WithClients.this::isAnswer).count();
-        listener.replies(replies);
+        listener.replies(replies.stream().map(WithClients.this::carryReply).toList());
         deliverWaiting();
       }
 

@@ -27,6 +27,21 @@ final class FaultyConnectionTransports {
     }
   }
 
+  static final class LosesRememberedBootId extends LoopbackTransport {
+    LosesRememberedBootId(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    void deliverHandshake(LoopbackLink link, GroupWord word) {
+      super.deliverHandshake(
+          link,
+          word instanceof GroupWord.Confirm
+              ? new GroupWord.Confirm(word.group(), word.number(), null)
+              : word);
+    }
+  }
+
   static final class IgnoresClusterId extends LoopbackTransport {
     IgnoresClusterId(LoopbackNet net, @Nullable String address) {
       super(net, address);

@@ -34,6 +34,20 @@ final class FaultyDeliveryTransports {
     }
   }
 
+  static final class CannotSendSnapshots extends LoopbackTransport {
+    CannotSendSnapshots(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    public boolean send(GroupId group, Peer to, Message message) {
+      if (message instanceof Message.SnapshotChunk) {
+        throw new IllegalArgumentException("cannot encode " + message);
+      }
+      return super.send(group, to, message);
+    }
+  }
+
   static final class CorruptsLargePayloads extends LoopbackTransport {
     CorruptsLargePayloads(LoopbackNet net, @Nullable String address) {
       super(net, address);

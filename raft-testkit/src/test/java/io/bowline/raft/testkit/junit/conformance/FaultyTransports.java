@@ -31,6 +31,22 @@ final class FaultyTransports {
               FaultyDeliveryTransports.ClearsRequestVoteFlag::new,
               "messagesArriveUnchangedWithCorrectSender"),
           faulty(
+              "cannot send snapshot chunks",
+              FaultyDeliveryTransports.CannotSendSnapshots::new,
+              "messagesArriveUnchangedWithCorrectSender"),
+          faulty(
+              "loses the remembered boot ID",
+              FaultyConnectionTransports.LosesRememberedBootId::new,
+              "handshakeMessagesArriveUnchanged"),
+          faulty(
+              "loses the read mode of a query",
+              FaultyClientTransports.LosesReadMode::new,
+              "clientRequestsArriveUnchanged"),
+          faulty(
+              "loses the leader's address in a refusal",
+              FaultyClientTransports.LosesLeaderAddress::new,
+              "clientRepliesArriveUnchanged"),
+          faulty(
               "corrupts large payloads",
               FaultyDeliveryTransports.CorruptsLargePayloads::new,
               "entriesArriveByteForByte"),
@@ -61,7 +77,8 @@ final class FaultyTransports {
           faulty(
               "alters the handshake number",
               FaultyConnectionTransports.AltersHandshakeNumber::new,
-              "handshakePrecedesRaftMessages"),
+              "handshakePrecedesRaftMessages",
+              "handshakeMessagesArriveUnchanged"),
           faulty(
               "delivers messages before the peer is admitted",
               FaultyConnectionTransports.SkipsAdmissionCheck::new,

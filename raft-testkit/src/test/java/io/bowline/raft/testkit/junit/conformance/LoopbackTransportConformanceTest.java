@@ -1,5 +1,8 @@
 package io.bowline.raft.testkit.junit.conformance;
 
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
 import java.util.List;
@@ -14,7 +17,13 @@ class LoopbackTransportConformanceTest extends TransportConformance {
 
   @Override
   protected Transport create(@Nullable String address) {
-    return new HostMessageLoopbackTransport(net, address);
+    return new HostMessageLoopbackTransport(net, address) {
+      @Override
+      void deliver(GroupId group, Peer from, Message message) {
+        // The kit must accept a transport that was written before these fields existed.
+        super.deliver(group, from, TransportSamples.withoutOptionalFields(message));
+      }
+    };
   }
 
   @Override
