@@ -217,9 +217,7 @@ final class LoopbackNetwork implements AutoCloseable {
 
     @Override
     public boolean send(GroupId group, Peer to, Message message) {
-      boolean isReply = message.getClass().getSimpleName().endsWith("Reply");
-      boolean forEntries = message.getClass().getSimpleName().startsWith("Append");
-      LoopbackLink link = routes.get(new Route(group, to, !isReply, forEntries));
+      LoopbackLink link = routes.get(new Route(group, to, !message.isReply(), message.isBulk()));
       return link != null && link.send(message);
     }
 

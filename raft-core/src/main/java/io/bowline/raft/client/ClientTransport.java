@@ -7,8 +7,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a client to nodes. The gRPC module and the simulated network implement it.
- * Implementations must be thread-safe and must not block.
+ * Connects a client to nodes. Implementations must be thread-safe and must not block.
+ *
+ * <p>A connection passes its requests, in order, to the node's {@code TransportHandler.requests},
+ * and returns the replies in any order. A node also sends {@linkplain ClientReply#isUnsolicited
+ * unsolicited} replies, so the connection must be a bidirectional stream. Nothing may be lost while
+ * it stays open. After a failure, report {@link Listener#closed}; the client reconnects and
+ * retries. {@code WireCodec} in {@code raft-grpc-transport} encodes the requests and replies.
  */
 public interface ClientTransport extends AutoCloseable {
   /**

@@ -33,6 +33,33 @@ public sealed interface Message {
     return MessageValidator.problem(this);
   }
 
+  /**
+   * Returns whether this message is a reply. A request travels on a stream that its sender opened,
+   * and the reply returns on that stream.
+   */
+  default boolean isReply() {
+    return this instanceof AppendReply
+        || this instanceof SnapshotReply
+        || this instanceof StateLostReply
+        || this instanceof HeartbeatReply
+        || this instanceof ReadIndexReply
+        || this instanceof ReleaseReply
+        || this instanceof RestReply
+        || this instanceof VoteReply
+        || this instanceof PreVoteReply;
+  }
+
+  /**
+   * Returns whether this message is an append, a snapshot chunk, or the reply to one. A transport
+   * keeps these off the stream for votes and heartbeats, which they would delay.
+   */
+  default boolean isBulk() {
+    return this instanceof AppendEntries
+        || this instanceof AppendReply
+        || this instanceof SnapshotChunk
+        || this instanceof SnapshotReply;
+  }
+
   /** The sender. */
   NodeId from();
 
@@ -122,8 +149,8 @@ public sealed interface Message {
   /**
    * Acknowledges snapshot bytes up to {@code offset}, where the next chunk must start.
    *
-   * @param window how many unacknowledged bytes the leader may send; 0 allows one chunk at a time,
-   *     so a transport that drops this field only makes transfers slower
+   * @param window how many unacknowledged bytes the leader may send; 0 allows one chunk at a time.
+   *     A transport may omit this field and deliver 0, which only makes transfers slower
    */
   record SnapshotReply(
       NodeId from, long term, int replication, SnapshotId id, long offset, long window)
@@ -168,7 +195,9 @@ public sealed interface Message {
    *     rule D-e)
    * @param promisedNanos the lease grant, during which the sender will not vote (protocol.md rule
    *     31); 0 for none
-   * @param declinesLeadership whether the sender asks not to be made leader (protocol.md rule 18)
+   * @param declinesLeadership whether the sender asks not to be made leader (protocol.md rule 18).
+   *     A transport may omit this field and deliver false. That is safe, but the leader may then
+   *     choose this member as its successor
    */
   record HeartbeatReply(
       NodeId from,

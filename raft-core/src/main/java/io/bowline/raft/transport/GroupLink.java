@@ -7,7 +7,10 @@ import io.bowline.raft.model.Peer;
 /**
  * One Raft group's use of a network stream to a peer; several groups can share the stream. The host
  * runs an identity handshake over the link, and then either allows Raft messages on it or refuses
- * the peer. Thread-safe and non-blocking; calls have no effect after the stream closes.
+ * the peer.
+ *
+ * <p>The transport implements this interface, and passes the same instance in every event of the
+ * link. Thread-safe and non-blocking; calls have no effect after the stream closes.
  */
 public interface GroupLink {
   /** Returns the group that this link carries. */
@@ -31,7 +34,10 @@ public interface GroupLink {
   /** Returns the remote address, for log messages. */
   String remote();
 
-  /** Sends a handshake message, even if the send queue is full. */
+  /**
+   * Sends a handshake message, even if the send queue is full. It must arrive in order and once. If
+   * it cannot be queued, close the stream.
+   */
   void say(GroupWord message);
 
   /**
@@ -43,8 +49,9 @@ public interface GroupLink {
   void admit(Peer peer);
 
   /**
-   * Refuses the group on this stream and sends the reason to the peer. The initiator later gets
-   * {@link TransportHandler#opened} again, to retry.
+   * Refuses the group on this stream, and sends the reason to the peer after the handshake messages
+   * that are already queued. The initiator later gets {@link TransportHandler#opened} again, to
+   * retry on this stream or a new one.
    */
   void refuse(String reason);
 }

@@ -10,9 +10,31 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Carries the messages of all groups between hosts. Messages may be lost, delayed, reordered or
- * duplicated, but never altered or attributed to the wrong sender. All methods must be thread-safe,
- * and only {@link #start} and {@link #close} may block.
+ * Carries the messages of all groups between hosts.
+ *
+ * <p>A host opens at least two bidirectional streams to each peer: one for {@linkplain
+ * Message#isBulk bulk} messages, and one for the rest, so that entries never delay a heartbeat.
+ * Groups may share a stream. Each group runs a handshake on each stream, through a {@link
+ * GroupLink}, before its Raft messages may use it. An RPC layer that offers only single requests
+ * with one response each does not fit.
+ *
+ * <ul>
+ *   <li>Each stream delivers its handshake messages in order and once, until it closes.
+ *   <li>Raft messages may be lost, delayed, reordered or duplicated, but never altered or
+ *       attributed to the wrong sender.
+ *   <li>Every kind of message and every field must arrive, unless the field's Javadoc allows its
+ *       omission. Safety depends on fields such as {@link GroupWord.Answer#remembered}.
+ *   <li>A stream is refused if its ends belong to different clusters, or if it reached another node
+ *       than the intended one.
+ *   <li>A stream that breaks is reopened by the host that opened it.
+ * </ul>
+ *
+ * <p>A later release may add messages and fields, and the host assumes that its transport carries
+ * them. {@code WireCodec} in {@code raft-grpc-transport} encodes them all. With an encoding of your
+ * own, run the testkit's {@code TransportConformance} at every upgrade.
+ *
+ * <p>All methods must be thread-safe, and only {@link #start} and {@link #close} may block. The
+ * host may call them from inside a {@link TransportHandler} method.
  */
 public interface Transport extends AutoCloseable {
   /** Maximum size in bytes of a message passed to {@link #sendHostMessage}. */
@@ -22,8 +44,9 @@ public interface Transport extends AutoCloseable {
   void start(LocalNode local, TransportHandler handler) throws IOException;
 
   /**
-   * Starts serving a group. Triggers its handshake on every outgoing stream, and delivers handshake
-   * messages that arrived for it earlier.
+   * Starts serving a group, and triggers its handshake on every outgoing stream. A handshake that a
+   * peer started earlier must now proceed: either deliver the saved {@link GroupWord.Hello}, or
+   * refuse it on arrival so that the peer retries.
    */
   void openGroup(GroupId group);
 
@@ -31,7 +54,9 @@ public interface Transport extends AutoCloseable {
   void closeGroup(GroupId group);
 
   /**
-   * Replaces the group's set of peers.
+   * Replaces the group's set of peers, to which this host opens streams. May be called before
+   * {@link #openGroup}. Accept streams from other nodes too, because a joining replica knows no
+   * peers.
    *
    * @param addresses for each peer, its stored address followed by fallback addresses to try while
    *     that one is unreachable
@@ -41,10 +66,12 @@ public interface Transport extends AutoCloseable {
   /**
    * Sends a Raft message, without a delivery guarantee.
    *
-   * <p>A request, such as {@code RequestVote} or {@code AppendEntries}, uses this host's outgoing
-   * connection. A reply uses the connection on which the replica's requests arrive. The stream must
-   * have been admitted for exactly this replica (identity.md rule 15). {@code AppendEntries} and
-   * their replies never share a connection with votes and heartbeats.
+   * <p>A request uses a stream that this host opened, and a {@linkplain Message#isReply reply} uses
+   * one that the peer opened. {@link Message#isBulk} selects the kind of stream. The stream must
+   * have been admitted for exactly this replica (identity.md rule 15).
+   *
+   * <p>The queue must be bounded. An empty queue must accept a message of any size, because a
+   * single entry can have 64 MiB.
    *
    * @return false if the message was dropped because there is no such stream or its queue is full
    */
@@ -124,7 +151,7 @@ public interface Transport extends AutoCloseable {
    */
   String address();
 
-  /** Stops listening, closes all connections. */
+  /** Stops listening and closes all streams. The handler is not called after this returns. */
   @Override
   void close();
 }

@@ -12,7 +12,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives a transport's events on behalf of the host. Called on transport threads; must not block.
+ * Receives a transport's events on behalf of the host, which implements this interface.
+ *
+ * <p>A transport may call it on any thread, and calls for different links or clients may overlap.
+ * The calls for one link must come one at a time and in order, with {@link #closed} last.
+ *
+ * <p>The methods do not block, but may call the {@link Transport}, a {@link GroupLink} or a {@link
+ * ReplySink} before they return. While calling them, hold no lock that those methods need.
  */
 public interface TransportHandler {
   /**
@@ -47,7 +53,8 @@ public interface TransportHandler {
 
   /**
    * Receives a Raft message on a link that has completed its handshake. {@code from} is the replica
-   * that the handshake identified.
+   * that was passed to {@link GroupLink#admit}. Drop a message that arrives before that call. Close
+   * the stream instead of delivering a message that has a {@linkplain Message#problem problem}.
    */
   void received(GroupId group, Peer from, Message message);
 

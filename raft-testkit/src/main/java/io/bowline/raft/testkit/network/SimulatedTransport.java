@@ -147,11 +147,11 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public boolean send(GroupId group, Peer to, Message message) {
-    if (isClosed() || (!isReply(message) && !peers.hasPeer(group, to.id()))) {
+    if (isClosed() || (!message.isReply() && !peers.hasPeer(group, to.id()))) {
       return false;
     }
     SimulatedLink link =
-        routes.get(new Route(group, to, !isReply(message), usesEntryConnection(message)));
+        routes.get(new Route(group, to, !message.isReply(), usesEntryConnection(message)));
     Integer slot = slotOf(group, to);
     if (slot != null) {
       network.counts().sent++;
@@ -176,16 +176,9 @@ final class SimulatedTransport implements Transport {
     return slot == null || network.observers().isGone(group, slot, replica) ? null : slot;
   }
 
-  /**
-   * Returns whether the message is a reply. Decides by class name, so that new message types need
-   * no changes here.
-   */
-  private static boolean isReply(Message message) {
-    return message.getClass().getSimpleName().endsWith("Reply");
-  }
-
+  /** Narrower than {@link Message#isBulk}: simulated snapshots use the control connection. */
   private static boolean usesEntryConnection(Message message) {
-    return message.getClass().getSimpleName().startsWith("Append");
+    return message instanceof Message.AppendEntries || message instanceof Message.AppendReply;
   }
 
   @Override

@@ -220,7 +220,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   final void onRaftMessage(Packet.Raft raft) throws IOException {
     Message message = raft.message();
     boolean inbound = expectedPeer() == null;
-    if (ConnectionKind.of(message) != kind || ConnectionKind.isReply(message) == inbound) {
+    if (ConnectionKind.of(message) != kind || message.isReply() == inbound) {
       throw new IOException(
           "the peer sent "
               + message.getClass().getSimpleName()

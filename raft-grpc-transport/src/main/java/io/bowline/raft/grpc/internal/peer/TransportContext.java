@@ -106,7 +106,7 @@ public final class TransportContext {
   }
 
   public boolean send(GroupId group, Peer to, Message message) {
-    boolean outbound = !ConnectionKind.isReply(message);
+    boolean outbound = !message.isReply();
     ConnectionKind kind = ConnectionKind.of(message);
     GroupStreamBinding link = routes.get(new Route(group, to, kind, outbound));
     if (link == null && kind == ConnectionKind.SNAPSHOTS && outbound) {

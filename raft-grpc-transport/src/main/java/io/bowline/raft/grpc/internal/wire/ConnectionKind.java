@@ -43,20 +43,4 @@ public enum ConnectionKind {
         message instanceof Message.SnapshotChunk || message instanceof Message.SnapshotReply;
     return isOfSnapshot ? SNAPSHOTS : CONTROL;
   }
-
-  /**
-   * Returns whether the message is a reply. A request uses the sender's outbound stream, and its
-   * reply returns on that same stream.
-   */
-  public static boolean isReply(Message message) {
-    return message instanceof Message.AppendReply
-        || message instanceof Message.SnapshotReply
-        || message instanceof Message.StateLostReply
-        || message instanceof Message.HeartbeatReply
-        || message instanceof Message.ReadIndexReply
-        || message instanceof Message.ReleaseReply
-        || message instanceof Message.RestReply
-        || message instanceof Message.VoteReply
-        || message instanceof Message.PreVoteReply;
-  }
 }

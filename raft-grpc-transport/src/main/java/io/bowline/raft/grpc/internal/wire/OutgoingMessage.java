@@ -75,14 +75,19 @@ public abstract class OutgoingMessage extends InputStream implements KnownLength
     return read;
   }
 
+  /** Encodes the message into a new array. Nothing may have been read from it yet. */
+  public final byte[] toByteArray() throws IOException {
+    byte[] array = new byte[remaining];
+    CodedOutputStream out = CodedOutputStream.newInstance(array);
+    encode(out);
+    out.checkNoSpaceLeft();
+    return array;
+  }
+
   private ByteArrayInputStream stream() throws IOException {
     ByteArrayInputStream encoded = bytes;
     if (encoded == null) {
-      byte[] array = new byte[remaining];
-      CodedOutputStream out = CodedOutputStream.newInstance(array);
-      encode(out);
-      out.checkNoSpaceLeft();
-      encoded = new ByteArrayInputStream(array);
+      encoded = new ByteArrayInputStream(toByteArray());
       bytes = encoded;
     }
     return encoded;

@@ -10,7 +10,7 @@ import net.jqwik.api.Provide;
 
 /**
  * Checks that every reply uses the stream of its request. A new reply type that is missing from
- * {@link ConnectionKind#isReply} would be routed to the wrong stream and dropped.
+ * {@link Message#isReply} would be routed to the wrong stream and dropped.
  */
 class ConnectionKindProperties {
   @Provide
@@ -23,7 +23,12 @@ class ConnectionKindProperties {
       @ForAll("messages") Message message) {
     String name = message.getClass().getSimpleName();
 
-    assertThat(ConnectionKind.isReply(message)).as(name).isEqualTo(name.endsWith("Reply"));
+    assertThat(message.isReply()).as(name).isEqualTo(name.endsWith("Reply"));
+  }
+
+  @Property(tries = 200)
+  void messageIsBulkExactlyWhenItAvoidsTheControlConnection(@ForAll("messages") Message message) {
+    assertThat(message.isBulk()).isEqualTo(ConnectionKind.of(message) != ConnectionKind.CONTROL);
   }
 
   @Property(tries = 200)

@@ -161,7 +161,7 @@ class WireRoundTripProperties {
     return out.toByteArray();
   }
 
-  private static void assertSame(Packet read, Packet written) {
+  static void assertSame(Packet read, Packet written) {
     assertThat(read)
         .usingRecursiveComparison()
         .withEqualsForType(Payload::equals, Payload.class)

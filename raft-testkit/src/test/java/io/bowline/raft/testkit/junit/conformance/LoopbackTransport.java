@@ -64,7 +64,7 @@ class LoopbackTransport implements Transport {
   }
 
   boolean usesReplicationStream(Message message) {
-    return message instanceof Message.AppendEntries || message instanceof Message.AppendReply;
+    return message.isBulk();
   }
 
   /** Returns whether to reconnect after the given connection has closed. */
@@ -381,7 +381,7 @@ class LoopbackTransport implements Transport {
     if (closed) {
       return false;
     }
-    boolean isReply = message.getClass().getSimpleName().endsWith("Reply");
+    boolean isReply = message.isReply();
     if (!isReply && !peers.getOrDefault(group, Map.of()).containsKey(to.id())) {
       return false;
     }
