@@ -2,7 +2,6 @@ package io.bowline.raft.client;
 
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.threads.StackSpaceProbe;
-import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -147,7 +146,12 @@ final class ClientLoop {
       if (iteration++ == MAX_INLINE_ITERATIONS && moveToExecutor()) {
         break;
       }
-      runIteration();
+      try {
+        runIteration();
+      } catch (Throwable again) {
+        // The abort has failed too, usually because the heap is full, so allocate nothing here.
+        // Lowering the count lets the next event run the loop, which then repeats the abort.
+      }
       seen = signals.addAndGet(-seen);
     }
     completions.startDelivery(mayBlock);
@@ -166,12 +170,19 @@ final class ClientLoop {
   private void runIteration() {
     long now = environment.nanoTime();
     dispatchers.beginIteration(now);
+    Throwable earlier = abortCause;
+    if (earlier != null) {
+      abort(earlier);
+    }
     try {
       for (Event event = mailbox.poll(); event != null; event = mailbox.poll()) {
         event.applyTo(dispatchers);
       }
       dispatchers.dispatch();
     } catch (Throwable failure) {
+      if (!mailbox.isEmpty()) {
+        signal(false); // for the events after the one that failed
+      }
       abort(failure);
     }
     try {
@@ -183,12 +194,14 @@ final class ClientLoop {
   }
 
   private void deliverCompleted(long now) {
-    List<PendingCall> completed = dispatchers.takeCompleted();
-    // Admit first, so that the callbacks find space in the wait queue.
-    if (waiting != null && waiting.admitWaiting()) {
-      signal(false);
-    }
-    completions.add(completed, now);
+    dispatchers.drainCompleted(
+        completed -> {
+          // Admit first, so that the callbacks find space in the wait queue.
+          if (waiting != null && waiting.admitWaiting()) {
+            signal(false);
+          }
+          completions.add(completed, now);
+        });
   }
 
   private void finishIteration(long now) {
@@ -204,10 +217,12 @@ final class ClientLoop {
 
   /** Closes the client after a bug in it or in the transport, so that no caller waits forever. */
   private void abort(Throwable failure) {
-    abortCause = failure;
-    LOG.error(failure, "client loop failed and the client was closed: open a new client");
+    if (abortCause == null) {
+      abortCause = failure;
+      LOG.error(failure, "client loop failed and the client was closed: open a new client");
+    }
     try {
-      dispatchers.abort("client loop failed: " + failure);
+      dispatchers.abort("client loop failed: " + abortCause);
     } catch (RuntimeException | Error again) {
       LOG.error(again, "could not close the client after its loop failed");
     }
@@ -225,15 +240,15 @@ final class ClientLoop {
       return;
     }
     long deadline = now + wait;
+    if (cancel != null && timerNanos - deadline <= 0 && timerNanos - now >= 0) {
+      // Keep the existing timer. It fires by the new deadline, and the loop then sets the next one.
+      // An overdue timer is replaced, because its task may have run out of memory.
+      return;
+    }
+    cancelTimer = environment.schedule(deadline, () -> post(due -> cancelTimer = null));
+    timerNanos = deadline;
     if (cancel != null) {
-      if (timerNanos - deadline <= 0) {
-        // Keep the existing timer. It fires by the new deadline, and the loop then sets the next
-        // one.
-        return;
-      }
       cancel.run();
     }
-    timerNanos = deadline;
-    cancelTimer = environment.schedule(deadline, () -> post(due -> cancelTimer = null));
   }
 }

@@ -6,6 +6,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +20,7 @@ final class PendingCallTracker {
 
   private final CallDeadlineQueue calls = new CallDeadlineQueue();
 
-  private List<PendingCall> completed = new ArrayList<>();
+  private final List<PendingCall> completed = new ArrayList<>();
 
   /** The number and size of the completed calls that count against the in-flight limits. */
   private int completedCalls;
@@ -46,18 +47,19 @@ final class PendingCallTracker {
 
   void complete(PendingCall call, Outcome<Payload> outcome) {
     call.outcome = outcome;
-    calls.remove(call);
     if (call instanceof WatchTracker.Read) {
+      calls.remove(call);
       call.deliver(outcome); // runs no application code
       return;
     }
+    completed.add(call); // first, so that an OutOfMemoryError leaves the call pending
+    calls.remove(call);
     ClientSession numbered = call.session;
     if (numbered != null) {
       numbered.remove(call);
     }
     completedCalls++;
     completedBytes += call.payload.length();
-    completed.add(call);
   }
 
   /** Queues the outcome of a watch for delivery with those of the other calls. */
@@ -119,18 +121,16 @@ final class PendingCallTracker {
   }
 
   /**
-   * Removes and returns the completed calls. They stop counting against the client's in-flight
-   * limits at this point, so that their callbacks can submit new requests without being refused.
+   * Hands over the completed calls, and keeps them if the receiver throws. They first stop counting
+   * against the in-flight limits, so that their callbacks can submit without being refused.
    */
-  List<PendingCall> takeCompleted() {
-    if (completed.isEmpty()) {
-      return List.of();
+  void drainCompleted(Consumer<List<PendingCall>> receiver) {
+    if (completedCalls > 0) {
+      budget.release(completedCalls, completedBytes);
+      completedCalls = 0;
+      completedBytes = 0;
     }
-    List<PendingCall> taken = completed;
-    completed = new ArrayList<>(taken.size());
-    budget.release(completedCalls, completedBytes);
-    completedCalls = 0;
-    completedBytes = 0;
-    return taken;
+    receiver.accept(completed);
+    completed.clear();
   }
 }

@@ -693,6 +693,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
       return future.isDone();
     }
 
+    @SuppressWarnings("unchecked") // Only Committed holds a reply.
     private Outcome<R> decoded(Outcome<Payload> ending) {
       if (ending instanceof Outcome.Committed<Payload> done) {
         try {
@@ -706,10 +707,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
               : new Outcome.NotCommitted<>(new Refusal.Invalid(rejection), null);
         }
       }
-      if (ending instanceof Outcome.NotCommitted<Payload> not) {
-        return new Outcome.NotCommitted<>(not.refusal(), not.leader());
-      }
-      return new Outcome.Unknown<>(((Outcome.Unknown<Payload>) ending).reason());
+      return (Outcome<R>) ending; // a copy could fail for lack of memory
     }
 
     private Outcome<R> undecodable(long index, Throwable thrown) {

@@ -11,6 +11,7 @@ import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -217,8 +218,8 @@ final class RequestDispatcher {
     return first == null ? wait : Math.min(wait, first.deadlineNanos - now);
   }
 
-  List<PendingCall> takeCompleted() {
-    return pending.takeCompleted();
+  void drainCompleted(Consumer<List<PendingCall>> receiver) {
+    pending.drainCompleted(receiver);
   }
 
   // Connection events.

@@ -1,6 +1,7 @@
 package io.bowline.raft.client;
 
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -68,16 +69,11 @@ final class RequestDispatcherSelector {
         readDispatcher == null ? Long.MAX_VALUE : readDispatcher.untilNextNanos());
   }
 
-  List<PendingCall> takeCompleted() {
-    List<PendingCall> ended = leaderDispatcher.takeCompleted();
-    List<PendingCall> reads = readDispatcher == null ? List.of() : readDispatcher.takeCompleted();
-    if (ended.isEmpty()) {
-      return reads;
+  void drainCompleted(Consumer<List<PendingCall>> receiver) {
+    leaderDispatcher.drainCompleted(receiver);
+    if (readDispatcher != null) {
+      readDispatcher.drainCompleted(receiver);
     }
-    if (!reads.isEmpty()) {
-      ended.addAll(reads);
-    }
-    return ended;
   }
 
   void close(String reason) {

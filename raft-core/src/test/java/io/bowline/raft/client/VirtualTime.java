@@ -69,6 +69,11 @@ final class VirtualTime implements ClientEnvironment {
     nowNanos = startNanos + until;
   }
 
+  /** Loses the scheduled tasks, as a timer thread does that runs out of memory. */
+  void dropTasks() {
+    tasks.clear();
+  }
+
   int pendingTaskCount() {
     return tasks.size();
   }
