@@ -16,6 +16,7 @@ import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.threads.DaemonThreadFactory;
 import io.bowline.raft.transport.TransportHandler;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Metadata;
@@ -197,11 +198,14 @@ final class GrpcListener {
 
   void close() {
     health.enterTerminalState();
-    server.shutdownNow();
+    // shutdownNow waits for the acceptor thread without a timeout, and that thread may have died.
+    Thread closer = new DaemonThreadFactory("bowline-grpc-close").newThread(server::shutdownNow);
+    closer.start();
     try {
       server.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    closer.interrupt();
   }
 }
