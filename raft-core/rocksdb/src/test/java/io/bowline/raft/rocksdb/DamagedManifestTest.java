@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which manifests open. An open that spins in native code ignores interrupts. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -55,6 +56,18 @@ class DamagedManifestTest {
       }
     }
     assertThat(directory.toFile().list()).containsExactlyInAnyOrder(files);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {5, 8, 131})
+  void refusesATornRecordOfATypeThatNoManifestHas(int type) throws Exception {
+    byte[] torn = Arrays.copyOf(intact, HEADER_BYTES + 3);
+    torn[TYPE_OFFSET] = (byte) type;
+    Files.write(manifest, torn, APPEND);
+
+    assertThatThrownBy(() -> Scripts.open(directory).close())
+        .isInstanceOf(StorageException.class)
+        .hasMessageContaining("corrupt record at offset " + intact.length);
   }
 
   @ParameterizedTest

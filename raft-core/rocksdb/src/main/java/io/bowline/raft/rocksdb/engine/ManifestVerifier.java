@@ -22,14 +22,15 @@ final class ManifestVerifier {
   // CRC (4 bytes), a length (2), a type (1) and its payload, and never crosses a block's end.
   private static final int BLOCK_BYTES = 32 << 10;
   private static final int HEADER_BYTES = 7;
+  private static final int MAX_TYPE = 4;
   private static final int CRC_ROTATION = 15;
   private static final int CRC_DELTA = 0xa282ead8;
 
   private ManifestVerifier() {}
 
   /**
-   * Refuses a complete record whose checksum fails, because RocksDB can spin for ever on one with a
-   * wrong type. An incomplete or zero-filled record passes, because a crash can leave it.
+   * Refuses a corrupt record, because RocksDB can spin for ever on one with a wrong type. A record
+   * passes if it is zero-filled, or incomplete but of a valid type, because a crash can leave it.
    */
   static void verifyBeforeOpen(Disk disk, Path directory) throws IOException {
     if (disk.exists(directory.resolve(CURRENT))) {
@@ -81,9 +82,12 @@ final class ManifestVerifier {
   }
 
   private static boolean isTorn(ByteBuffer blocks, int start, long bytesLeft) {
+    if (blocks.limit() - start < HEADER_BYTES) {
+      return true;
+    }
     int bytes = recordBytes(blocks, start);
-    return bytes > bytesLeft
-        || (bytes == HEADER_BYTES && blocks.get(start + HEADER_BYTES - 1) == 0);
+    int type = Byte.toUnsignedInt(blocks.get(start + HEADER_BYTES - 1));
+    return bytes > bytesLeft ? type <= MAX_TYPE : bytes == HEADER_BYTES && type == 0;
   }
 
   /** The CRC covers the type and the payload. */
