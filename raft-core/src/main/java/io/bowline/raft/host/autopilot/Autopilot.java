@@ -5,7 +5,9 @@ import io.bowline.raft.host.common.HostMessage.Applicant;
 import io.bowline.raft.host.common.HostMessage.HostReport;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.host.rebuild.ReplacementService;
+import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.logging.NodeLogContext;
 import io.bowline.raft.model.AutopilotStatus;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
@@ -229,6 +231,13 @@ public final class Autopilot extends Actor {
 
   private void readList() {
     String error = null;
+    BlockedCallDetector.Call call =
+        environment
+            .blockedCalls()
+            .begin(
+                "the source of the list of hosts",
+                new NodeLogContext(self, null),
+                BlockedCallDetector.SHORT_CALL_SECONDS);
     try {
       List<String> warnings = new ArrayList<>();
       HostList next = settings.read(warnings::add);
@@ -245,6 +254,8 @@ public final class Autopilot extends Actor {
       if (!error.equals(listError)) {
         log.warn(null, error);
       }
+    } finally {
+      call.end();
     }
     listError = error;
     roots().forEach(root -> root.runtime.guard().failures().update(Work.HOST_LIST, listError));

@@ -4,18 +4,28 @@ import static io.bowline.raft.testkit.groups.AutopilotCluster.listOf;
 import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.RaftException;
+import io.bowline.raft.logging.BlockedCallDetector;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -189,6 +199,41 @@ class AutopilotTest {
     cluster.list(1, 2, 3);
     cluster.run(2);
     assertThat(cluster.status(1).service().failures()).isEmpty();
+  }
+
+  @Test
+  void blockedReadOfTheListIsLogged() {
+    Queue<Runnable> checks = new ArrayDeque<>();
+    BlockedCallDetector detector = new BlockedCallDetector(checks::add);
+    cluster.hosts.environmentWrapper =
+        real ->
+            (NodeEnvironment)
+                Proxy.newProxyInstance(
+                    getClass().getClassLoader(),
+                    new Class<?>[] {NodeEnvironment.class},
+                    (proxy, method, args) ->
+                        method.getName().equals("blockedCalls")
+                            ? detector
+                            : method.invoke(real, args));
+    List<String> log = new ArrayList<>();
+    Callable<String> blocksForTenChecks =
+        () -> {
+          var previous = GuardedLogger.divert((level, text) -> log.add(text.get()));
+          for (int i = 0; i < 10 && !checks.isEmpty(); i++) {
+            checks.remove().run();
+          }
+          GuardedLogger.divert(previous);
+          return listOf(1, 2, 3);
+        };
+    cluster.settings = config -> AutopilotConfig.polling(blocksForTenChecks);
+
+    cluster.start(1);
+    cluster.run(2);
+
+    assertThat(log)
+        .singleElement()
+        .asString()
+        .contains("node n1: the source of the list of hosts has been blocked for 5 s");
   }
 
   @Test

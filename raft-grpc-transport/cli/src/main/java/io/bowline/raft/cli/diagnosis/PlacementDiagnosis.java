@@ -87,7 +87,8 @@ final class PlacementDiagnosis {
     if (!unheard.isEmpty()) {
       report(
           Kind.LINK_BROKEN,
-          "%s does not hear from %s: check the network and the addresses between them"
+          ("%s does not hear from %s: check the network and the addresses between them, or look"
+                  + " for 'has been blocked' in the silent host's log")
               .formatted(host.getNode(), unheard));
     }
   }
