@@ -254,7 +254,11 @@ public final class GroupBuilder<C, R> {
    *     locked or corrupt, or belongs to another node, group or cluster
    */
   public RaftNode<C, R> open() throws RaftException {
-    return new NodeOpener<>(this).open();
+    try {
+      return new NodeOpener<>(this).open();
+    } finally {
+      host.hasTriedRoot = true;
+    }
   }
 
   /**

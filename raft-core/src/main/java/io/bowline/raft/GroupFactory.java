@@ -10,7 +10,8 @@ import io.bowline.raft.model.GroupId;
 public interface GroupFactory {
   /**
    * Configures one group. Called on host threads, possibly for several groups concurrently. An
-   * exception prevents only this group from opening.
+   * exception prevents only this group from opening. Autopilot calls it again after a failed open,
+   * so first close any earlier state machine of the group that you created yourself.
    *
    * @param host the host that will run the replica
    * @param group the group ID

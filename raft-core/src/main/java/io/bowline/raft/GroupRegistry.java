@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the nodes of a host from the time they open until they are fully closed. Thread-safe. */
@@ -72,7 +73,7 @@ final class GroupRegistry implements OpenGroups {
    * @param afterClose runs after the last node has closed, even if that is after the timeout
    * @return whether all nodes closed within the timeout
    */
-  boolean close(Duration timeout, Runnable afterClose) {
+  boolean close(Duration timeout, Runnable afterClose, Executor executor) {
     List<RaftNode<?, ?>> nodes;
     synchronized (this) {
       closed = true;
@@ -80,7 +81,8 @@ final class GroupRegistry implements OpenGroups {
     }
     CompletableFuture<?>[] ends =
         nodes.stream().map(group -> group.beginClose(timeout)).toArray(CompletableFuture<?>[]::new);
-    boolean all = RaftNode.await(CompletableFuture.allOf(ends).thenRun(afterClose), timeout);
+    boolean all =
+        RaftNode.await(CompletableFuture.allOf(ends).thenRunAsync(afterClose, executor), timeout);
     if (!all) {
       for (RaftNode<?, ?> group : nodes) {
         group.warnUnclosed(timeout);

@@ -105,6 +105,9 @@ public final class RaftHost implements AutoCloseable {
   final LogIndexLimiter indexLimiter;
   final List<ReplicaDirectory> directories = new CopyOnWriteArrayList<>();
 
+  /** Set once a call of {@link GroupBuilder#open} has ended, even if it failed. */
+  volatile boolean hasTriedRoot;
+
   private RaftHost(
       ClusterId cluster,
       NodeId node,
@@ -145,6 +148,12 @@ public final class RaftHost implements AutoCloseable {
     this.rebuilder =
         new DirectoryRebuilder(
             node, environment, log, services.replacements, storedReplicas(), builder.rebuildWait());
+  }
+
+  private boolean isStarting(GroupId group) {
+    return !hasTriedRoot
+        || directories.stream().anyMatch(directory -> directory.awaitsFirstOpen(group))
+        || groups.containsKey(group); // it has opened since the caller looked
   }
 
   private StoredReplicas storedReplicas() {
@@ -528,7 +537,12 @@ public final class RaftHost implements AutoCloseable {
     services.stop();
     drainer.stop();
     metrics.close();
-    boolean all = nodes.close(timeout, () -> directories.forEach(ReplicaDirectory::close));
+    // A hung disk must not hold this thread. A simulated environment has no other.
+    Executor closer =
+        ownsEnvironment && !directories.isEmpty()
+            ? environment.spareCallbackExecutor()
+            : Runnable::run;
+    boolean all = nodes.close(timeout, () -> directories.forEach(ReplicaDirectory::close), closer);
     try {
       transport.close();
     } finally {
@@ -900,7 +914,11 @@ public final class RaftHost implements AutoCloseable {
         RaftHost host = new RaftHost(clusterId, self, hostTransport, nodeEnvironment, this);
         hostTransport.start(
             new LocalNode(clusterId, self, Membership.FEATURE_LEVEL, maxMessageBytes),
-            new InboundRouter(self, host.nodes, host.services));
+            new InboundRouter(
+                self,
+                host.nodes,
+                host.services,
+                hosts == null ? group -> false : host::isStarting));
         if (balancingEnabled) {
           host.services.startBalancing();
         }

@@ -161,7 +161,7 @@ class ClientRequestBatchTest {
     Client client = new Client();
     SessionHeader any = new SessionHeader(1, new SessionKey(1, 2), 1, 1);
 
-    new InboundRouter(host.node(), host.nodes, host.services)
+    new InboundRouter(host.node(), host.nodes, host.services, group -> false)
         .requests(
             List.of(
                 new ClientRequest.Greet(1, GROUP, TIMEOUT, null),
@@ -303,7 +303,8 @@ class ClientRequestBatchTest {
     volatile @Nullable Error thrown;
 
     void send(ClientRequest... requests) {
-      new InboundRouter(host.node(), host.nodes, host.services).requests(List.of(requests), this);
+      new InboundRouter(host.node(), host.nodes, host.services, group -> false)
+          .requests(List.of(requests), this);
     }
 
     ClientReply awaitReply(long id) throws InterruptedException {

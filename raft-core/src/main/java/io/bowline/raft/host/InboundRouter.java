@@ -21,6 +21,7 @@ import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.TransportHandler;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +33,12 @@ public final class InboundRouter implements TransportHandler {
   private final OpenGroups groups;
   private final MultiGroupServices services;
   private final HostLiveness liveness;
+  private final Predicate<GroupId> isStarting;
 
-  public InboundRouter(NodeId self, OpenGroups groups, MultiGroupServices services) {
+  /** {@code isStarting} says whether a group that is not open may yet open as the host starts. */
+  public InboundRouter(
+      NodeId self, OpenGroups groups, MultiGroupServices services, Predicate<GroupId> isStarting) {
+    this.isStarting = isStarting;
     this.self = self;
     this.groups = groups;
     this.services = services;
@@ -130,9 +135,12 @@ public final class InboundRouter implements TransportHandler {
       }
       Replica node = groups.replica(group);
       if (node == null) {
-        Refusal notServed =
-            new Refusal.NotServed("node " + self + " serves no group '" + group + "'");
-        redirect(batch.subList(from, to), group, notServed, buffer);
+        // A new client gives up once every host has answered NotServed.
+        Refusal refusal =
+            isStarting.test(group)
+                ? new Refusal.NotLeader()
+                : new Refusal.NotServed("node " + self + " serves no group '" + group + "'");
+        redirect(batch.subList(from, to), group, refusal, buffer);
       } else if (isJoining(node.runtime()) && services.autopilot() != null) {
         // The replica knows no member, and never will if its move was abandoned.
         Refusal joining = NodeRuntime.notBootstrapped(node.runtime().bootstrapStatus());

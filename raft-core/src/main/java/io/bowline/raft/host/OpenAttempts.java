@@ -35,7 +35,7 @@ final class OpenAttempts {
 
   private record Retry(Thread thread, CountDownLatch end) {}
 
-  private record Failure(String error, long backoffNanos, long retryNanos) {}
+  private record Failure(String firstError, String error, long backoffNanos, long retryNanos) {}
 
   private final LongSupplier clock;
   private final Map<GroupId, Running> running = new TreeMap<>();
@@ -50,8 +50,16 @@ final class OpenAttempts {
   /** The groups whose latest open was a retry, which the application may not know of. */
   private final Set<GroupId> openedByRetry = new TreeSet<>();
 
-  OpenAttempts(LongSupplier clock) {
+  /** The groups that were stored at startup, and whose first open has not ended. */
+  private final Set<GroupId> untried;
+
+  OpenAttempts(LongSupplier clock, Set<GroupId> stored) {
     this.clock = clock;
+    this.untried = new TreeSet<>(stored);
+  }
+
+  synchronized boolean awaitsFirstOpen(GroupId group) {
+    return untried.contains(group);
   }
 
   synchronized void onStarted(GroupId group, CompletableFuture<?> end) {
@@ -63,12 +71,17 @@ final class OpenAttempts {
     Failure last = failures.get(group);
     long backoff =
         last == null ? MIN_BACKOFF_NANOS : Math.min(2 * last.backoffNanos(), MAX_BACKOFF_NANOS);
-    failures.put(group, new Failure(error, backoff, clock.getAsLong() + backoff));
+    // A retry can fail on what the first attempt has left behind, such as a locked database.
+    String first = last == null ? error : last.firstError();
+    String both = error.equals(first) ? error : error + " (first error: " + first + ")";
+    failures.put(group, new Failure(first, both, backoff, clock.getAsLong() + backoff));
+    untried.remove(group);
   }
 
   synchronized void forgetFailure(GroupId group) {
     failures.remove(group);
     openedByRetry.remove(group);
+    untried.remove(group);
   }
 
   /** Returns false if the application is opening the replica, or has opened it meanwhile. */
@@ -121,6 +134,7 @@ final class OpenAttempts {
 
   synchronized void endDirectOpen(GroupId group) {
     directOpens.remove(group);
+    untried.remove(group);
   }
 
   /** Returns the end of the running attempt, or null if none runs. */

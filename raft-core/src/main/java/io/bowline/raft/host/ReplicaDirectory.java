@@ -36,6 +36,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.IntConsumer;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
@@ -127,7 +130,7 @@ public final class ReplicaDirectory {
     this.openGroups = openGroups;
     this.directories = directories;
     this.requestGuard = requestGuard;
-    this.attempts = new OpenAttempts(environment::nanoTime);
+    this.attempts = new OpenAttempts(environment::nanoTime, log.groups());
     this.ampleFreeBytes = (double) AMPLE_FREE_SEGMENTS * options.segmentBytes();
     this.journal = new DestroyJournal(environment.disk(), path);
     this.scrubTarget = new SharedLogScrubTarget(log, openGroups);
@@ -293,6 +296,11 @@ public final class ReplicaDirectory {
     }
   }
 
+  /** Whether the group was stored here at startup, and its first open has not ended. */
+  public boolean awaitsFirstOpen(GroupId group) {
+    return attempts.awaitsFirstOpen(group);
+  }
+
   public boolean isRetrying(GroupId group) {
     return attempts.isRetrying(group);
   }
@@ -330,12 +338,19 @@ public final class ReplicaDirectory {
   }
 
   /** An application that was told of a failed open may open the replica with its own settings. */
-  private void closeIfOpenedByRetry(GroupId group) {
+  private void closeIfOpenedByRetry(GroupId group) throws HostException, InterruptedException {
     Replica replica = openGroups.replica(group);
     if (replica != null && belongsToRetry(group)) {
-      replica.closer().get().join();
       // The retries continue if the application's open fails.
-      attempts.onFailed(group, "the application's own open has not succeeded");
+      Runnable resumeRetries =
+          () -> attempts.onFailed(group, "the application's own open has not succeeded");
+      try {
+        replica.closer().get().thenRun(resumeRetries).get(30, TimeUnit.SECONDS);
+      } catch (ExecutionException | TimeoutException e) {
+        throw new HostException(
+            "autopilot's node of '" + group + "' has not closed within 30 s. Take a thread dump",
+            e);
+      }
     }
   }
 

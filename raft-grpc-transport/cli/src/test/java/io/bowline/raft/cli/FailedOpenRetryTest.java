@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.AutopilotConfig;
+import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.examples.lab.Ports;
@@ -117,6 +119,56 @@ class FailedOpenRetryTest {
 
     await().atMost(TIMEOUT).until(own::isLeader);
     assertThatThrownBy(() -> resume(WORKS)).hasMessageContaining("open on this host already");
+  }
+
+  @Test
+  @Tag("long")
+  void applicationsOpenFailsIfTheNodeOfARetryDoesNotClose() {
+    var direct = new FutureTask<>(() -> resume(WORKS));
+    openBehindAStuckClose(direct);
+
+    assertThat(direct)
+        .failsWithin(TIMEOUT.multipliedBy(2))
+        .withThrowableThat()
+        .withMessageContaining("has not closed within 30 s");
+  }
+
+  @Test
+  void interruptEndsTheWaitForTheNodeOfARetryAndKeepsTheRetries() {
+    var direct = new FutureTask<>(() -> resume(WORKS));
+    openBehindAStuckClose(direct).interrupt();
+    assertThat(direct)
+        .failsWithin(TIMEOUT)
+        .withThrowableThat()
+        .withMessageContaining("interrupted");
+
+    retryMayEnd.complete(true);
+
+    await().atMost(TIMEOUT).until(() -> host.groups().containsKey(ORDERS));
+  }
+
+  /** Lets a retry open a state machine whose close blocks, and then starts the direct open. */
+  private Thread openBehindAStuckClose(Runnable direct) {
+    class StuckOnClose implements StateMachine<String, Long>, AutoCloseable {
+      @Override
+      public void apply(CommittedBatch<String, Long> batch) {}
+
+      @Override
+      public Long query(String query) {
+        return 0L;
+      }
+
+      @Override
+      public void close() {
+        retryMayEnd.join();
+      }
+    }
+    placedFactory = path -> new StuckOnClose();
+    await().atMost(TIMEOUT).until(() -> host.groups().containsKey(ORDERS));
+    Thread caller = new Thread(direct);
+    caller.start();
+    await().atMost(TIMEOUT).until(() -> !host.groups().containsKey(ORDERS));
+    return caller;
   }
 
   @Test
