@@ -40,34 +40,18 @@ final class DatabaseDamage {
   /** Bounds the search, because a cause chain can be cyclic. */
   private static final int MAX_CAUSES = 32;
 
-  /** A device that needs more healings than this in a row keeps failing. */
-  private static final int MAX_BAD_SECTOR_HEALINGS = 3;
-
-  /**
-   * A database that stays readable this long resets the count. Brief outages of shared storage
-   * would otherwise add up on all voters alike, and halt them together.
-   */
-  private static final long HEALING_RESET_NANOS = 3_600_000_000_000L;
-
   private final boolean rebuildsFromPeers;
   private final Supplier<Membership> membership;
-  private final GuardedEnvironment environment;
   private final UserCodeGuard guard;
   private final Predicate<StorageException> needsReopening;
   private final DamageListener listener;
   private final DatabaseCondition condition;
 
-  /** The latest read of the current database that the device has failed. Set by any thread. */
-  private volatile @Nullable StorageException badSector;
+  /** Whether the device has failed a read of the current database. Set by any thread. */
+  private volatile boolean hasBadSector;
 
   /** Whether a checksum of the current database has failed. Set by any thread. */
   private volatile boolean isCorrupt;
-
-  /** Healings in a row after a failed read. Guarded by this. */
-  private int badSectorHealings;
-
-  /** The end of the latest such healing. Guarded by this. */
-  private long healedAtNanos;
 
   DatabaseDamage(
       GuardedEnvironment environment,
@@ -77,7 +61,6 @@ final class DatabaseDamage {
       DamageListener listener) {
     this.rebuildsFromPeers = rebuildsFromPeers;
     this.membership = membership;
-    this.environment = environment;
     this.guard = environment.guard();
     this.needsReopening = needsReopening;
     this.listener = listener;
@@ -130,11 +113,6 @@ final class DatabaseDamage {
   /** Names the damage that a storage error reveals. */
   static String describe(Throwable error) {
     return CorruptFileException.caused(error) ? "corrupt" : "unreadable";
-  }
-
-  /** Returns the error of a device that healing has not helped, or null if the replica may heal. */
-  synchronized @Nullable StorageException persistentDeviceError() {
-    return badSectorHealings < MAX_BAD_SECTOR_HEALINGS ? null : badSector;
   }
 
   /**
@@ -204,41 +182,17 @@ final class DatabaseDamage {
    * Whether the data may be intact, because the device has failed reads but no checksum has failed.
    */
   boolean mayBeIntact() {
-    return badSector != null && !isCorrupt;
-  }
-
-  /**
-   * Resets the count of healings, because the errors have also stopped the other voters or failed
-   * the reads of new files. A bad sector does neither.
-   */
-  synchronized void onStorageOutage() {
-    badSectorHealings = 0;
-  }
-
-  private synchronized void recordBadSector(StorageException error) {
-    if (badSector == null && environment.nanoTime() - healedAtNanos > HEALING_RESET_NANOS) {
-      badSectorHealings = 0;
-    }
-    badSector = error;
-  }
-
-  private synchronized void countHealing() {
-    if (badSector != null) {
-      badSector = null;
-      badSectorHealings++;
-      healedAtNanos = environment.nanoTime();
-    }
+    return hasBadSector && !isCorrupt;
   }
 
   void onRetried() {
-    onStorageOutage();
     update(Event.RETRIED);
   }
 
   /** Records that a snapshot has replaced the damaged database. */
   void onRecreated() {
     isCorrupt = false;
-    countHealing();
+    hasBadSector = false;
     update(Event.REPLACED);
     // These read the old database, and no later attempt may come to clear them.
     List.of(Work.DATABASE_READ, Work.SNAPSHOT, Work.BACKUP, Work.COMPARISON)
@@ -264,7 +218,7 @@ final class DatabaseDamage {
   private void report(Throwable error) {
     StorageException cause = requireNonNull(storageError(error));
     if (cause.isUnreadable()) {
-      recordBadSector(cause);
+      hasBadSector = true;
     }
     if (CorruptFileException.caused(cause)) {
       isCorrupt = true;

@@ -246,7 +246,7 @@ public final class DatabaseStore implements StateStore {
   @Override
   public boolean startRecovery(ApplyStage stage) {
     if (mayStartHealing() && decidesToHeal(stage)) {
-      startHealingOrHalt(stage);
+      startHealing(stage);
       return true;
     } else if (!replica.mustRestore() && condition.mustReopen()) {
       // The state is not reported as lost, because the log has every write and no peer is needed.
@@ -274,20 +274,12 @@ public final class DatabaseStore implements StateStore {
    * Stops using the database, and changes nothing on disk. A replica that still serves gets here
    * only with a snapshot, so some peer was intact.
    */
-  private void startHealingOrHalt(ApplyStage stage) {
-    StorageException deviceError = damage.persistentDeviceError();
-    if (deviceError == null) {
-      replica.onHealingStarted(stage.lastApplied());
-      stage.requestRestore();
-      stage.reportStateLost();
-      if (damage.mayBeIntact() && database.reopensAfterReadError()) {
-        retryTimer.start();
-      }
-    } else {
-      node.halt(
-          "the database's disk keeps failing reads, although the replica has healed repeatedly: "
-              + (deviceError.getMessage() + ". Replace the disk; see " + DatabaseDamage.RUNBOOK),
-          deviceError);
+  private void startHealing(ApplyStage stage) {
+    replica.onHealingStarted(stage.lastApplied());
+    stage.requestRestore();
+    stage.reportStateLost();
+    if (damage.mayBeIntact() && database.reopensAfterReadError()) {
+      retryTimer.start();
     }
   }
 
@@ -363,7 +355,6 @@ public final class DatabaseStore implements StateStore {
       return new RestoreResult.Retry();
     } else if (mayRepeatHealing(thrown) && !stage.isStopped() && retryTimer.tryPauseRestoring()) {
       damage.markUnusable(thrown);
-      damage.onStorageOutage();
       return new RestoreResult.Retry();
     }
     // Until the database is touched, the error comes from the snapshot's file or from the log.
@@ -409,7 +400,7 @@ public final class DatabaseStore implements StateStore {
 
   /**
    * Reopens a database that was given up after a failed read, and returns its position, or null if
-   * it still fails (durability.md rule P8). It stays damaged, and heals once a leader can help.
+   * it still fails (durability.md rule P10). It stays damaged, and heals once a leader can help.
    */
   private @Nullable SnapshotMeta retry(ApplyStage stage) {
     SnapshotRestorer.Restored reloaded;

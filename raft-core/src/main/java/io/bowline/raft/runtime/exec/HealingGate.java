@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a database that cannot be opened may heal (durability.md rule P8). The gate is
+ * Decides whether a database that cannot be opened may heal (durability.md rule P12). The gate is
  * passed in a thread-local, because the application's factory stands between the group and the
  * database.
  */

@@ -611,11 +611,11 @@ class DamagedDatabaseTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void badSectorsHealThreeTimesAndThenHaltTheNode(boolean inApply) {
+  void replicaKeepsRunningWhileItsRepairsSucceed(boolean inApply) {
     start(Layout.GROUP_DIRECTORY);
     Machine damaged = follower();
 
-    for (int healings = 0; healings <= 3; healings++) {
+    for (int healings = 0; healings < 6; healings++) {
       assertThat(status(damaged).haltedBecause()).isNull();
       cluster.awaitHealthy();
       int before = restoredIndexes.size();
@@ -630,9 +630,9 @@ class DamagedDatabaseTest {
           () -> restoredIndexes.size() > before || status(damaged).haltedBecause() != null);
     }
 
-    assertThat(restoredIndexes).hasSize(3);
-    assertThat(status(damaged).haltedBecause())
-        .contains(BAD_SECTOR, "Replace the disk", "damaged-database.md");
+    assertThat(status(damaged).haltedBecause()).isNull();
+    awaitHealed();
+    assertThat(losses()).containsExactlyInAnyOrder(6, 0, 0);
   }
 
   @Test
@@ -653,7 +653,7 @@ class DamagedDatabaseTest {
   }
 
   @Test
-  void readErrorsThatAreOverAnHourApartNeverHaltTheVoters() {
+  void repeatedReadErrorsOnAllVotersHaltNone() {
     scrubBytesPerSecond = 0;
     start(Layout.HOST_DIRECTORY);
 
@@ -661,7 +661,7 @@ class DamagedDatabaseTest {
       for (Machine machine : cluster.machines) {
         cluster.get(() -> machine.node(GROUP).read(BAD_SECTOR, ReadMode.anyMember()));
       }
-      cluster.simulation.run(Duration.ofMinutes(65));
+      cluster.simulation.run(Duration.ofMinutes(5));
 
       cluster.machines.forEach(machine -> assertThat(status(machine).haltedBecause()).isNull());
       awaitHealed();

@@ -93,9 +93,6 @@ final class MetadataFaults {
   /** The space that snapshots leave to a database and to the log (overload.md, "Full disk"). */
   private static final long RESERVED_BYTES = (4 << 20) + 2 * MetadataHost.SEGMENT_BYTES;
 
-  /** A node halts at its next bad sector (damaged-database.md, "What the node does"). */
-  private static final int MAX_HEALED_SECTORS = 3;
-
   private final MetadataCluster cluster;
   private final Map<String, MetadataWorkload> workloads;
   private final MetadataGroups groups;
@@ -113,9 +110,6 @@ final class MetadataFaults {
 
   /** The checks that the current faults have healed. They run after all faults have ended. */
   private final List<Step> checks = new ArrayList<>();
-
-  /** The process ID of the host, once for each table file that was made unreadable. */
-  private final List<Long> badSectors = new ArrayList<>();
 
   private boolean isMovingReplicas;
   private int renewals;
@@ -437,16 +431,11 @@ final class MetadataFaults {
   }
 
   private void failDatabaseReads(int host, String group) throws IOException, InterruptedException {
-    if (Collections.frequency(badSectors, cluster.pid(host)) == MAX_HEALED_SECTORS) {
-      failReads(host, () -> awaitSealedSegments(host), "log");
-    } else {
-      badSectors.add(cluster.pid(host));
-      // A later fault may move the group to other hosts before a retry.
-      failReads(
-          host,
-          () -> awaitTables(host, cluster.votersOf(group).contains(host) ? group : ROOT_GROUP),
-          "table");
-    }
+    // A later fault may move the group to other hosts before a retry.
+    failReads(
+        host,
+        () -> awaitTables(host, cluster.votersOf(group).contains(host) ? group : ROOT_GROUP),
+        "table");
   }
 
   /** The host must replace the file without a restart, as if it were corrupt. */

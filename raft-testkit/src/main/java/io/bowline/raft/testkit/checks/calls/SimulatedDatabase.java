@@ -53,9 +53,6 @@ public final class SimulatedDatabase<C, R>
     BAD_SECTOR
   }
 
-  /** A node halts instead of healing more bad sectors than this. */
-  private static final int MAX_BAD_SECTORS = 3;
-
   private static final String NO_DESCRIPTORS = "injected: Too many open files";
 
   /** A committed transaction. {@code state} is null if it changed only records. */
@@ -75,7 +72,6 @@ public final class SimulatedDatabase<C, R>
 
   private @Nullable Corruption corruption;
   private Runnable beforeRecreate = () -> {};
-  private int badSectors;
   private boolean failsAsUnreadable;
   private boolean isFull;
   private boolean lacksDescriptors;
@@ -111,9 +107,8 @@ public final class SimulatedDatabase<C, R>
 
   /** Corrupts the database. {@code check} runs just before the node discards it. */
   public void corrupt(Corruption kind, Runnable check) {
-    boolean isUnreadable = kind == Corruption.BAD_SECTOR;
-    failsAsUnreadable = isUnreadable && ++badSectors <= MAX_BAD_SECTORS;
-    corruption = isUnreadable ? Corruption.MERGE : kind;
+    failsAsUnreadable = kind == Corruption.BAD_SECTOR;
+    corruption = failsAsUnreadable ? Corruption.MERGE : kind;
     beforeRecreate = check;
   }
 
