@@ -1,9 +1,11 @@
 # Prometheus rules for Bowline; see metrics.md.
+# A halted node keeps exporting its last values, so the rules ignore its view of the other members.
 groups:
   - name: bowline
     rules:
       - alert: BowlineNoLeader
-        expr: max by (job, group) (bowline_leading unless bowline_members == 0) == 0
+        # The followers' view counts, because the scrape of a working leader can fail.
+        expr: max by (job, group) (bowline_leader_known unless bowline_members == 0) == 0
         for: 30s
         labels:
           severity: critical
@@ -14,7 +16,7 @@ groups:
         # An unhealthy leader stays in office if no other voter can do better, as when most disks are full.
         # The first term excludes a leader whose host alone is still starting.
         expr: >-
-          avg by (job, group) (bowline_serving) <= 0.5
+          avg by (job, group) (bowline_serving unless bowline_members == 0) <= 0.5
           and on (job, group) (bowline_leading == 1 and bowline_serving == 0)
         for: 1m
         labels:
@@ -52,7 +54,7 @@ groups:
       - alert: BowlineMemberMissing
         # Only the leader's member count is current. Members that are still joining do not count.
         expr: >-
-          sum by (job, group) (bowline_serving or bowline_peer_joining)
+          sum by (job, group) (bowline_serving or (bowline_peer_joining and ignoring (peer) bowline_leading == 1))
           < max by (job, group) (bowline_members * bowline_leading)
         for: 1m
         labels:
@@ -77,7 +79,7 @@ groups:
           summary: 'Background work of node {{ $labels.node }} in group {{ $labels.group }} keeps failing; run bowline doctor'
           runbook: docs/operations/health.md#failing-work
       - alert: BowlineReplicasDiverged
-        expr: max by (job, group) (bowline_diverged_peers) > 0
+        expr: max by (job, group) (bowline_diverged_peers unless bowline_halted == 1) > 0
         labels:
           severity: critical
         annotations:
@@ -101,10 +103,11 @@ groups:
           summary: 'Group {{ $labels.group }} uses an undeclared table, so its nodes may refuse their next start; run bowline doctor'
           runbook: docs/guide/releases.md#table-checks
       - alert: BowlineLeaderFlaps
-        # A rolling restart causes up to one election per member.
+        # In a rolling restart, each member can give up the leadership and regain it. One more election
+        # is tolerated. Rounding undoes the extrapolation.
         expr: >-
-          max by (job, group) (increase(bowline_elections_total[5m]))
-          > clamp_min(max by (job, group) (bowline_members) + 1, 4)
+          max by (job, group) (round(increase(bowline_elections_total[5m])))
+          > clamp_min(2 * max by (job, group) (bowline_members) + 1, 4)
         labels:
           severity: warning
         annotations:
@@ -112,8 +115,8 @@ groups:
           runbook: docs/operations/no-leader.md
       - alert: BowlinePeerLags
         expr: >-
-          max by (job, group, peer) (min_over_time(bowline_peer_lag_entries[30s]) unless bowline_peer_joining == 1)
-          > 1000
+          max by (job, group, peer) (min_over_time(bowline_peer_lag_entries[30s])
+          and ignoring (peer) bowline_leading == 1 unless bowline_peer_joining == 1) > 1000
         for: 30s
         labels:
           severity: warning
@@ -144,9 +147,17 @@ groups:
         annotations:
           summary: 'Two members of group {{ $labels.group }} lost or healed their databases within an hour; stop any rollout and check the volumes'
           runbook: docs/operations/damaged-database.md#lost-databases
+      - alert: BowlineDatabaseRepairedOften
+        # The gauge restarts from 0 with its replica. Unlike delta(), this difference is not extrapolated.
+        expr: bowline_database_losses - min_over_time(bowline_database_losses[4h]) >= 3
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Node {{ $labels.node }} repaired its database of group {{ $labels.group }} three times within four hours; check its disk'
+          runbook: docs/operations/damaged-database.md#what-to-do
       - alert: BowlineAutopilotBlocked
         # Longer than drop-after, for which autopilot waits after every scale-down.
-        expr: max by (job, group) (bowline_autopilot_blocked) == 1
+        expr: max by (job, group) (bowline_autopilot_blocked unless bowline_halted == 1) == 1
         for: 30m
         labels:
           severity: warning
@@ -155,12 +166,14 @@ groups:
           runbook: docs/operations/autopilot.md#watch-and-pause
       - alert: BowlineArchiveStale
         # Only an archiver creates the series, and a node that restarts loses it. A destroyed group has no term.
+        # The date closest to now counts, so that a future date cannot hide a stop. Unit-neutral names omit _seconds.
         expr: >-
-          time() - max by (job, group) (max_over_time(bowline_archive_timestamp_seconds[1d])) > 300
+          min by (job, group) (abs(time() - max without (__name__)
+          (last_over_time({__name__=~"bowline_archive_timestamp(_seconds)?"}[1d])))) > 300
           and on (job, group) bowline_term
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'The archive of group {{ $labels.group }} has stopped advancing; check the output of the archiver'
+          summary: 'The archive of group {{ $labels.group }} has stopped advancing or is dated in the future; check the output of the archiver and the clocks'
           runbook: docs/operations/archive.md#monitor-the-archive

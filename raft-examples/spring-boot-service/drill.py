@@ -202,7 +202,7 @@ def bad_disk():
 
 
 def changing_leaders():
-    for pause in range(8):
+    for pause in range(12):
         leader, *others = roles()
         forget()
         leader.process.send_signal(signal.SIGSTOP)

@@ -70,7 +70,7 @@ public final class MicrometerMetrics implements RaftMetrics {
    * Creates a binder for registries that choose their own time unit, such as OTLP's, which defaults
    * to milliseconds. Timer names omit {@code .seconds}, counter names omit {@code .total}, and
    * sizes declare the base unit {@code bytes}. A Prometheus registry exports the same names either
-   * way.
+   * way, except that the gauge {@code bowline_archive_timestamp_seconds} loses its suffix.
    */
   public static MicrometerMetrics withUnitNeutralNames(MeterRegistry registry) {
     return new MicrometerMetrics(registry, true);

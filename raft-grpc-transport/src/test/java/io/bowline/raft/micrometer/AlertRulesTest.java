@@ -20,15 +20,41 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class AlertRulesTest {
   private static final Path OPERATIONS = Path.of("..", "docs", "operations");
+  private static final Path CASES = Path.of("src/test/resources/alerts-test.yml");
 
   @TempDir Path directory;
 
   @Test
   void alertsFireForFaultsButNotForRoutineOperations() throws Exception {
     Files.copy(OPERATIONS.resolve("alerts.yml"), directory.resolve("alerts.yml"));
-    Files.copy(Path.of("src/test/resources/alerts-test.yml"), directory.resolve("test.yml"));
+    Files.copy(CASES, directory.resolve("test.yml"));
 
     promtool("test", "rules", "test.yml");
+  }
+
+  @Test
+  void everyAlertHasCasesInWhichItFiresAndStaysSilent() throws IOException {
+    List<String> alerts =
+        Pattern.compile("- alert: (\\w+)")
+            .matcher(Files.readString(OPERATIONS.resolve("alerts.yml")))
+            .results()
+            .map(match -> match.group(1))
+            .toList();
+    List<String> cases = List.of(Files.readString(CASES).split("\n  - name: "));
+
+    assertThat(alerts).isNotEmpty();
+    for (String alert : alerts) {
+      String expectation = "{labels: '{alertname=\"" + alert + "\"}'";
+      assertThat(cases)
+          .withFailMessage("no case expects %s to fire", alert)
+          .anyMatch(text -> text.startsWith(alert + " fires") && text.contains(expectation))
+          .withFailMessage("no case expects %s to stay silent", alert)
+          .anyMatch(
+              text ->
+                  text.startsWith(alert + " stays silent")
+                      && text.contains("*fired")
+                      && !text.contains(expectation));
+    }
   }
 
   @Test

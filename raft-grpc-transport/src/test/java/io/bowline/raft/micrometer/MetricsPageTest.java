@@ -2,6 +2,12 @@ package io.bowline.raft.micrometer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.RaftMetrics;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -10,9 +16,11 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Checks that the emitted metrics, their help texts, the metrics page and the dashboard queries
+ * Checks that the emitted metrics, their help texts, the metrics page, the alerts and the dashboard
  * agree.
  */
 class MetricsPageTest {
@@ -54,15 +62,41 @@ class MetricsPageTest {
                 .anyMatch(row -> row.startsWith("`" + name + "`") && row.endsWith(text)));
   }
 
-  @Test
-  void dashboardUsesOnlyDocumentedMetrics() {
-    List<String> documented =
-        MetricDescriptions.BY_NAME.keySet().stream().map(name -> name.replace('.', '_')).toList();
+  @ParameterizedTest
+  @CsvSource({
+    "alerts.yml, false",
+    "alerts.yml, true",
+    "dashboard.json, false",
+    "dashboard.json, true"
+  })
+  void everyQueryFindsItsSeriesInPrometheus(String file, boolean unitNeutral) {
+    List<String> exported = exportEveryMetric(unitNeutral);
 
+    // A query gives either a name, or a regular expression for several names.
     assertThat(
-            findMatches("\\b(bowline_[a-z_]+)", OPERATIONS.resolve("dashboard.json"))
-                .map(series -> series.replaceFirst("_bucket$", "")))
+            findMatches("\\b(bowline_[a-z_()?]+(?=\"})|bowline_[a-z_]+)", OPERATIONS.resolve(file)))
         .isNotEmpty()
-        .isSubsetOf(documented);
+        .allSatisfy(name -> assertThat(exported).as(name).anyMatch(one -> one.matches(name)));
+  }
+
+  /** Reports each metric with its documented type, and returns the names that a scrape shows. */
+  private static List<String> exportEveryMetric(boolean unitNeutral) {
+    PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    RaftMetrics metrics =
+        unitNeutral
+            ? MicrometerMetrics.withUnitNeutralNames(registry)
+            : new MicrometerMetrics(registry);
+    RaftMetrics.Sink sink = metrics.node(GroupId.of("main"), NodeId.of("n1"));
+    documented("gauge").forEach(name -> sink.set(name, 1));
+    documented("counter").forEach(name -> sink.add(name, 1));
+    documented("histogram").forEach(name -> sink.time(name, 1));
+    // The application or the Spring Boot starter registers these itself.
+    findMatches("(bowline\\.certificate\\.[a-z.]+)", OPERATIONS.resolve("security.md"))
+        .forEach(name -> Gauge.builder(name, () -> 1).register(registry));
+    return registry.scrape().lines().map(line -> line.split("[{ ]", 2)[0]).distinct().toList();
+  }
+
+  private static Stream<String> documented(String type) {
+    return findMatches("`(bowline\\.[a-z.]+)` \\| " + type, OPERATIONS.resolve("metrics.md"));
   }
 }

@@ -38,7 +38,7 @@ class TroubleshootingDrillTest {
 
   /** The conditions of alerts.yml, for a group of three. */
   private enum Alert {
-    NO_LEADER("bowline.leading", 1),
+    NO_LEADER("bowline.leader.known", 3),
     MEMBER_MISSING("bowline.serving", 3),
     NODE_HALTED("bowline.halted", 0),
     CORRUPT_FILE("bowline.scrub.corrupt.files", 0),
@@ -52,6 +52,10 @@ class TroubleshootingDrillTest {
     Alert(String metric, long healthySum) {
       this.metric = metric;
       this.healthySum = healthySum;
+    }
+
+    boolean firesAt(long sum) {
+      return this == NO_LEADER ? sum == 0 : sum != healthySum;
     }
   }
 
@@ -352,9 +356,7 @@ class TroubleshootingDrillTest {
   }
 
   private List<Alert> firingAlerts() {
-    return Stream.of(Alert.values())
-        .filter(alert -> sum(alert.metric) != alert.healthySum)
-        .toList();
+    return Stream.of(Alert.values()).filter(alert -> alert.firesAt(sum(alert.metric))).toList();
   }
 
   private long sum(String metric) {
