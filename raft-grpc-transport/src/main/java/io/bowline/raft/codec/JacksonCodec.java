@@ -126,9 +126,10 @@ public final class JacksonCodec<T> implements Codec<T> {
    * order, which must be the same on every replica.
    *
    * <p>This method logs a warning for each field that it cannot encode, such as an {@code
-   * Optional}, and for each field whose omitted null would not read back as null. The warnings for
-   * subtypes and initial values follow when the codec first encodes a value. To find initial
-   * values, it then creates instances of the classes that are not records.
+   * Optional}, for each field whose omitted null would not read back as null, and for each
+   * permitted subtype that {@code @JsonSubTypes} omits. The warnings for the fields of subtypes and
+   * for initial values follow when the codec first encodes a value. To find initial values, it then
+   * creates instances of the classes that are not records.
    *
    * <p>An existing table or reply must keep its codec, because this one may write other bytes, and
    * the replicas would differ during the upgrade. Annotate its new fields with
@@ -138,7 +139,10 @@ public final class JacksonCodec<T> implements Codec<T> {
     return stable(Stable.MAPPER.constructType(type));
   }
 
-  /** Like {@link #stable(Class)}, for a generic type. */
+  /**
+   * Like {@link #stable(Class)}, for a generic type. A {@code Class} has no type arguments, so with
+   * it, the fields of those types would read back as maps and doubles.
+   */
   public static <T> JacksonCodec<T> stable(TypeReference<T> type) {
     return stable(Stable.MAPPER.constructType(type));
   }
@@ -294,8 +298,10 @@ public final class JacksonCodec<T> implements Codec<T> {
 
   /**
    * Returns a codec with the same encoding that also reads numbers, strings and map keys of any
-   * length and content, and skips a record's computed properties. Unknown properties still fail,
-   * because an old version would otherwise erase a new field when it rewrites the value.
+   * length and content, and skips a record's computed properties. It also reads a permitted subtype
+   * that {@code @JsonSubTypes} omits, if the type IDs are names and there is no {@code
+   * defaultImpl}. Unknown properties still fail, because an old version would otherwise erase a new
+   * field when it rewrites the value.
    */
   @Override
   public Codec<T> forStorage() {
@@ -314,7 +320,7 @@ public final class JacksonCodec<T> implements Codec<T> {
     ObjectReader result = lenientReader;
     if (result == null) {
       try {
-        result = readerFor(JsonMappers.forOwnOutput(readingMapper), reader.getValueType());
+        result = readerFor(JsonMappers.forStoredValues(readingMapper), reader.getValueType());
       } catch (IllegalStateException factoryCannotBeCopied) {
         result = reader;
       }

@@ -93,6 +93,15 @@ final class JsonMappers {
             .setDeserializerModifier(new ComputedPropertySkipper(copy.getSerializationConfig())));
   }
 
+  /** Like {@link #forOwnOutput}, for table values and replies, whose subtypes may be unlisted. */
+  static ObjectMapper forStoredValues(ObjectMapper mapper) {
+    ObjectMapper copy = forOwnOutput(mapper);
+    // A new handler runs first, so it could overrule one of the application's.
+    return copy.getDeserializationConfig().getProblemHandlers() == null
+        ? copy.addHandler(new PermittedSubtypeHandler())
+        : copy;
+  }
+
   /** Returns a copy that writes only a value's own data, and writes it alike on every JDK. */
   static ObjectMapper forStableEncoding(ObjectMapper mapper) {
     ObjectMapper copy = omittingNulls(mapper);

@@ -1,5 +1,8 @@
 package io.bowline.raft.codec;
 
+import static io.bowline.raft.codec.PermittedSubtypeHandler.isNamed;
+import static io.bowline.raft.codec.PermittedSubtypeHandler.permittedSubtypes;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonParser;
@@ -24,6 +27,7 @@ import com.fasterxml.jackson.databind.ser.impl.UnsupportedTypeSerializer;
 import com.fasterxml.jackson.databind.type.ResolvedRecursiveType;
 import io.bowline.raft.logging.GuardedLogger;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -42,9 +46,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A problem is only a warning, because a program that never writes such a value is correct.
  *
  * <p>The check has two passes. The first runs when the codec is created, usually in a static
- * initializer. It skips subtypes, initial values and decoding, because checking those initializes
- * the application's classes, which could then read constants that are not assigned yet. The second
- * pass covers them once the codec is in use.
+ * initializer. It skips the fields of subtypes, initial values and decoding, because checking those
+ * initializes the application's classes, which could then read constants that are not assigned yet.
+ * The second pass covers them once the codec is in use.
  *
  * <p>Thread-safe. It takes no lock, because a pass may wait for another thread's static
  * initializer.
@@ -132,22 +136,51 @@ final class StableTypeChecker {
             .properties()
             .forEachRemaining(
                 property -> checkProperty(type, (BeanPropertyWriter) property, field));
-        if (!mayInitializeClasses) {
-          return;
+        if (mayInitializeClasses) {
+          listedSubtypes(type, field).forEach(it -> check(mapper.constructType(it), field));
         }
-        AnnotatedMember member = field == null ? null : field.getMember();
-        for (NamedType subtype :
-            mapper
-                .getSubtypeResolver()
-                .collectAndResolveSubtypesByClass(mapper.getSerializationConfig(), member, type)) {
-          check(mapper.constructType(subtype.getType()), field);
-        }
+      }
+      if (type.getRawClass().isSealed()) {
+        checkPermittedSubtypes(type, field);
       }
     } catch (OutOfMemoryError e) {
       throw e;
     } catch (JsonMappingException | RuntimeException | Error e) {
       // The static initializer of a class that the program never uses can throw any Error.
       warn("may be unable to encode " + nameOf(field) + ": " + e.getMessage());
+    }
+  }
+
+  private List<Class<?>> listedSubtypes(JavaType type, @Nullable BeanPropertyWriter field) {
+    AnnotatedMember member = field == null ? null : field.getMember();
+    return mapper
+        .getSubtypeResolver()
+        .collectAndResolveSubtypesByClass(mapper.getSerializationConfig(), member, type)
+        .stream()
+        .<Class<?>>map(NamedType::getType)
+        .toList();
+  }
+
+  /** The compiler checks {@code permits}, but nothing checks that the annotation repeats it. */
+  private void checkPermittedSubtypes(JavaType type, @Nullable BeanPropertyWriter field) {
+    JsonTypeInfo info = field == null ? null : field.getAnnotation(JsonTypeInfo.class);
+    if (info == null) {
+      BeanDescription bean = mapper.getSerializationConfig().introspectClassAnnotations(type);
+      info = bean.getClassAnnotations().get(JsonTypeInfo.class);
+    }
+    if (info == null || !(isNamed(info.use()) || isDeduced(info))) {
+      return;
+    }
+    List<Class<?>> listed = listedSubtypes(type, field);
+    for (Class<?> subtype : permittedSubtypes(type.getRawClass()).toList()) {
+      if (!listed.contains(subtype) && subtype != info.defaultImpl()) {
+        warn(
+            "may be unable to decode a %s in %s, because @JsonSubTypes omits it. List it there; see docs/guide/codecs.md#subtypes"
+                .formatted(subtype.getName(), nameOf(field)));
+        if (mayInitializeClasses && isNamed(info.use())) {
+          check(mapper.constructType(subtype), field);
+        }
+      }
     }
   }
 
@@ -232,7 +265,7 @@ final class StableTypeChecker {
                 + ", and "
                 + effect
                 + ". Annotate the field with @JsonInclude(ALWAYS). An existing table or reply"
-                + " cannot adopt that in a rolling release; see docs/guide/state-machine.md#codecs");
+                + " cannot adopt that in a rolling release; see docs/guide/codecs.md#warnings");
       }
     }
     if (property.getAnnotation(JsonSerialize.class) == null) {
