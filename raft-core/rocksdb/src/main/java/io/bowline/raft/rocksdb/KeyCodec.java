@@ -143,6 +143,33 @@ public final class KeyCodec<K> {
         VARIABLE_LENGTH);
   }
 
+  /**
+   * Returns a codec for another type of key, which it stores as a key of this codec. The bytes,
+   * order and prefixes are those of the stored keys, so an existing table can adopt the result.
+   *
+   * <pre>{@code
+   * KeyCodec<LocalDate> dates = KeyCodec.int64().map(LocalDate::ofEpochDay, LocalDate::toEpochDay);
+   * KeyCodec<Plan> plans = KeyCodec.utf8().map(Plan::valueOf, Plan::name);
+   * KeyCodec<OrderId> orders = KeyCodec.uuid().map(OrderId::new, OrderId::value);
+   * }</pre>
+   *
+   * <p><b>The two functions must be inverses of each other, and must never change.</b> They must
+   * also be pure and thread-safe, and never return null. Map an enum by its name, because a new
+   * constant can change the ordinals. A node halts if {@code fromStored} throws in a command.
+   *
+   * @param fromStored creates a key from its stored form
+   * @param toStored returns a key's stored form
+   */
+  public <T> KeyCodec<T> map(Function<K, T> fromStored, Function<T, K> toStored) {
+    requireNonNull(fromStored, "fromStored");
+    requireNonNull(toStored, "toStored");
+    return new KeyCodec<>(
+        shape,
+        key -> encode(requireNonNull(toStored.apply(key), "toStored returned null")),
+        in -> requireNonNull(fromStored.apply(decode(in)), "fromStored returned null"),
+        length);
+  }
+
   /** The result may be the caller's own array, so it must be copied before it is kept. */
   byte[] encode(K key) {
     return encoder.apply(requireNonNull(key, "key"));

@@ -3,7 +3,9 @@ package io.bowline.raft.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
+import java.time.DayOfWeek;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -18,6 +20,11 @@ class KeyCodecTest {
 
   private static final KeyCodec<Name> NAMES =
       KeyCodec.pair(Name::new, Name::family, KeyCodec.utf8(), Name::given, KeyCodec.utf8());
+
+  private static final KeyCodec<LocalDate> DATES =
+      KeyCodec.int64().map(LocalDate::ofEpochDay, LocalDate::toEpochDay);
+  private static final KeyCodec<DayOfWeek> DAYS =
+      KeyCodec.utf8().map(DayOfWeek::valueOf, DayOfWeek::name);
 
   private static <K> void assertAscending(KeyCodec<K> codec, List<K> keys) {
     List<byte[]> encoded = keys.stream().map(codec::encode).toList();
@@ -52,6 +59,37 @@ class KeyCodecTest {
             Event::time,
             KeyCodec.int64()),
         names.stream().flatMap(name -> times.stream().map(time -> new Event(time, name))).toList());
+  }
+
+  @Test
+  void mappedKeysSortLikeTheirStoredForm() {
+    record OrderId(UUID value) {}
+
+    assertAscending(
+        DATES, List.of(LocalDate.MIN, LocalDate.EPOCH, LocalDate.of(2024, 2, 29), LocalDate.MAX));
+    assertAscending(DAYS, List.of(DayOfWeek.FRIDAY, DayOfWeek.MONDAY, DayOfWeek.SUNDAY));
+    assertAscending(
+        KeyCodec.uuid().map(OrderId::new, OrderId::value),
+        List.of(new OrderId(new UUID(0, 1)), new OrderId(new UUID(-1, 0))));
+  }
+
+  @Test
+  void mappedKeysKeepTheShapeAndBytesOfTheirBaseInAPair() {
+    KeyCodec<Map.Entry<Long, String>> plain = entries(KeyCodec.int64(), KeyCodec.utf8());
+    KeyCodec<Map.Entry<LocalDate, DayOfWeek>> mapped = entries(DATES, DAYS);
+
+    assertThat(mapped.shape).isEqualTo(plain.shape);
+    assertThat(mapped.encode(Map.entry(LocalDate.ofEpochDay(4), DayOfWeek.MONDAY)))
+        .isEqualTo(plain.encode(Map.entry(4L, "MONDAY")));
+    assertAscending(
+        entries(DAYS, DATES),
+        List.of(
+            Map.entry(DayOfWeek.FRIDAY, LocalDate.MAX),
+            Map.entry(DayOfWeek.MONDAY, LocalDate.MIN)));
+  }
+
+  private static <A, B> KeyCodec<Map.Entry<A, B>> entries(KeyCodec<A> first, KeyCodec<B> second) {
+    return KeyCodec.pair(Map::entry, Map.Entry::getKey, first, Map.Entry::getValue, second);
   }
 
   @Test
