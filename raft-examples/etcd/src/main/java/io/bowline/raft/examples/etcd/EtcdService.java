@@ -50,8 +50,11 @@ final class EtcdService {
       QueryType.of("changes", Codec.int64(), ProtobufCodec.of(WatchResponse.parser()))
           .waitingOn(from -> "", (from, page) -> page.getHeader().getRevision() >= from);
 
+  /** Has no limits, unlike {@link RocksService#of}, because one delete may cover every key. */
   static final RocksService SERVICE =
       RocksService.create()
+          .tables(KeyReader.KEYS, History.EVENTS, History.MARKS)
+          .tables(Leases.TTLS, Leases.ATTACHED, Leases.ATTACHED_BYTES)
           .command(PUT, changingKeys(KeyWriter::put))
           .command(DELETE, changingKeys(KeyWriter::delete))
           .command(TXN, changingKeys(KeyWriter::txn))

@@ -22,10 +22,9 @@ import java.util.function.UnaryOperator;
  * reads of old revisions.
  */
 final class History {
-  private static final Table<Long, WatchResponse> EVENTS =
+  static final Table<Long, WatchResponse> EVENTS =
       Table.of("history", KeyCodec.int64(), ProtobufCodec.of(WatchResponse.parser()));
-  private static final Table<String, Long> MARKS =
-      Table.of("marks", KeyCodec.utf8(), Codec.int64());
+  static final Table<String, Long> MARKS = Table.of("marks", KeyCodec.utf8(), Codec.int64());
   private static final String CURRENT = "current";
   private static final String COMPACTED = "compacted";
 

@@ -26,10 +26,9 @@ final class Leases {
   static final Table<Long, Long> TTLS = Table.of("ttls", KeyCodec.int64(), Codec.int64());
 
   /** Maps "ID/KEY" to the key. */
-  private static final Table<String, String> ATTACHED =
-      Table.of("leased", KeyCodec.utf8(), Codec.utf8());
+  static final Table<String, String> ATTACHED = Table.of("leased", KeyCodec.utf8(), Codec.utf8());
 
-  private static final Table<Long, Long> ATTACHED_BYTES =
+  static final Table<Long, Long> ATTACHED_BYTES =
       Table.of("bytes", KeyCodec.int64(), Codec.int64());
 
   /** An expiry must fit in one revision, and a deletion takes at most four times a key's size. */

@@ -21,10 +21,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.rpc.Status;
+import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.KeyCodec;
+import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.RocksView;
+import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import io.bowline.raft.testkit.SimulatedService;
@@ -43,6 +48,8 @@ import io.etcd.jetcd.api.RangeResponse;
 import io.etcd.jetcd.api.RequestOp;
 import io.etcd.jetcd.api.TxnRequest;
 import io.etcd.jetcd.api.TxnResponse;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
@@ -100,6 +107,26 @@ class EtcdServiceSimTest {
         .isEqualTo(List.copyOf(keys.values()))
         .allMatch(kv -> kv.getLease() == 0 || view.get(Leases.TTLS, kv.getLease()).isPresent());
     return null;
+  }
+
+  @Test
+  void refusesADatabaseWithARenamedTable() throws Exception {
+    var renamed = Table.of("old-keys", KeyCodec.utf8(), Codec.int64());
+    var add = CommandType.of("add", Codec.utf8(), Codec.int64());
+    var earlier =
+        RocksService.create()
+            .command(add, (key, tx) -> tx.merge(renamed, key, 1L, Long::sum))
+            .inMemory();
+    earlier.call(add, "a");
+    var snapshot = new ByteArrayOutputStream();
+    try (var view = earlier.snapshot()) {
+      view.writeTo(snapshot);
+    }
+    var state = EtcdService.SERVICE.inMemory();
+
+    state.restore(new ByteArrayInputStream(snapshot.toByteArray()));
+
+    assertThat(state.checkStoredTables()).get().asString().contains("rows in table 'old-keys'");
   }
 
   @Test

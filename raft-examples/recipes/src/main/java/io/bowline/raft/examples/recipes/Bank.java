@@ -24,10 +24,7 @@ final class Bank {
       CommandType.of("deposit", JacksonCodec.stable(Deposit.class), Codec.int64());
   static final QueryType<Long, Long> FUNDS = QueryType.of("funds", Codec.int64(), Codec.int64());
   static final RocksService BANK =
-      RocksService.create() // Every replica applies the commands, in log order.
-          .tables(CENTS)
-          .rejectingExceptions() // A handler that throws fails only its command.
-          .maxWriteBytes(16 << 20) // So does one that writes too much.
+      RocksService.of(CENTS) // Every replica applies the commands, in log order.
           .command(DEPOSIT, (in, tx) -> tx.merge(CENTS, in.account(), in.cents(), Long::sum))
           .lookup(FUNDS, (view, account) -> view.get(CENTS, account).orElse(0L));
 

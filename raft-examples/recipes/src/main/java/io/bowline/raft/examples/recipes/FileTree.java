@@ -48,7 +48,7 @@ class FileTree {
   static final Table<String, String> BLOBS = Recipes.table("blobs", String.class);
 
   RocksService service() {
-    return RocksService.create()
+    return RocksService.of(BLOBS)
         .command(MKDIR, (in, tx) -> create(in.path(), DIRECTORY, tx))
         .command(LINK, FileTree::link)
         .command(MOVE, FileTree::move)
@@ -91,7 +91,7 @@ class FileTree {
 
   /**
    * Moves a subtree in one command, so readers never see a partial move and concurrent moves cannot
-   * form a cycle.
+   * form a cycle. A subtree above the command's read or write limit is rejected, and stays whole.
    */
   private static String move(Move in, RocksTransaction tx) {
     String blob = tx.get(BLOBS, in.from()).orElse(null);

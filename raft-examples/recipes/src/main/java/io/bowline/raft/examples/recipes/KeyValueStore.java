@@ -37,7 +37,7 @@ class KeyValueStore {
   private static final Table<String, Value> VALUES = Recipes.table("values", Value.class);
 
   RocksService service() {
-    return RocksService.create()
+    return RocksService.of(VALUES, Recipes.COUNTERS)
         .command(CAS, this::compareAndSet)
         .lookup(GET, (view, since) -> view.get(VALUES, since.key()).orElse(ABSENT));
   }

@@ -37,7 +37,7 @@ class Ledger {
   static final Table<String, Long> CENTS = Recipes.table("cents", Long.class);
 
   RocksService service() {
-    return RocksService.create()
+    return RocksService.of(CENTS, Recipes.COUNTERS)
         .command(TRANSFER, this::transfer)
         .lookup(BALANCE, (view, account) -> view.get(CENTS, account).orElse(0L))
         .scan(SUM, Ledger::sum);

@@ -48,7 +48,8 @@ class Locks {
   private static final TimerTable<String> LEASES = TimerTable.of("leases", KeyCodec.utf8());
 
   RocksService service() {
-    return RocksService.create()
+    return RocksService.of(HOLDS, Recipes.COUNTERS)
+        .tables(WaitingList.ORDER, WaitingList.PLACES, WaitingList.HEADS)
         .applicationLevel(WaitingList.HEADS_LEVEL)
         .command(ACQUIRE, this::acquire)
         .command(RELEASE, this::release)

@@ -69,7 +69,8 @@ class MessageQueue {
           .toList();
 
   RocksService service() {
-    return RocksService.create()
+    return RocksService.of(GROUPS, Recipes.COUNTERS)
+        .tables(MESSAGES.toArray(Table<?, ?>[]::new))
         .command(SEND, MessageQueue::send)
         .command(JOIN, MessageQueue::join)
         .command(LEAVE, MessageQueue::leave)

@@ -11,8 +11,10 @@ import io.bowline.raft.rocksdb.Table;
 
 /** What the recipes share: JSON codecs, checks of requests, and counters. */
 final class Recipes {
+  /** A service that calls {@link #next} or {@link #current} must declare this table. */
+  static final Table<String, Long> COUNTERS = table("counters", Long.class);
+
   private static final int MAX_NAME_LENGTH = 256;
-  private static final Table<String, Long> COUNTERS = table("counters", Long.class);
 
   private Recipes() {}
 
@@ -34,7 +36,7 @@ final class Recipes {
 
   /**
    * Checks the names in a request. Call it in the request's constructor, so that the leader cannot
-   * decode a bad request and refuses it. In a handler, the exception would halt every replica.
+   * decode a bad request and refuses it. In a handler, the exception would be reported as a bug.
    */
   static void requireNames(String... names) {
     for (String name : names) {

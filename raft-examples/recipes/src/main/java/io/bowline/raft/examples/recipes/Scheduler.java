@@ -65,7 +65,8 @@ class Scheduler {
   private static final TimerTable<Long> RELEASES = TimerTable.of("releases", KeyCodec.int64());
 
   RocksService service() {
-    return RocksService.create()
+    return RocksService.of(JOBS, ASSIGNMENTS, FREE, HEAD, Recipes.COUNTERS)
+        .tables(WaitingList.ORDER, WaitingList.PLACES, WaitingList.HEADS)
         .applicationLevel(WaitingList.HEADS_LEVEL)
         .command(SUBMIT, this::submit)
         .command(TAKE, this::take)

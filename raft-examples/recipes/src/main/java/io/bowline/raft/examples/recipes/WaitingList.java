@@ -23,16 +23,16 @@ final class WaitingList {
   static final int HEADS_LEVEL = 2;
 
   /** The waiters, by queue and then by the log index at which they joined. */
-  private static final Table<String, Waiter> ORDER = Recipes.table("waiters", Waiter.class);
+  static final Table<String, Waiter> ORDER = Recipes.table("waiters", Waiter.class);
 
   /** The key in {@link #ORDER} of each waiter, by {@link #id}. */
-  private static final Table<String, String> PLACES = Recipes.table("places", String.class);
+  static final Table<String, String> PLACES = Recipes.table("places", String.class);
 
   /**
    * The first key in {@link #ORDER} of each queue that has waiters. A scan from the start of the
    * queue would step over the deleted keys of all earlier waiters.
    */
-  private static final Table<String, String> HEADS = Recipes.table("heads", String.class);
+  static final Table<String, String> HEADS = Recipes.table("heads", String.class);
 
   /** Removes a waiter that has not joined again in time, because it may have died. */
   static final TimerTable<String> TIMEOUTS = TimerTable.of("waits", KeyCodec.utf8());

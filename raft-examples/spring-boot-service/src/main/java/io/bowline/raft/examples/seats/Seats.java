@@ -25,9 +25,7 @@ final class Seats {
   private static final TimerTable<UUID> HOLDS = TimerTable.of("holds", KeyCodec.uuid());
 
   static final RocksService SERVICE =
-      RocksService.create()
-          .tables(SEATS, SEAT_BY_ID)
-          .rejectingExceptions()
+      RocksService.of(SEATS, SEAT_BY_ID)
           .maxWriteBytes(1 << 20)
           .command(SeatsApi.HOLD, Seats::hold)
           .command(SeatsApi.CONFIRM, Seats::confirm)

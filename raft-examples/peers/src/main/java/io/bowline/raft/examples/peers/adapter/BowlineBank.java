@@ -38,7 +38,7 @@ public final class BowlineBank implements Adapter {
       QueryType.of("total", Codec.utf8(), Codec.int64());
 
   private static final RocksService BANK =
-      RocksService.create()
+      RocksService.of(CENTS)
           .command(DEPOSIT, (in, tx) -> tx.merge(CENTS, in.account(), in.cents(), Long::sum))
           .scan(TOTAL, (view, any) -> view.scan(CENTS).mapToLong(Map.Entry::getValue).sum());
 
