@@ -15,10 +15,7 @@ final class Visits {
   static final Table<String, Long> COUNTS = Table.of("counts", KeyCodec.utf8(), Codec.int64());
 
   static final RocksService SERVICE =
-      RocksService.create()
-          .tables(COUNTS)
-          .rejectingExceptions() // A handler that throws fails only its command.
-          .maxWriteBytes(16 << 20) // So does one that writes too much.
+      RocksService.of(COUNTS)
           .command(VISIT, (guest, tx) -> tx.merge(COUNTS, guest, 1L, Long::sum))
           .lookup(COUNT, (view, guest) -> view.get(COUNTS, guest).orElse(0L));
 

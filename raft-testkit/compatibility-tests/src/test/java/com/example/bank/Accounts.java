@@ -24,8 +24,7 @@ class Accounts {
   static final Table<String, Long> CENTS = Table.of("cents", KeyCodec.utf8(), Codec.int64());
 
   static final RocksService SERVICE =
-      RocksService.create()
-          .tables(CENTS)
+      RocksService.of(CENTS)
           .command(DEPOSIT, (in, tx) -> tx.merge(CENTS, in.account(), in.cents(), Long::sum))
           .lookup(GET, (view, account) -> view.get(CENTS, account).orElse(0L))
           .scan(

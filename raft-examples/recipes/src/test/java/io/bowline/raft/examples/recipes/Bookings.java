@@ -39,8 +39,7 @@ final class Bookings {
   static final TimerTable<String> HOLDS = TimerTable.of("holds", KeyCodec.utf8());
 
   static final RocksService SERVICE =
-      RocksService.create()
-          .tables(GUESTS, EVENTS)
+      RocksService.of(GUESTS, EVENTS)
           .command(HOLD, Bookings::hold)
           .command(BOOK, Bookings::book)
           .timers(HOLDS, Bookings::expire)
