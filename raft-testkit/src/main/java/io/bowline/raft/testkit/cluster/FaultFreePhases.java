@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A {@code CalmFault} undoes the active faults and suppresses new ones. Once the nodes have
  * followed one leader and kept up with it for an election timeout, the phase becomes active and
- * listeners are notified. A leadership transfer deactivates it until the nodes settle again.
+ * listeners are notified. A leadership transfer or an overflow of a small receive buffer
+ * deactivates it until the nodes settle again.
  */
 public final class FaultFreePhases {
   private static final long POLL_NANOS = 50_000_000L;
@@ -161,6 +162,20 @@ public final class FaultFreePhases {
   void onLeadershipTransfer() {
     simulation.marks().hitIf(active, LeadershipTransferCoverage.YIELDED_IN_CALM);
     unsettle();
+  }
+
+  /**
+   * Suspends the fault-free checks if the node's receive buffer is too small for a peer's send
+   * window. Such a node drops entries without any fault, and the leader needs three heartbeats to
+   * notice the loss. A drop by any other node excuses nothing.
+   */
+  public void onMessageDropped(int slot) {
+    long bufferBytes = cluster.node(slot).settings().maxReceivedBytes();
+    // The last batch may exceed the window, by up to the window's size.
+    if (cluster.nodes().stream()
+        .anyMatch(peer -> 2 * peer.settings().maxInflightBytes() > bufferBytes)) {
+      unsettle();
+    }
   }
 
   private void unsettle() {

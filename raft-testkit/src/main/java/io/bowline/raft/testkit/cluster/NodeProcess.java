@@ -41,6 +41,7 @@ public final class NodeProcess {
   private final List<ServedGroup<?, ?>> groups = new ArrayList<>();
   private @Nullable SimulatedEnvironment environment;
   private @Nullable RaftHost host;
+  private int pendingBackups;
 
   NodeProcess(Cluster cluster, SimulatedNode machine, Life life, ProcessDisk disk) {
     this.cluster = cluster;
@@ -121,12 +122,19 @@ public final class NodeProcess {
     }
   }
 
+  /** Allows the process one more timer until the backup ends, because each has its own deadline. */
+  public void trackBackup(CompletableFuture<?> backup) {
+    pendingBackups++;
+    var unused = backup.whenComplete((outcome, thrown) -> pendingBackups--);
+  }
+
   /** Checks that the process stays within its resource limits. */
   void checkResourceLimits(ResourceLimitChecks bounds) {
     if (environment != null && !life.isDead()) {
       boolean paused =
           environment.hasBlockedTask() || life.pausedUntil() > cluster.simulation().now();
-      int deadlines = groups.stream().mapToInt(ServedGroup::pendingCallsWithTimers).sum();
+      int deadlines =
+          pendingBackups + groups.stream().mapToInt(ServedGroup::pendingCallsWithTimers).sum();
       int timers = (environment.timers() - deadlines) / Math.max(1, groups.size());
       bounds.checkTimersAndQueue(machine.slot(), timers, environment.maxQueueLength(), paused);
       machine.checks().checkTailCache();
@@ -156,7 +164,13 @@ public final class NodeProcess {
             .quiesceAfter(Duration.ofNanos(cluster.hosts().quiesceAfterNanos()))
             .compareInterval(Duration.ofNanos(cluster.hosts().compareNanos()))
             .scrubPause(Duration.ofNanos(cluster.hosts().scrubPauseNanos()))
-            .metrics(new CheckingMetricsSink(cluster.protocol(), slot, life, machine.userCode()));
+            .metrics(
+                new CheckingMetricsSink(
+                    cluster.protocol(),
+                    slot,
+                    life,
+                    machine.userCode(),
+                    () -> cluster.faultFreePhases().onMessageDropped(slot)));
     EnvironmentInjector.inject(builder, world);
     if (cluster.hosts().rebuilds()) {
       builder.rebuildFromPeers(Duration.ZERO);

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Runs the production {@link Archiver} on a machine of its own while faults are injected. It asks
@@ -93,7 +94,7 @@ public final class SimulatedArchiver {
     boolean pauses = cluster.faultsSuppressed() || simulation.now() < downUntil;
     if (node != null && !pauses) {
       injectFault();
-      poll(simulation, node);
+      poll(simulation, node, backup -> member.withProcess(running -> running.trackBackup(backup)));
     }
     if (!cluster.isHealed()) {
       simulation.world(simulation.now() + random.nextLong(200 * MILLI), -1, "archive", this::start);
@@ -143,6 +144,11 @@ public final class SimulatedArchiver {
 
   /** Asks a node, which runs in the given simulation, for entries and for a backup that is due. */
   public void poll(Simulation world, RaftNode<?, ?> node) {
+    poll(world, node, backup -> {});
+  }
+
+  private void poll(
+      Simulation world, RaftNode<?, ?> node, Consumer<CompletableFuture<?>> onBackup) {
     long next = archiver.nextIndex();
     world.run(() -> await(world, node.admin().readApplied(null, next), this::append));
     if (isBackupDue(world) && random.nextInt(3) == 0) {
@@ -153,7 +159,12 @@ public final class SimulatedArchiver {
               storeAndPrune(bytes.toByteArray(), now);
             }
           };
-      world.run(() -> await(world, node.admin().backup(bytes), store));
+      world.run(
+          () -> {
+            CompletableFuture<BackupOutcome> backup = node.admin().backup(bytes);
+            onBackup.accept(backup);
+            await(world, backup, store);
+          });
     }
   }
 

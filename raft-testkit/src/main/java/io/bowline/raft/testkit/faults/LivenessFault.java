@@ -96,7 +96,8 @@ sealed interface LivenessFault extends Fault {
             .simulation()
             .run(
                 () -> {
-                  var unused = leader.admin().backup(OutputStream.nullOutputStream());
+                  var backup = leader.admin().backup(OutputStream.nullOutputStream());
+                  cluster.node(slot).withProcess(process -> process.trackBackup(backup));
                 });
       }
       return () -> {};

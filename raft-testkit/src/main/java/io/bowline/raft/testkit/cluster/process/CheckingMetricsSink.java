@@ -16,11 +16,18 @@ public final class CheckingMetricsSink implements RaftMetrics, RaftMetrics.Sink 
   private final int slot;
   private final Life life;
   private final ForeignCode userCode;
+  private final Runnable onMessageDropped;
   private long sessionsHash;
   private long openSessions;
   private long cachedBytes;
 
-  public CheckingMetricsSink(ProtocolChecks protocol, int slot, Life life, ForeignCode userCode) {
+  public CheckingMetricsSink(
+      ProtocolChecks protocol,
+      int slot,
+      Life life,
+      ForeignCode userCode,
+      Runnable onMessageDropped) {
+    this.onMessageDropped = onMessageDropped;
     this.userCode = userCode;
     this.protocol = protocol;
     this.slot = slot;
@@ -111,8 +118,10 @@ public final class CheckingMetricsSink implements RaftMetrics, RaftMetrics.Sink 
     if (name.equals("bowline.replication.losses.total") && delta > 0 && !life.isDead()) {
       protocol.onLossReported(slot);
     }
-    boolean dropped = name.equals("bowline.messages.dropped.total");
-    protocol.marks().hitIf(dropped, NodeCoverage.LIMIT_MAILBOX_BYTES);
+    if (name.equals("bowline.messages.dropped.total")) {
+      protocol.marks().hit(NodeCoverage.LIMIT_MAILBOX_BYTES);
+      onMessageDropped.run();
+    }
     userCode.called(Seam.METRICS);
   }
 

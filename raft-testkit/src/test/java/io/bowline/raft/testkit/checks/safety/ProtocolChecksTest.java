@@ -382,7 +382,8 @@ class ProtocolChecksTest {
   }
 
   private CheckingMetricsSink gauges(int slot, Life life) {
-    return new CheckingMetricsSink(group.protocol, slot, life, new ForeignCode(new Simulation(1)));
+    return new CheckingMetricsSink(
+        group.protocol, slot, life, new ForeignCode(new Simulation(1)), () -> {});
   }
 
   @Test

@@ -121,6 +121,14 @@ class FaultFreeChecksTest {
   }
 
   @Test
+  void droppedMessageExcusesNoDelayIfTheBuffersFitTheSendWindows() {
+    enterFaultFreePhase();
+    cluster.faultFreePhases().onMessageDropped(follower());
+
+    assertViolation("CALM_IN_TIME", () -> completeReadAfter(HEARTBEAT));
+  }
+
+  @Test
   void detectsCallThatNeverCompletes() {
     enterFaultFreePhase();
     startRead(cluster.leaderSlot());
