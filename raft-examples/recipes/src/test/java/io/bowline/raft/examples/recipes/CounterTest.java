@@ -1,0 +1,32 @@
+package io.bowline.raft.examples.recipes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.StateSnapshot;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+
+/** Tests the counter's snapshots, because the run in {@code PlainRaftPageTest} takes none. */
+class CounterTest {
+  @Test
+  void snapshotRestoresTheTotalAtTheTimeItWasTaken() throws Exception {
+    Counter counter = new Counter();
+    counter.restore(total(1L << 40));
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+
+    try (StateSnapshot snapshot = counter.snapshot()) {
+      counter.restore(total(7));
+      snapshot.writeTo(bytes);
+    }
+    counter.restore(new ByteArrayInputStream(bytes.toByteArray()));
+
+    assertThat(counter.query(0L)).isEqualTo(1L << 40);
+  }
+
+  private static InputStream total(long value) {
+    return new ByteArrayInputStream(ByteBuffer.allocate(Long.BYTES).putLong(value).array());
+  }
+}
