@@ -51,7 +51,8 @@ import org.junit.jupiter.params.provider.CsvSource;
   "459a0d35, 2",
   "33adec5a, 3",
   "fd01f100, 3",
-  "bf041975, 3"
+  "bf041975, 3",
+  "8074054a, 3"
 })
 class GoldenDataTest {
   private static final NodeId N1 = NodeId.of("n1");

@@ -20,17 +20,19 @@ final class GoldenArchiveWriter {
       Files.writeString(output.resolve("session.txt"), Long.toString(session));
       node.place(session, 1, Orders.VALID);
       node.place(session, 2, Orders.INVALID);
+      node.book(Appointments.EARLY);
 
       String archive = "archive --group " + OrderNode.GROUP;
       Process archiver =
           cli.start(
-              "admin archive " + archive + " --plaintext --nodes " + node.address(),
+              "admin archive " + archive + " --keep 36500d --plaintext --nodes " + node.address(),
               output.resolve("archiver.log"));
       try {
         // Wait for the backup, so that only the archived log holds the next commands.
         cli.repeatUntilSuccess("archive verify " + archive);
         node.place(session, 3, Orders.INVALID);
         node.place(session, 4, Orders.VALID);
+        node.book(Appointments.LATE);
         Files.createDirectory(output.resolve("trial"));
         cli.repeatUntilSuccess(
             OrderNode.restoreCommand("trial") + " --until " + Instant.now().plusSeconds(2));

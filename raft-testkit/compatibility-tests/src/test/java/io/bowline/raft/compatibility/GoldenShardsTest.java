@@ -19,14 +19,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class GoldenShardsTest {
   @ParameterizedTest
-  @ValueSource(strings = "bf041975")
+  @ValueSource(strings = "8074054a")
   void placedGroupsContinueWithTheirTypedCommandsAndTimers(String release, @TempDir Path data)
       throws Exception {
     assertContinues(release, data);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = "fd01f100")
+  @ValueSource(strings = {"fd01f100", "bf041975"})
   @Tag("long")
   void placedGroupsOfAnOlderReleaseContinue(String release, @TempDir Path data) throws Exception {
     assertContinues(release, data);

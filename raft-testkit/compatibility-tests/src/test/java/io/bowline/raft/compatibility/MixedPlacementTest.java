@@ -29,7 +29,6 @@ import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,9 +63,11 @@ class MixedPlacementTest {
     }
   }
 
-  @Test
-  void operatorUpgradesAndRollsBackWithEitherCliWhileAnArchiverRuns() throws Exception {
-    processes = new MixedProcesses(ReleasedBuild.LATEST, directory);
+  @ParameterizedTest
+  @ValueSource(strings = {ReleasedBuild.LATEST, "bf041975"})
+  void operatorUpgradesAndRollsBackWithEitherCliWhileAnArchiverRuns(String commit)
+      throws Exception {
+    processes = new MixedProcesses(commit, directory);
     hasOrders = true;
     for (Version version : Version.values()) {
       clis.put(version, processes.start(version, "cli-" + version, CliProcess.class.getName()));
@@ -96,7 +97,7 @@ class MixedPlacementTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {ReleasedBuild.LATEST, "fd01f100"})
+  @ValueSource(strings = {ReleasedBuild.LATEST, "bf041975", "fd01f100"})
   void mixedHostsPlaceGroupsAndReplaceLostDisksAndThenRollBack(String commit) throws Exception {
     processes = new MixedProcesses(commit, directory);
     startReleasedCluster();

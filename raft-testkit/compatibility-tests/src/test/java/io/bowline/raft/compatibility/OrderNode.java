@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.compatibility.Appointments.Appointment;
 import io.bowline.raft.compatibility.Orders.Order;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClientReply;
@@ -16,6 +17,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
@@ -23,10 +25,15 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.transport.TransportHandler;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
-/** The only member of a group of {@link Orders}, which is new, reopened or restored. */
+/**
+ * The only member of a group of {@link Orders} and {@link Appointments}, which is new, reopened or
+ * restored.
+ */
 final class OrderNode implements AutoCloseable {
   static final String GROUP = "s0";
 
@@ -49,7 +56,7 @@ final class OrderNode implements AutoCloseable {
     grpc.serveAdmin(host);
     boolean exists = Files.exists(directory);
     var group =
-        host.group(GROUP_ID, Orders.addTo(ShardHost.SERVICE))
+        host.group(GROUP_ID, Appointments.addTo(Orders.addTo(ShardHost.SERVICE)))
             .directory(directory)
             .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10));
     node =
@@ -69,9 +76,21 @@ final class OrderNode implements AutoCloseable {
   }
 
   long count(Order order) {
+    return read(Orders.COUNT, order);
+  }
+
+  void book(Appointment appointment) {
+    node.propose(Appointments.BOOK, appointment).join().orElseThrow();
+  }
+
+  Optional<Appointment> find(Instant start) {
+    return read(Appointments.FIND, start);
+  }
+
+  private <Q, A> A read(QueryType<Q, A> type, Q request) {
     return await()
         .atMost(TIMEOUT)
-        .until(() -> node.read(Orders.COUNT, order).join(), Outcome::hasReply)
+        .until(() -> node.read(type, request).join(), Outcome::hasReply)
         .orElseThrow();
   }
 

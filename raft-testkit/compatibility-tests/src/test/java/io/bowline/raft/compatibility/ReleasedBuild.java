@@ -24,7 +24,7 @@ final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
 
   /** The only release that the slow tier builds. Tests of older ones are in the long tier. */
-  static final String LATEST = "bf041975";
+  static final String LATEST = "8074054a";
 
   /** The libraries that users depend on. A release need not have all of them. */
   private static final List<String> MODULES =
@@ -35,6 +35,9 @@ final class ReleasedBuild {
           "raft-grpc-transport/spring-boot-starter");
 
   private static final String CLI_MODULE = "raft-grpc-transport/cli";
+
+  /** The releases whose CLI the tests run. They are the ones that have an archiver. */
+  private static final List<String> WITH_CLI = List.of(LATEST, "bf041975");
 
   private final String commit;
   private final Path directory;
@@ -52,8 +55,8 @@ final class ReleasedBuild {
 
   /**
    * Returns the test class path with the release's libraries in place of all current Bowline code.
-   * That of the latest release also has its CLI. Skips the calling test if the release's commit is
-   * not in the local git history.
+   * From preview 6 on, it also has the CLI. Skips the calling test if the release's commit is not
+   * in the local git history.
    */
   String classPath() throws IOException, InterruptedException {
     buildOnce();
@@ -69,7 +72,7 @@ final class ReleasedBuild {
   }
 
   private List<String> modules() {
-    Stream<String> cli = commit.equals(LATEST) ? Stream.of(CLI_MODULE) : Stream.empty();
+    Stream<String> cli = WITH_CLI.contains(commit) ? Stream.of(CLI_MODULE) : Stream.empty();
     return Stream.concat(MODULES.stream(), cli)
         .filter(module -> Files.exists(directory.resolve(module).resolve("pom.xml")))
         .toList();

@@ -29,13 +29,15 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"Lending", "StableBytes"})
+  @ValueSource(strings = {"Agenda", "TimeBytes"})
   void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
     assertWorksWithoutRecompilation(ReleasedBuild.LATEST, program);
   }
 
   @ParameterizedTest
   @CsvSource({
+    "bf041975, Lending",
+    "bf041975, StableBytes",
     "fd01f100, Warehouse",
     "fd01f100, TypedStartup",
     "33adec5a, Reminders",

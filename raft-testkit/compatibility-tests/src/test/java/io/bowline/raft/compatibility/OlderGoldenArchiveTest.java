@@ -1,0 +1,15 @@
+package io.bowline.raft.compatibility;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Opens the archives of the releases before the latest one. */
+@Tag("long")
+@ParameterizedClass
+@ValueSource(strings = "bf041975")
+class OlderGoldenArchiveTest extends GoldenArchiveTest {
+  OlderGoldenArchiveTest(String release) {
+    super(release);
+  }
+}
