@@ -63,8 +63,8 @@ public sealed interface Effect {
    * takes a new one if necessary. It responds with {@link Input.ChunkSent}.
    *
    * @param isProbe whether to send the chunk without its bytes, only to learn the follower's offset
-   * @param floor the minimum snapshot index that a new learner has yet to reach, or 0 (protocol.md
-   *     rule 43)
+   * @param minSnapshotIndex the snapshot index that a new learner has yet to reach, or 0
+   *     (protocol.md rule 43)
    */
   record SendSnapshot(
       Peer to,
@@ -74,7 +74,7 @@ public sealed interface Effect {
       long offset,
       long atLeast,
       boolean isProbe,
-      long floor)
+      long minSnapshotIndex)
       implements Effect {}
 
   /**
@@ -167,7 +167,7 @@ public sealed interface Effect {
    * Reports that a new learner gets the log or an older snapshot after all, because a fresh
    * snapshot could not be written or transferred (protocol.md rule 43).
    */
-  record FloorDropped(Peer peer) implements Effect {}
+  record MinSnapshotIndexDropped(Peer peer) implements Effect {}
 
   /**
    * Reports why this replica is unhealthy, or that it has recovered if the reason is null

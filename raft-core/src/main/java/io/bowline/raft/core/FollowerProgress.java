@@ -151,10 +151,10 @@ final class FollowerProgress {
    * entries (protocol.md rule 43). It never rises once it is set, because a moving target might
    * never be reached.
    */
-  private long floor;
+  private long minSnapshotIndex;
 
   /** Whether the minimum snapshot index was set in this term, even if it has been dropped since. */
-  private boolean wasFloorSet;
+  private boolean wasMinSnapshotIndexSet;
 
   /** The leader's last index when the current replication stream started. */
   private long streamStartIndex;
@@ -265,18 +265,18 @@ final class FollowerProgress {
    * Returns the minimum snapshot index if the follower's next entry is at or below it, and
    * otherwise 0.
    */
-  long floor() {
-    return nextIndex <= floor ? floor : 0;
+  long minSnapshotIndex() {
+    return nextIndex <= minSnapshotIndex ? minSnapshotIndex : 0;
   }
 
   /** Sets the minimum snapshot index, unless that has happened before. */
-  void setFloorOnce(long index) {
-    floor = wasFloorSet ? floor : index;
-    wasFloorSet = true;
+  void setMinSnapshotIndexOnce(long index) {
+    minSnapshotIndex = wasMinSnapshotIndexSet ? minSnapshotIndex : index;
+    wasMinSnapshotIndexSet = true;
   }
 
-  void lowerFloorTo(long index) {
-    floor = Math.min(floor, index);
+  void lowerMinSnapshotIndexTo(long index) {
+    minSnapshotIndex = Math.min(minSnapshotIndex, index);
   }
 
   // ---- sending

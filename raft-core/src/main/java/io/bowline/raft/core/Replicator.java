@@ -60,7 +60,7 @@ final class Replicator {
         FollowerProgress known = peer(peer);
         if (known != null && members.get(i).role().votes()) {
           // After a forced promotion, no further entry may be able to commit without this voter.
-          known.lowerFloorTo(state.commitIndex());
+          known.lowerMinSnapshotIndexTo(state.commitIndex());
         }
         next[i] =
             known == null
@@ -183,7 +183,7 @@ final class Replicator {
 
   /** Returns the index up to which the follower can only get a snapshot. */
   private long lastUnsendableIndex(FollowerProgress peer) {
-    return Math.max(state.log.terms().before().index(), peer.floor());
+    return Math.max(state.log.terms().before().index(), peer.minSnapshotIndex());
   }
 
   /**
@@ -198,7 +198,7 @@ final class Replicator {
         snapshot.isRequestedByFollower(state.now()) ? Math.max(1, snapshot.requiredIndex()) : 0;
     // A snapshot taken before the leader has applied that far is wasted, and delays the next one.
     if (snapshot.maySend(state.now(), limit)
-        && state.applied() >= Math.max(requested, peer.floor())) {
+        && state.applied() >= Math.max(requested, peer.minSnapshotIndex())) {
       state.emit(
           new Effect.SendSnapshot(
               peer.peer(),
@@ -208,7 +208,7 @@ final class Replicator {
               snapshot.nextOffset(),
               Math.max(requested, lastUnsendableIndex(peer)),
               snapshot.isProbeDue(),
-              peer.floor()));
+              peer.minSnapshotIndex()));
       snapshot.onSendRequested();
     }
   }
@@ -328,7 +328,7 @@ final class Replicator {
       if (reply.lastIndex() == 0 && state.config.sendsFreshSnapshots() && isLearner(peer)) {
         // Today's code may apply old commands differently than the other replicas once did, so a
         // new replica gets their result instead (protocol.md rule 43).
-        peer.setFloorOnce(state.log.lastIndex());
+        peer.setMinSnapshotIndexOnce(state.log.lastIndex());
       }
       probeBelow(peer, reply.runs());
     }
@@ -339,23 +339,23 @@ final class Replicator {
     return member != null && !member.role().votes();
   }
 
-  /** Drops the floors of the learners that wait for a snapshot that this leader cannot provide. */
+  /** Drops the minimum snapshot index of each learner whose snapshot cannot be provided. */
   void onPeerSnapshotFailed() {
     for (FollowerProgress peer : slots) {
       if (peer != null && !peer.snapshot().isServed()) {
-        dropFloorIfOptional(peer);
+        dropMinSnapshotIndexIfOptional(peer);
       }
     }
   }
 
   /** Probes the learner again, so that a failing snapshot blocks no repair that the log allows. */
-  private void dropFloorIfOptional(FollowerProgress peer) {
+  private void dropMinSnapshotIndexIfOptional(FollowerProgress peer) {
     if (peer.state() == FollowerProgress.State.SNAPSHOT
-        && peer.floor() > 0
+        && peer.minSnapshotIndex() > 0
         && state.config.canReplayHistory()) {
-      peer.lowerFloorTo(0);
+      peer.lowerMinSnapshotIndexTo(0);
       peer.probeFrom(state.log.lastIndex() + 1, FollowerProgress.State.PROBE);
-      state.emit(new Effect.FloorDropped(peer.peer()));
+      state.emit(new Effect.MinSnapshotIndexDropped(peer.peer()));
     }
   }
 
@@ -387,7 +387,7 @@ final class Replicator {
     }
     peer.snapshot().onFollowerAlive(peer.lastContact(), state.now(), timeout);
     if (peer.snapshot().keepsFailing()) {
-      dropFloorIfOptional(peer);
+      dropMinSnapshotIndexIfOptional(peer);
     }
     sendTo(peer);
   }

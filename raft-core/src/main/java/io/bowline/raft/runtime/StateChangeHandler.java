@@ -77,8 +77,8 @@ final class StateChangeHandler {
       observer.onSlowEntry(slow);
     } else if (effect instanceof Effect.EntriesLost loss) {
       observer.onEntriesLost(loss);
-    } else if (effect instanceof Effect.FloorDropped dropped) {
-      observer.onFloorDropped(dropped);
+    } else if (effect instanceof Effect.MinSnapshotIndexDropped dropped) {
+      observer.onMinSnapshotIndexDropped(dropped);
     } else if (effect instanceof Effect.Reset reset) {
       observer.resetStreams(reset);
     } else if (effect instanceof Effect.Unhealthy unhealthy) {

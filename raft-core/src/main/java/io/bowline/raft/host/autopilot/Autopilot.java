@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>rereads the list of hosts;
- *   <li>lets {@link OwedReplicas} replace lost replicas, and {@link HostReadiness} decide whether
- *       the host is ready;
+ *   <li>lets {@link MissingReplicaTracker} replace lost replicas, and {@link HostReadiness} decide
+ *       whether the host is ready;
  *   <li>sends a {@link HostReport} to the hosts that are listed, report themselves, or are members
  *       of a root group, and lets {@link PlacementReporter} report on the placed groups;
  *   <li>lets each {@link GroupController} take a step in a group that this host leads;
@@ -71,7 +71,7 @@ public final class Autopilot extends Actor {
   private final GuardedLogger log;
   private final ReplacementService replacements;
   private final PlacedReplicas placed;
-  private final OwedReplicas owed;
+  private final MissingReplicaTracker missing;
   private final HostReadiness readiness;
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final AtomicInteger queuedMessages = new AtomicInteger();
@@ -116,10 +116,10 @@ public final class Autopilot extends Actor {
     this.hosts = new HostTracker(self, environment::nanoTime);
     this.replacements = replacements;
     this.placed = new PlacedReplicas(this, replacements, store);
-    this.owed = new OwedReplicas(this, store, placed, replacements);
+    this.missing = new MissingReplicaTracker(this, store, placed, replacements);
     long bootId = environment.random("placement reports").nextLong();
-    this.placementReports = new PlacementReporter(this, store, bootId, owed::onMissed);
-    this.readiness = new HostReadiness(this, store, owed, placementReports);
+    this.placementReports = new PlacementReporter(this, store, bootId, missing::onMissed);
+    this.readiness = new HostReadiness(this, store, missing, placementReports);
   }
 
   /** Starts the ticks, after the transport has started. */
@@ -220,7 +220,7 @@ public final class Autopilot extends Actor {
     readList();
     hosts.forgetSilentHosts();
     placed.tick();
-    owed.tick();
+    missing.tick();
     HostMessage.PlacementState state = readiness.update();
     sendReports();
     placementReports.send(state);

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides every second whether the placed groups let this host be ready, and publishes the decision
  * through the health of its root groups. An orchestrator stops the next host once this one is
- * ready, so it must have finished starting and have no {@linkplain OwedReplicas missing replica}.
+ * ready, so it must have finished starting and have no {@linkplain MissingReplicaTracker missing
+ * replica}.
  *
  * <p>Starting gives the leaders time to report missing replicas. It needs no particular peer, so a
  * slow host or a leaderless group cannot keep this host unready.
@@ -24,7 +25,7 @@ final class HostReadiness {
 
   private final Autopilot host;
   private final ReplicaStore store;
-  private final OwedReplicas owed;
+  private final MissingReplicaTracker missing;
   private final PlacementReporter reports;
 
   // The last times at which the conditions for the two ends of starting did not hold.
@@ -34,10 +35,14 @@ final class HostReadiness {
   private boolean hasStarted;
   private volatile boolean isReady;
 
-  HostReadiness(Autopilot host, ReplicaStore store, OwedReplicas owed, PlacementReporter reports) {
+  HostReadiness(
+      Autopilot host,
+      ReplicaStore store,
+      MissingReplicaTracker missing,
+      PlacementReporter reports) {
     this.host = host;
     this.store = store;
-    this.owed = owed;
+    this.missing = missing;
     this.reports = reports;
     this.lastUnhealthyNanos = host.now();
     this.lastIncompleteNanos = host.now();
@@ -52,7 +57,8 @@ final class HostReadiness {
     PlacementState state = state();
     isReady =
         store.exists()
-            && (state == PlacementState.READY || (state == PlacementState.OWING && breaksTie()));
+            && (state == PlacementState.READY
+                || (state == PlacementState.MISSING_REPLICA && breaksTie()));
     String problem = problem();
     for (GroupController root : host.roots()) {
       root.runtime.setHostUnready(!isReady());
@@ -68,7 +74,7 @@ final class HostReadiness {
       return host.hasHealthyRoot() ? PlacementState.READY : PlacementState.OPENING;
     } else if (!hasStarted) {
       boolean isHealthy = store.isResumed() && host.hasHealthyRoot();
-      boolean isOpen = isHealthy && owed.haveAllServed();
+      boolean isOpen = isHealthy && missing.haveAllServed();
       long now = host.now();
       lastUnhealthyNanos = isHealthy ? lastUnhealthyNanos : now;
       lastIncompleteNanos = isOpen && haveOthersOpened() ? lastIncompleteNanos : now;
@@ -78,10 +84,10 @@ final class HostReadiness {
         return isOpen ? PlacementState.STARTING : PlacementState.OPENING;
       }
     }
-    if (owed.hasLostReplica()) {
-      return PlacementState.OWING_LOST_REPLICA;
+    if (missing.hasLostReplica()) {
+      return PlacementState.LOST_REPLICA;
     }
-    return owed.owesAny() ? PlacementState.OWING : PlacementState.READY;
+    return missing.hasMissingReplica() ? PlacementState.MISSING_REPLICA : PlacementState.READY;
   }
 
   private boolean haveOthersOpened() {
@@ -99,8 +105,8 @@ final class HostReadiness {
     for (NodeId id : host.hosts.reports().keySet()) {
       PlacementState state = reports.stateOf(id);
       boolean yields =
-          state == PlacementState.OWING_LOST_REPLICA
-              || (state == PlacementState.OWING && id.compareTo(host.self) > 0);
+          state == PlacementState.LOST_REPLICA
+              || (state == PlacementState.MISSING_REPLICA && id.compareTo(host.self) > 0);
       if (!yields && !id.equals(host.self)) {
         return false;
       }
@@ -109,8 +115,8 @@ final class HostReadiness {
   }
 
   private @Nullable String problem() {
-    if (owed.owesAny()) {
-      return owed.describe();
+    if (missing.hasMissingReplica()) {
+      return missing.describe();
     }
     for (GroupId group : store.closedGroups()) {
       String error = store.openError(group);

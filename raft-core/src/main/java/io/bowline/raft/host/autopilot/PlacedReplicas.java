@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Creates and destroys this host's replicas of placed groups.
  *
  * <ul>
- *   <li>It creates an empty replica when a leader invites this host, and when {@link OwedReplicas}
- *       needs the successor of a lost replica.
+ *   <li>It creates an empty replica when a leader invites this host, and when {@link
+ *       MissingReplicaTracker} needs the successor of a lost replica.
  *   <li>It destroys a replica when a leader proves that the replica was removed. It also destroys a
  *       replica that it created itself and that never joined, because that one holds no data.
  *   <li>It repeats either action if a failure, such as a full disk, leaves the replica stored but

@@ -254,9 +254,9 @@ public sealed interface HostMessage {
     /** The host is starting, and waits only for the leaders' reports. */
     STARTING,
     /** A leader misses a replica that the host stores. */
-    OWING,
+    MISSING_REPLICA,
     /** A leader misses a replica that the host has lost. */
-    OWING_LOST_REPLICA,
+    LOST_REPLICA,
     READY
   }
 

@@ -76,8 +76,8 @@ public final class HostMessageCodec {
       List.of(
           PlacementState.OPENING,
           PlacementState.STARTING,
-          PlacementState.OWING,
-          PlacementState.OWING_LOST_REPLICA,
+          PlacementState.MISSING_REPLICA,
+          PlacementState.LOST_REPLICA,
           PlacementState.READY);
 
   private HostMessageCodec() {}

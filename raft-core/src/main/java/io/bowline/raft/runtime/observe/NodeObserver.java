@@ -361,7 +361,7 @@ public final class NodeObserver {
   }
 
   /** Warns that a new replica will apply old commands with the current code. */
-  public void onFloorDropped(Effect.FloorDropped dropped) {
+  public void onMinSnapshotIndexDropped(Effect.MinSnapshotIndexDropped dropped) {
     warn(
         "a fresh snapshot cannot be written or sent to "
             + dropped.peer().id()

@@ -77,7 +77,7 @@ final class SnapshotSender {
   private long lastSnapshotRequestNanos;
 
   /** The highest minimum index for which a snapshot was requested without delay. */
-  private long requestedFloor;
+  private long requestedMinSnapshotIndex;
 
   /**
    * Creates the sender. It calls {@code requestSnapshot} to have a new snapshot taken
@@ -115,9 +115,9 @@ final class SnapshotSender {
     if (reader == null) {
       // The core tries once even for a peer that is down, and again only after the peer answers.
       boolean hasAnswered = unservedAt.put(request.to(), environment.nanoTime()) != null;
-      if (request.floor() > requestedFloor && !progress.isTaking()) {
+      if (request.minSnapshotIndex() > requestedMinSnapshotIndex && !progress.isTaking()) {
         // A new learner need not wait because another one has just had its snapshot.
-        requestedFloor = request.floor();
+        requestedMinSnapshotIndex = request.minSnapshotIndex();
         lastSnapshotRequestNanos = environment.nanoTime();
         requestSnapshot.run();
       } else if (hasAnswered || !hasMetadataSnapshot()) {

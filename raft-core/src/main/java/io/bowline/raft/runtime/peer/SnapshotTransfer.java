@@ -39,7 +39,7 @@ public final class SnapshotTransfer {
   private static final int MAX_QUEUED_CHUNKS = 1_024;
 
   /** How often reading or writing may fail or stall before a new learner gets the log instead. */
-  private static final int MAX_FLOOR_ATTEMPTS = 3;
+  private static final int MAX_FRESH_SNAPSHOT_ATTEMPTS = 3;
 
   private record QueuedChunk(Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {}
 
@@ -131,7 +131,7 @@ public final class SnapshotTransfer {
                 environment.schedule(
                     environment.nanoTime() + pause, () -> raftStage.accept(result));
           }
-          if (chunk == null && request.floor() > 0 && keepsFailingToProvide()) {
+          if (chunk == null && request.minSnapshotIndex() > 0 && keepsFailingToProvide()) {
             raftStage.accept(new ReplicationIoResult.CoreInput(new Input.PeerSnapshotFailed()));
           }
         };
@@ -147,7 +147,7 @@ public final class SnapshotTransfer {
   /** The core cannot tell an unreadable snapshot or a hung writer from a long write. */
   private boolean keepsFailingToProvide() {
     return guard.failures().current().stream()
-        .filter(failure -> failure.attempts() >= MAX_FLOOR_ATTEMPTS)
+        .filter(failure -> failure.attempts() >= MAX_FRESH_SNAPSHOT_ATTEMPTS)
         .map(FailureTracker.Failure::work)
         .anyMatch(work -> work == Work.SNAPSHOT_SEND || work == Work.SNAPSHOT_PROGRESS);
   }

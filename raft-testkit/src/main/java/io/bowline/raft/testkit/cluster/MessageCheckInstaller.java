@@ -8,8 +8,8 @@ import io.bowline.raft.testkit.checks.messages.RetransmitBudget;
 import io.bowline.raft.testkit.checks.messages.SendWindowChecks;
 import io.bowline.raft.testkit.checks.messages.SentBufferChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
+import io.bowline.raft.testkit.checks.safety.FreshSnapshotChecks;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
-import io.bowline.raft.testkit.checks.safety.SnapshotFloorChecks;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Simulation;
 
@@ -31,7 +31,7 @@ final class MessageCheckInstaller {
         new MessageRateChecks(simulation, bounds)
             .withAlignedHeartbeats(cluster.hosts().quiesces()));
     network.observe(
-        new SnapshotFloorChecks(
+        new FreshSnapshotChecks(
             simulation, protocol, bounds.length, cluster.service()::hasSyncableState));
     network.observe(stepDownChecks);
     ReadChecks reads = new ReadChecks(simulation, protocol, stepDownChecks, bounds.length);

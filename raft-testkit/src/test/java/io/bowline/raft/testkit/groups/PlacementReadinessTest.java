@@ -130,7 +130,7 @@ class PlacementReadinessTest {
   }
 
   @Test
-  void firstHostIsReadyIfEveryHostOwesAReplica() {
+  void firstHostIsReadyIfEveryHostHasAMissingReplica() {
     form(3);
     failsToOpen = (host, group) -> group.equals(placed.get(host - 1));
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * ends the check for that learner and term, although it may also be a mere retransmission. So does
  * a repeated report, which such a leader takes for the answer to a probe that it has yet to send.
  */
-public final class SnapshotFloorChecks implements SimulatedNetwork.Observer {
+public final class FreshSnapshotChecks implements SimulatedNetwork.Observer {
   /** A replica's first report of an empty log in a term. */
   private static final class Report {
     final long term;
@@ -48,7 +48,7 @@ public final class SnapshotFloorChecks implements SimulatedNetwork.Observer {
   /** The latest term in which each node asked for a snapshot, which may then be an older one. */
   private final long[] requestTerms;
 
-  public SnapshotFloorChecks(
+  public FreshSnapshotChecks(
       Simulation simulation, ProtocolChecks protocol, int nodes, IntPredicate hasDatabase) {
     this.simulation = simulation;
     this.protocol = protocol;

@@ -36,12 +36,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by {@link Autopilot}.
  */
-final class OwedReplicas {
+final class MissingReplicaTracker {
   private static final long NAMED_NANOS = 10_000_000_000L;
   private static final long ATTEMPT_NANOS = 15_000_000_000L;
-  private static final int MAX_DEBTS = 100_000;
+  private static final int MAX_MISSING_REPLICAS = 100_000;
 
-  private static final class Debt {
+  private static final class MissingReplica {
     final GroupId group;
     final Incarnation incarnation;
     long namedNanos;
@@ -55,7 +55,7 @@ final class OwedReplicas {
     /** Why the latest attempt did not replace the lost replica. */
     String problem = "the replacement has not finished";
 
-    Debt(MissedReplica missed, long nowNanos) {
+    MissingReplica(MissedReplica missed, long nowNanos) {
       group = missed.group();
       incarnation = missed.incarnation();
       queuedNanos = nowNanos;
@@ -67,13 +67,13 @@ final class OwedReplicas {
   private final PlacedReplicas placed;
   private final ReplacementService replacements;
   private final long startNanos;
-  private final Map<GroupId, Debt> debts = new TreeMap<>();
+  private final Map<GroupId, MissingReplica> missing = new TreeMap<>();
   private final Map<GroupId, ReplicaReplacer> attempts = new TreeMap<>();
 
   /** The stored replicas that have served in this process, or that it has created. */
   private final Map<GroupId, Incarnation> served = new TreeMap<>();
 
-  OwedReplicas(
+  MissingReplicaTracker(
       Autopilot host, ReplicaStore store, PlacedReplicas placed, ReplacementService replacements) {
     this.host = host;
     this.store = store;
@@ -83,16 +83,16 @@ final class OwedReplicas {
   }
 
   void onMissed(MissedReplica missed) {
-    if (!store.exists() || debts.size() >= MAX_DEBTS) {
+    if (!store.exists() || missing.size() >= MAX_MISSING_REPLICAS) {
       return;
     }
-    Debt debt = debts.get(missed.group());
-    if (debt == null || !debt.incarnation.equals(missed.incarnation())) {
-      debt = new Debt(missed, host.now());
+    MissingReplica replica = missing.get(missed.group());
+    if (replica == null || !replica.incarnation.equals(missed.incarnation())) {
+      replica = new MissingReplica(missed, host.now());
     }
-    debt.namedNanos = host.now();
-    if (!isSettled(debt)) {
-      debts.put(debt.group, debt);
+    replica.namedNanos = host.now();
+    if (!isResolved(replica)) {
+      missing.put(replica.group, replica);
     }
   }
 
@@ -104,28 +104,29 @@ final class OwedReplicas {
         served.put(replica.group, replica.runtime.observer().incarnation());
       }
     }
-    debts.values().removeIf(this::isSettled);
+    missing.values().removeIf(this::isResolved);
     attempts.forEach(
         (group, attempt) -> {
-          if (host.isPaused() || !debts.containsKey(group)) {
+          if (host.isPaused() || !missing.containsKey(group)) {
             attempt.stop();
           }
         });
     startAttempts();
   }
 
-  private boolean isSettled(Debt debt) {
-    GroupController open = host.groups.get(debt.group);
-    if (store.wasJustDestroyed(debt.group) || (open != null && open.isHealthy())) {
+  private boolean isResolved(MissingReplica replica) {
+    GroupController open = host.groups.get(replica.group);
+    if (store.wasJustDestroyed(replica.group) || (open != null && open.isHealthy())) {
       return true; // a successor is not healthy while its lost predecessor votes
-    } else if (isLost(debt) && !mayBeDestroyed(debt)) {
-      return !isNamed(debt) && host.now() - debt.namedNanos >= host.settings.dropAfter().toNanos();
+    } else if (isLost(replica) && !mayBeDestroyed(replica)) {
+      return !isNamed(replica)
+          && host.now() - replica.namedNanos >= host.settings.dropAfter().toNanos();
     }
-    return !isNamed(debt) || debt.incarnation.equals(served.get(debt.group));
+    return !isNamed(replica) || replica.incarnation.equals(served.get(replica.group));
   }
 
-  private boolean isLost(Debt debt) {
-    return !debt.incarnation.equals(store.incarnation(debt.group));
+  private boolean isLost(MissingReplica replica) {
+    return !replica.incarnation.equals(store.incarnation(replica.group));
   }
 
   /**
@@ -133,14 +134,14 @@ final class OwedReplicas {
    * forgets which groups are silenced, and their leaders may not have stepped down yet. An emptied
    * host has destroyed nothing, so its repair does not wait.
    */
-  private boolean mayBeDestroyed(Debt debt) {
-    return debt.namedNanos - startNanos < ReplicaStore.DESTROY_SILENCE_NANOS
+  private boolean mayBeDestroyed(MissingReplica replica) {
+    return replica.namedNanos - startNanos < ReplicaStore.DESTROY_SILENCE_NANOS
         && store.hasEverDestroyed()
-        && store.incarnation(debt.group) == null;
+        && store.incarnation(replica.group) == null;
   }
 
-  private boolean isNamed(Debt debt) {
-    return host.now() - debt.namedNanos < NAMED_NANOS;
+  private boolean isNamed(MissingReplica replica) {
+    return host.now() - replica.namedNanos < NAMED_NANOS;
   }
 
   // ---- replacing lost replicas
@@ -150,11 +151,13 @@ final class OwedReplicas {
       return;
     }
     long now = host.now();
-    debts.values().stream()
+    missing.values().stream()
         .sorted(
-            Comparator.comparing((Debt debt) -> !isNamed(debt))
-                .thenComparingLong(debt -> debt.queuedNanos - now))
-        .filter(debt -> !attempts.containsKey(debt.group) && isLost(debt) && !mayBeDestroyed(debt))
+            Comparator.comparing((MissingReplica replica) -> !isNamed(replica))
+                .thenComparingLong(replica -> replica.queuedNanos - now))
+        .filter(
+            replica ->
+                !attempts.containsKey(replica.group) && isLost(replica) && !mayBeDestroyed(replica))
         .limit(ReplicaReplacer.MAX_CONCURRENT - attempts.size())
         .toList()
         .forEach(this::startAttempt);
@@ -170,35 +173,36 @@ final class OwedReplicas {
     return store.isResumed() && !host.isPaused() && !host.roots().isEmpty();
   }
 
-  private void startAttempt(Debt debt) {
-    if (isNamed(debt) && !host.groups.containsKey(debt.group)) {
-      placed.join(debt.group, failure -> debt.problem = failure);
+  private void startAttempt(MissingReplica replica) {
+    if (isNamed(replica) && !host.groups.containsKey(replica.group)) {
+      placed.join(replica.group, failure -> replica.problem = failure);
     }
     ReplicaReplacer attempt =
         replacements.replace(
-            List.of(new LostReplica(debt.group, debt.incarnation)),
+            List.of(new LostReplica(replica.group, replica.incarnation)),
             any -> true,
             host.addresses(),
             store,
             ATTEMPT_NANOS,
             progress -> {});
-    attempts.put(debt.group, attempt);
-    var unused = attempt.result().thenAccept(end -> host.execute(() -> onAttemptEnded(debt, end)));
+    attempts.put(replica.group, attempt);
+    var unused =
+        attempt.result().thenAccept(end -> host.execute(() -> onAttemptEnded(replica, end)));
   }
 
-  private void onAttemptEnded(Debt debt, HostReplacement result) {
-    attempts.remove(debt.group);
-    debt.queuedNanos = host.now();
+  private void onAttemptEnded(MissingReplica replica, HostReplacement result) {
+    attempts.remove(replica.group);
+    replica.queuedNanos = host.now();
     if (result.isDone()) {
-      debts.remove(debt.group, debt);
+      missing.remove(replica.group, replica);
     }
-    GroupController successor = host.groups.get(debt.group);
+    GroupController successor = host.groups.get(replica.group);
     if (successor != null) {
-      debt.problem = result.problems().getOrDefault(debt.group, debt.problem);
-      if (!debt.equals(debts.get(debt.group))) {
+      replica.problem = result.problems().getOrDefault(replica.group, replica.problem);
+      if (!replica.equals(missing.get(replica.group))) {
         successor.runtime.guard().failures().clear(Work.REPLACEMENT);
-      } else if (successor.runtime.view().leader() != null && mayRepair() && isLost(debt)) {
-        startAttempt(debt); // the successor keeps its turn while it receives the data
+      } else if (successor.runtime.view().leader() != null && mayRepair() && isLost(replica)) {
+        startAttempt(replica); // the successor keeps its turn while it receives the data
       }
     }
     startAttempts();
@@ -206,12 +210,12 @@ final class OwedReplicas {
 
   // ---- for readiness
 
-  boolean owesAny() {
-    return !debts.isEmpty();
+  boolean hasMissingReplica() {
+    return !missing.isEmpty();
   }
 
   boolean hasLostReplica() {
-    return debts.values().stream().anyMatch(this::isLost);
+    return missing.values().stream().anyMatch(this::isLost);
   }
 
   /** Whether every stored replica of a placed group has served or been removed. */
@@ -227,25 +231,26 @@ final class OwedReplicas {
 
   /** Describes the missing replicas for an operator, or returns null if there are none. */
   @Nullable String describe() {
-    return debts.values().stream()
-        .min(Comparator.comparing(debt -> !attempts.containsKey(debt.group)))
+    return missing.values().stream()
+        .min(Comparator.comparing(replica -> !attempts.containsKey(replica.group)))
         .map(
-            debt ->
+            replica ->
                 "group "
-                    + debt.group
-                    + (debts.size() > 1 ? " (1 of " + debts.size() + ")" : "")
+                    + replica.group
+                    + (missing.size() > 1 ? " (1 of " + missing.size() + ")" : "")
                     + " misses this host's replica: "
-                    + reason(debt))
+                    + reason(replica))
         .orElse(null);
   }
 
-  private String reason(Debt debt) {
-    GroupController open = host.groups.get(debt.group);
-    if (isLost(debt)) {
-      return "it is lost, and " + (host.isPaused() ? "autopilot is paused" : debt.problem);
+  private String reason(MissingReplica replica) {
+    GroupController open = host.groups.get(replica.group);
+    if (isLost(replica)) {
+      return "it is lost, and " + (host.isPaused() ? "autopilot is paused" : replica.problem);
     }
     return open == null
-        ? Objects.requireNonNullElse(store.openError(debt.group), "it has halted, or is not open")
+        ? Objects.requireNonNullElse(
+            store.openError(replica.group), "it has halted, or is not open")
         : Objects.requireNonNullElse(open.runtime.observer().notServingReason(), "it is starting");
   }
 }
