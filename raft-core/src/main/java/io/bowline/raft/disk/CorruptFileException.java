@@ -1,5 +1,6 @@
 package io.bowline.raft.disk;
 
+import io.bowline.raft.logging.CauseChain;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 
@@ -17,11 +18,7 @@ public final class CorruptFileException extends IOException {
 
   /** Returns whether the error, or one of its causes, reports a corrupt or missing file. */
   public static boolean caused(Throwable error) {
-    for (Throwable at = error; at != null; at = at.getCause()) {
-      if (at instanceof CorruptFileException || at instanceof NoSuchFileException) {
-        return true;
-      }
-    }
-    return false;
+    return CauseChain.contains(error, CorruptFileException.class)
+        || CauseChain.contains(error, NoSuchFileException.class);
   }
 }

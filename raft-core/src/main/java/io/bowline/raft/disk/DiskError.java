@@ -1,11 +1,11 @@
 package io.bowline.raft.disk;
 
+import io.bowline.raft.logging.CauseChain;
 import java.io.IOException;
 import java.io.SyncFailedException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Recognizes I/O errors that mean a lack of disk space or file descriptors, after which an
@@ -19,7 +19,7 @@ final class DiskError {
 
   /** Returns whether the error is a temporary shortage of disk space or file descriptors. */
   static boolean isRetryable(IOException error) {
-    for (Throwable at = error; at != null; at = at.getCause()) {
+    for (Throwable at : CauseChain.of(error)) {
       if (at instanceof SyncFailedException) {
         return false;
       } else if (at instanceof StorageException classified) {
@@ -33,7 +33,7 @@ final class DiskError {
    * Returns whether the error means that the disk is full or a quota is used up (ENOSPC, EDQUOT).
    */
   static boolean isNoSpace(IOException error) {
-    ShortageException shortage = shortage(error);
+    ShortageException shortage = CauseChain.find(error, ShortageException.class);
     return shortage != null
         ? !shortage.lacksDescriptors()
         : messageContains(error, "no space left") || messageContains(error, "quota exceeded");
@@ -41,35 +41,22 @@ final class DiskError {
 
   /** Returns whether the error means that too many files are open (EMFILE, ENFILE). */
   static boolean isNoDescriptors(IOException error) {
-    ShortageException shortage = shortage(error);
+    ShortageException shortage = CauseChain.find(error, ShortageException.class);
     return shortage != null
         ? shortage.lacksDescriptors()
         : messageContains(error, "too many open files")
             || messageContains(error, "no file descriptors");
   }
 
-  private static @Nullable ShortageException shortage(IOException error) {
-    for (Throwable at = error; at != null; at = at.getCause()) {
-      if (at instanceof ShortageException shortage) {
-        return shortage;
-      }
-    }
-    return null;
-  }
-
   /** Returns whether the error means denied access or a read-only file system (EACCES, EROFS). */
   static boolean isForbidden(IOException error) {
-    for (Throwable at = error; at != null; at = at.getCause()) {
-      if (at instanceof AccessDeniedException) {
-        return true;
-      }
-    }
-    return messageContains(error, "permission denied")
+    return CauseChain.contains(error, AccessDeniedException.class)
+        || messageContains(error, "permission denied")
         || messageContains(error, "read-only file system");
   }
 
-  private static boolean messageContains(@Nullable Throwable error, String fragment) {
-    for (Throwable at = error; at != null; at = at.getCause()) {
+  private static boolean messageContains(Throwable error, String fragment) {
+    for (Throwable at : CauseChain.of(error)) {
       String text = at instanceof FileSystemException named ? named.getReason() : at.getMessage();
       if (text != null && text.toLowerCase(Locale.ROOT).contains(fragment)) {
         return true;

@@ -31,6 +31,11 @@ public final class GuardedLogger {
   private static final ThreadLocal<@Nullable Diversion> DIVERTED = new ThreadLocal<>();
   private static final @Nullable Object[] NO_CONTEXT = {};
 
+  static {
+    // Load the class now, because its first real use may come when the heap is full.
+    var unused = CauseChain.of(null);
+  }
+
   private final Logger logger;
   private final @Nullable NodeLogContext context;
 

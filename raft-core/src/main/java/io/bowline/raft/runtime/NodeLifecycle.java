@@ -2,6 +2,7 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.CoreConfig;
 import io.bowline.raft.core.Input;
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -9,7 +10,6 @@ import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
-import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.runtime.peer.PeerAddresses;
@@ -279,7 +279,7 @@ public final class NodeLifecycle {
 
   boolean hasHaltedForMemory() {
     StopReason stop = stopReason.get();
-    return stop != null && UserCodeGuard.isCausedByOutOfMemory(stop.cause());
+    return stop != null && CauseChain.contains(stop.cause(), OutOfMemoryError.class);
   }
 
   /** Cancels the timers when the node stops. Runs on the Raft stage. */

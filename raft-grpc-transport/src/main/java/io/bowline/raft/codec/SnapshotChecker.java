@@ -1,6 +1,7 @@
 package io.bowline.raft.codec;
 
 import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.SnapshotCheckReport;
 import io.bowline.raft.threads.HeapReserve;
@@ -96,12 +97,7 @@ final class SnapshotChecker {
 
   /** Jackson wraps whatever a constructor or a setter throws. */
   private static boolean isOutOfMemory(Throwable failure) {
-    for (Throwable at = failure; at != null; at = at.getCause()) {
-      if (at instanceof OutOfMemoryError) {
-        return true;
-      }
-    }
-    return false;
+    return CauseChain.contains(failure, OutOfMemoryError.class);
   }
 
   /**

@@ -15,6 +15,7 @@ import io.bowline.raft.grpc.internal.peer.TransportContext;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.threads.DaemonThreadFactory;
 import io.bowline.raft.transport.TransportHandler;
@@ -35,6 +36,7 @@ import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -137,10 +139,8 @@ final class GrpcListener {
   }
 
   private static IOException cannotListen(HostPort listen, IOException e) {
-    Throwable root = e;
-    for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-      root = cause;
-    }
+    List<Throwable> chain = CauseChain.of(e);
+    Throwable root = chain.get(chain.size() - 1);
     String detail = String.valueOf(root.getMessage());
     String remedy =
         NettySocketErrors.isAddressInUse(root)

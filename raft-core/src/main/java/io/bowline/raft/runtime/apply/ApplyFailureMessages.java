@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.runtime.exec.TimerFailedException;
@@ -62,9 +63,9 @@ final class ApplyFailureMessages {
   /** A RocksService never rejects a command for a cause that other replicas may not meet. */
   private static boolean isRejectable(Throwable thrown) {
     return thrown instanceof Exception
-        && !UserCodeGuard.isCausedBy(thrown, Error.class)
-        && !UserCodeGuard.isCausedBy(thrown, StorageException.class)
-        && !UserCodeGuard.isCausedBy(thrown, InterruptedException.class);
+        && !CauseChain.contains(thrown, Error.class)
+        && !CauseChain.contains(thrown, StorageException.class)
+        && !CauseChain.contains(thrown, InterruptedException.class);
   }
 
   /** Describes an exception thrown on the apply stage outside a batch. */

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.exec;
 
+import io.bowline.raft.logging.CauseChain;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -190,8 +191,8 @@ public final class FailureTracker {
         UserCodeGuard.attempt(
             () -> {
               text.append(thrown);
-              Throwable cause = thrown.getCause();
-              for (int i = 0; cause != null && i < MAX_CAUSES; i++, cause = cause.getCause()) {
+              List<Throwable> causes = CauseChain.of(thrown.getCause());
+              for (Throwable cause : causes.subList(0, Math.min(causes.size(), MAX_CAUSES))) {
                 if (text.indexOf(String.valueOf(cause.getMessage())) < 0) {
                   text.append("; caused by ").append(cause);
                 }

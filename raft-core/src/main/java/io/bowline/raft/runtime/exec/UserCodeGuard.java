@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UserCodeGuard {
   private static final GuardedLogger LOG = GuardedLogger.of(UserCodeGuard.class);
-  private static final int MAX_CAUSES = 32;
   private static final long WARNING_INTERVAL_NANOS = 60_000_000_000L;
   private static final Set<String> WARNED_INTERRUPT_SOURCES = ConcurrentHashMap.newKeySet();
 
@@ -135,22 +134,6 @@ public final class UserCodeGuard {
    */
   public static boolean isFatal(Throwable cause) {
     return cause instanceof VirtualMachineError && !(cause instanceof StackOverflowError);
-  }
-
-  /** Whether the exception or one of its first causes is an {@link OutOfMemoryError}. */
-  public static boolean isCausedByOutOfMemory(@Nullable Throwable thrown) {
-    return isCausedBy(thrown, OutOfMemoryError.class);
-  }
-
-  /** Whether the exception or one of its first causes has the given type. */
-  public static boolean isCausedBy(@Nullable Throwable thrown, Class<? extends Throwable> type) {
-    Throwable cause = thrown;
-    for (int i = 0; cause != null && i < MAX_CAUSES; i++, cause = cause.getCause()) {
-      if (type.isInstance(cause)) {
-        return true;
-      }
-    }
-    return false;
   }
 
   /**

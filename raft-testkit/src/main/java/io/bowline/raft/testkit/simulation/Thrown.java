@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.simulation;
 
+import io.bowline.raft.logging.CauseChain;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,11 +49,6 @@ public enum Thrown {
 
   /** Returns whether the throwable or one of its causes was injected by the simulator. */
   public static boolean isForeign(@Nullable Throwable thrown) {
-    for (Throwable at = thrown; at != null; at = at.getCause()) {
-      if (TEXT.equals(at.getMessage())) {
-        return true;
-      }
-    }
-    return false;
+    return CauseChain.of(thrown).stream().anyMatch(at -> TEXT.equals(at.getMessage()));
   }
 }

@@ -2,6 +2,7 @@ package io.bowline.raft.rocksdb.engine;
 
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.CauseChain;
 import java.io.File;
 import java.io.IOException;
 import java.util.regex.Matcher;
@@ -76,8 +77,9 @@ public final class RocksErrors {
 
   /** Returns whether RocksDB has failed to open a file, because the process has too many open. */
   public static boolean lacksDescriptors(Throwable error) {
-    if (!(error instanceof RocksDBException failure)) {
-      return error.getCause() != null && lacksDescriptors(error.getCause());
+    RocksDBException failure = CauseChain.find(error, RocksDBException.class);
+    if (failure == null) {
+      return false;
     }
     String text = String.valueOf(failure.getMessage());
     return NO_DESCRIPTORS.matcher(text).find() || (!lacksSpace(failure) && isUnexplainedOpen(text));

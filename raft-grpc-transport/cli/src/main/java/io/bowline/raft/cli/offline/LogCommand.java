@@ -5,6 +5,7 @@ import io.bowline.raft.cli.output.ResultFields;
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.EntryBatch;
@@ -367,7 +368,7 @@ public final class LogCommand {
    * content. After such an error the log file may still be intact.
    */
   private static boolean isSystemError(IOException error) {
-    for (Throwable at = error; at != null; at = at.getCause()) {
+    for (Throwable at : CauseChain.of(error)) {
       if (at instanceof StorageException storage && storage.isCorrupt()) {
         return false;
       }

@@ -1,8 +1,8 @@
 package io.bowline.raft.grpc.internal.tls;
 
-import com.google.common.base.Throwables;
 import io.bowline.raft.grpc.internal.net.NettySocketErrors;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
+import io.bowline.raft.logging.CauseChain;
 import io.grpc.Status;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -37,7 +37,7 @@ public final class ConnectionFailures {
 
   /** Whether either side rejected the other's certificate in the TLS handshake. */
   public static boolean isCertificateRejection(Status status) {
-    return causes(status.getCause()).stream()
+    return CauseChain.of(status.getCause()).stream()
         .anyMatch(
             cause -> cause instanceof CertificateException || certificateAlert(cause) != null);
   }
@@ -74,7 +74,7 @@ public final class ConnectionFailures {
   }
 
   private static @Nullable String describeTlsError(@Nullable Throwable error, TlsContext tls) {
-    List<Throwable> causes = causes(error);
+    List<Throwable> causes = CauseChain.of(error);
     // Check these first, because their messages quote names that the remote side chose.
     for (Throwable cause : causes) {
       if (cause instanceof CertificateException) {
@@ -120,7 +120,7 @@ public final class ConnectionFailures {
   }
 
   private static boolean wasClosed(@Nullable Throwable error) {
-    return causes(error).stream()
+    return CauseChain.of(error).stream()
         .anyMatch(
             cause ->
                 cause instanceof ClosedChannelException
@@ -138,10 +138,6 @@ public final class ConnectionFailures {
 
   private static String tlsMessage(Throwable error) {
     return error instanceof SSLException ? String.valueOf(error.getMessage()) : "";
-  }
-
-  private static List<Throwable> causes(@Nullable Throwable error) {
-    return error == null ? List.of() : Throwables.getCausalChain(error);
   }
 
   private static String format(Status status) {
