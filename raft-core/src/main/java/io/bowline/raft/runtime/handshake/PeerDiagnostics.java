@@ -26,9 +26,10 @@ public final class PeerDiagnostics {
    */
   static final int MAX_FAILED_PEERS = 4 * Membership.MAX_MEMBERS;
 
+  /** A copy's first start looks like a restart, so it makes the original appear outdated. */
   private static final String RESTORED_COPY =
-      ": it is a restored copy and may have lost votes and acknowledged entries; "
-          + "see docs/operations/copies.md";
+      ": it is a restored copy, or it is the original and a copy of it was started elsewhere. "
+          + "Stop any copy, and keep both directories; see docs/operations/copies.md";
 
   /**
    * The last two reasons why a handshake with a peer failed, kept to avoid logging repeats. One

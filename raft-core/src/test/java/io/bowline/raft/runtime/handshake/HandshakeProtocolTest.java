@@ -407,7 +407,7 @@ class HandshakeProtocolTest {
     DirectoryState copy = peerWithBootId(new StartPair(counter, nonce));
 
     protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, copy));
-    assertRefused(inbound, "restored copy");
+    assertRefused(inbound, "restored copy, or it is the original and a copy of it was started");
     protocol.onOpened(forEntries);
     protocol.onMessage(
         forEntries, new GroupWord.Answer(GROUP, forEntries.last().number(), copy, null));

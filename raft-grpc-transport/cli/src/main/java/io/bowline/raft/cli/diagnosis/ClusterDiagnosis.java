@@ -287,7 +287,7 @@ public final class ClusterDiagnosis {
                     + String.join(", ", nodes)
                     + ": "
                     + reason
-                    + ". Fix the cause, then restart: see docs/operations/health.md#halted-nodes"));
+                    + adviceAfterHalt(reason)));
     if (group.hasLostMajority()) {
       findings.add(group.describeNoLeader());
     } else if (group.hasLeader()) {
@@ -295,6 +295,13 @@ public final class ClusterDiagnosis {
     } else if (!group.reports().stream().map(Survey.Seen::group).allMatch(StatusCodes::isHalted)) {
       findings.add(group.describeNoLeader());
     }
+  }
+
+  /** A fenced node cannot restart, and its reason already gives the remedy. */
+  private static String adviceAfterHalt(String reason) {
+    return reason.contains("docs/operations/copies.md")
+        ? ""
+        : ". Fix the cause, then restart: see docs/operations/health.md#halted-nodes";
   }
 
   private void checkFollowers(String id, GroupCondition group) {

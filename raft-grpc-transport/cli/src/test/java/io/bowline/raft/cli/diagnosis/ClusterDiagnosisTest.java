@@ -182,6 +182,18 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void doesNotAdviseRestartingAFencedNode() {
+    String reason = "it is a restored copy; see docs/operations/copies.md";
+    HostView.Builder host = host("n1");
+    host.getGroupsBuilder(0).setTrouble("the node has halted: " + reason);
+    Survey survey = new Survey(List.of(new Survey.Answer("n1:1", host.build(), "", 0)));
+
+    assertThat(ClusterDiagnosis.of(survey).findings())
+        .map(Finding::text)
+        .contains("group g has halted on n1: " + reason);
+  }
+
+  @Test
   void listsCauseBeforeSymptomAndAdvice() {
     assertThat(
             findings(
