@@ -10,6 +10,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.archive.ArchiveFolder.Content;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 public final class Archive {
   private static final Pattern FOLDER_NAME =
       Pattern.compile("(?!\\.{2,3}[0-9a-f]{32}$)([\\w.-]{1,63})\\.([0-9a-f]{32})");
+
+  /** An idle group's last record can precede a backup by a minute. */
+  private static final Duration MAX_RECORD_LAG = Duration.ofMinutes(2);
 
   /** Entries and times that can all be restored. Both ends are included. */
   public record Range(long firstIndex, Instant from, long lastIndex, Instant until) {
@@ -79,6 +83,9 @@ public final class Archive {
   /** An open segment whose later entries are unreadable, or null if there is none. */
   private @Nullable Path corruptOpenFile;
 
+  /** Explains that the folder holds two archives, or is null if it holds one. */
+  private final @Nullable String mergeProblem;
+
   Archive(ArchiveFolder folder, GroupId group) throws IOException {
     this.folder = folder;
     this.group = group;
@@ -88,18 +95,24 @@ public final class Archive {
     // List the open segments first, so that one that is being sealed is not missed.
     TreeMap<Long, ArchiveSegment> byNumber = new TreeMap<>();
     openNumbers = new ArrayList<>(folder.openSegments());
-    folder.sealedSegments().forEach(segment -> byNumber.put(segment.number(), segment));
+    List<ArchiveSegment> all = new ArrayList<>(folder.sealedSegments());
+    all.forEach(segment -> byNumber.put(segment.number(), segment));
+    if (openNumbers.contains(1L) && byNumber.containsKey(1L)) {
+      Optional.ofNullable(folder.readOpen(1).extent()).ifPresent(all::add);
+    }
     openNumbers.removeIf(byNumber::containsKey);
     for (long number : openNumbers) {
       Content content = folder.readOpen(number);
       if (content.extent() != null) {
         byNumber.put(number, content.extent());
+        all.add(content.extent());
       }
       if (content.corrupt()) {
         corruptOpenFile = folder.openFile(number);
       }
     }
     segments = List.copyOf(byNumber.values());
+    mergeProblem = describeMerge(all);
     for (ArchivedBackup backup : backups) {
       if (rangeOf(backup.last().index()) == null) {
         ranges.add(rangeFrom(backup));
@@ -107,16 +120,43 @@ public final class Archive {
     }
   }
 
+  /**
+   * Detects a new folder that was copied over an old one of the same name, whose segments would
+   * hide or continue each other. A folder has only one segment 1, and no other begins before it.
+   */
+  private @Nullable String describeMerge(List<ArchiveSegment> all) {
+    ArchiveSegment first =
+        all.stream()
+            .filter(segment -> segment.number() == 1)
+            .max(Comparator.comparingLong(ArchiveSegment::from))
+            .orElse(null);
+    if (first == null
+        || all.stream()
+            .noneMatch(
+                s -> s.number() == 1 ? s.from() != first.from() : s.after() < first.after())) {
+      return null;
+    }
+    return "%s holds the files of two archives: move those from before %s to a folder of the same name in another directory"
+        .formatted(this, Instant.ofEpochMilli(first.from()));
+  }
+
   private Range rangeFrom(ArchivedBackup backup) {
     long last = backup.last().index();
-    Instant until = backup.date();
+    Instant from = backup.date();
+    Instant until = from;
+    long earliest = Long.MAX_VALUE;
     for (ArchiveSegment segment : segments) {
       if (segment.after() <= last && last <= segment.last()) {
         last = segment.last();
         until = Instant.ofEpochMilli(segment.until());
+        boolean followsBackup = segment.after() >= backup.last().index();
+        earliest = Math.min(earliest, followsBackup ? segment.from() : segment.until());
       }
     }
-    Instant from = backup.date();
+    if (from.isAfter(until.plus(MAX_RECORD_LAG))) {
+      // The backup was dated by a clock that has been set back since, so the records count.
+      from = Instant.ofEpochMilli(earliest);
+    }
     return new Range(backup.last().index(), from, last, until.isAfter(from) ? until : from);
   }
 
@@ -290,6 +330,10 @@ public final class Archive {
     return corruptOpenFile;
   }
 
+  @Nullable String mergeProblem() {
+    return mergeProblem;
+  }
+
   /** Returns the backups, oldest first. */
   public List<ArchivedBackup> backups() {
     return backups;
@@ -383,6 +427,9 @@ public final class Archive {
 
   /** Chooses the newest intact backup from which the state after the entry can be restored. */
   public Target locate(long index) throws IOException {
+    if (mergeProblem != null) {
+      throw new StorageException(mergeProblem);
+    }
     Range range = rangeOf(index);
     if (range == null) {
       throw new StorageException(
@@ -395,19 +442,20 @@ public final class Archive {
     for (int i = backups.size() - 1; i >= 0; i--) {
       ArchivedBackup backup = backups.get(i);
       if (backup.last().index() <= index && range.contains(backup.last().index())) {
+        EntryStamp end;
         try {
-          folder.verify(backup);
+          end = folder.verify(backup);
         } catch (StorageException e) {
           problem = problem.isEmpty() ? String.valueOf(e.getMessage()) : problem;
           continue;
         }
-        return target(backup, index);
+        return target(backup, end, index);
       }
     }
     throw new StorageException(problem + nextBackup(index));
   }
 
-  private Target target(ArchivedBackup backup, long index) throws IOException {
+  private Target target(ArchivedBackup backup, EntryStamp end, long index) throws IOException {
     EntryId base = backup.last();
     DatedEntries last = index == base.index() ? null : entry(index);
     if (last == null) {
@@ -416,7 +464,7 @@ public final class Archive {
     // A search for an entry that no segment holds would fail on any damage at the archive's end.
     boolean isArchived = segmentBytes(base.index(), base.index()) > 0;
     DatedEntries overlap = isArchived ? entry(base.index()) : null;
-    if (overlap != null && !overlap.entries().last().equals(base)) {
+    if (overlap != null && end.conflictsWith(overlap.entries())) {
       throw new StorageException(
           backup.file()
               + " has another history than the archived entry "

@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,29 +44,60 @@ public final class ArchiveCheck {
       List<Archive> folders, @Nullable Duration maxAge, Instant since, Instant now)
       throws IOException {
     ArchiveCheck check = new ArchiveCheck(now, since);
-    Duration latestKeep = ArchivePolicy.DEFAULT_KEEP;
+    Duration latestKeep = latestKeep(folders);
     for (Archive folder : folders) {
-      latestKeep = keepOf(folder, latestKeep);
-    }
-    for (Archive folder : folders) {
-      Archive successor = folder.successorIn(folders);
-      Instant end = now;
-      if (successor != null) {
-        // The successor began earlier if a rewind was undone by putting the old data back.
-        end = later(successor.firstDate(), folder.lastDate());
-      } else if (folder.isDestroyed()) {
-        end = folder.lastDate();
-      } else if (folder.ranges().isEmpty()) {
+      boolean isCurrent = folder.successorIn(folders) == null && !folder.isDestroyed();
+      if (isCurrent && folder.ranges().isEmpty()) {
         check.fail(folder, "has no backup yet: check the archiver's output");
-        continue;
       } else if (maxAge != null) {
-        check.checkCurrent(folder, maxAge);
-      }
-      if (maxAge != null) {
-        check.checkWindow(folder, keepOf(folder, latestKeep), end);
+        if (isCurrent) {
+          check.checkCurrent(folder, maxAge);
+        }
+        check.checkWindow(folder, keepOf(folder, latestKeep), check.endOf(folder, folders));
       }
     }
     return check.problems;
+  }
+
+  /** Reports each folder that has lost its last segment, even before the window. */
+  public static List<Problem> findLostEnds(List<Archive> folders, Instant since, Instant now) {
+    ArchiveCheck check = new ArchiveCheck(now, since);
+    folders.forEach(folder -> check.checkLastSegment(folder, check.endOf(folder, folders)));
+    return check.problems;
+  }
+
+  /**
+   * Returns a note if the archive is younger than its retention. That is no problem in itself, but
+   * it is the only sign of an archive that began again on an empty volume.
+   */
+  public static Optional<String> noteShortHistory(List<Archive> folders, Instant now) {
+    Duration keep = latestKeep(folders);
+    return folders.stream()
+        .flatMap(folder -> folder.ranges().stream().map(Range::from))
+        .min(Comparator.naturalOrder())
+        .filter(now.minus(keep)::isBefore)
+        .map(
+            from ->
+                "the archive of group %s begins at %s, and so is younger than its retention of %s. If it should be older, check that the right volume is mounted"
+                    .formatted(folders.get(0).group(), from, ArchivePolicy.inWords(keep)));
+  }
+
+  /** Returns the time until which a folder was in use. */
+  private Instant endOf(Archive folder, List<Archive> folders) {
+    Archive successor = folder.successorIn(folders);
+    if (successor != null) {
+      // The successor began earlier if a rewind was undone by putting the old data back.
+      return later(successor.firstDate(), folder.lastDate());
+    }
+    return folder.isDestroyed() ? folder.lastDate() : now;
+  }
+
+  private static Duration latestKeep(List<Archive> folders) {
+    Duration keep = ArchivePolicy.DEFAULT_KEEP;
+    for (Archive folder : folders) {
+      keep = keepOf(folder, keep);
+    }
+    return keep;
   }
 
   private static Duration keepOf(Archive folder, Duration fallback) {
@@ -102,8 +135,9 @@ public final class ArchiveCheck {
       return;
     }
     if (manifest != null) {
-      checkEnds(folder, manifest, start);
+      checkBackups(folder, manifest, start);
     }
+    checkLastSegment(folder, end);
     List<Range> ranges = folder.ranges();
     for (int i = 0; i < ranges.size(); i++) {
       Instant next = i + 1 < ranges.size() ? ranges.get(i + 1).from() : end;
@@ -116,7 +150,7 @@ public final class ArchiveCheck {
         .forEach(text -> problems.add(new Problem(false, text)));
   }
 
-  private void checkEnds(Archive folder, FolderManifest manifest, Instant start) {
+  private void checkBackups(Archive folder, FolderManifest manifest, Instant start) {
     Instant promised = later(start, Instant.ofEpochMilli(manifest.windowStart()));
     if (manifest.firstTerm() > 0
         && folder.backups().stream().allMatch(backup -> backup.date().isAfter(promised))) {
@@ -128,8 +162,15 @@ public final class ArchiveCheck {
     } else {
       folder.missingBackups().forEach(index -> checkMissingBackup(folder, index, promised));
     }
-    if (folder.hasLostItsEnd()) {
-      fail(folder, "has lost its last segment: put the file back, or restart the archiver");
+  }
+
+  private void checkLastSegment(Archive folder, Instant end) {
+    if (folder.hasLostItsEnd() && !end.isBefore(since)) {
+      String remedy =
+          end.equals(now)
+              ? "restart the archiver. If this is a copy, copy the archive again"
+              : "acknowledge the loss with --since " + end.plusMillis(1);
+      fail(folder, "has lost its last segment: put the file back, or " + remedy);
     }
   }
 

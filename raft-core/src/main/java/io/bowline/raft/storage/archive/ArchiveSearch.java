@@ -6,6 +6,7 @@ import io.bowline.raft.storage.archive.Archive.Range;
 import io.bowline.raft.storage.archive.Archive.Target;
 import io.bowline.raft.storage.archive.ArchiveFolder.Content;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +17,9 @@ public final class ArchiveSearch {
   /** The number of elections that a new group may plausibly hold before its first backup. */
   private static final long BOOTSTRAP_TERMS = 20;
 
+  /** A rewind ends the old history before the new one begins, but the clocks may differ. */
+  private static final Duration MAX_OVERLAP = Duration.ofMinutes(1);
+
   /** The last entry that an archive dates at or before some time. */
   private record Match(Archive archive, long index, boolean estimated) {}
 
@@ -23,7 +27,7 @@ public final class ArchiveSearch {
 
   /**
    * Returns the folder that has replaced all the others, as after a rewind. Being the newest proves
-   * nothing, because another cluster or a mistaken bootstrap can have written last.
+   * nothing, because another cluster, a drill or a mistaken bootstrap can have written last.
    *
    * @param archives the folders of one group, oldest first
    * @throws StorageException if there is no such folder; the message lists them all
@@ -35,6 +39,7 @@ public final class ArchiveSearch {
       // skips far more terms, and a recovery continues the log.
       long minTerm = newest.lastIndex() < other.lastIndex() ? BOOTSTRAP_TERMS : 0;
       if (!newest.mayShareClusterWith(other)
+          || other.lastDate().isAfter(newest.firstDate().plus(MAX_OVERLAP))
           || newest.firstTerm() <= Math.max(minTerm, other.highestTerm())) {
         throw severalHistories(archives);
       }

@@ -96,6 +96,9 @@ public final class ArchiveVerifier {
         && FolderManifest.read(folder.disk(), folder.path()) == null) {
       problems.add(manifest + " is corrupt: delete it, and restart the archiver with --keep");
     }
+    if (archive.mergeProblem() != null) {
+      problems.add(archive.mergeProblem());
+    }
     if (archive.corruptOpenFile() != null) {
       problems.add(archive.corruptOpenFile() + " is corrupt: restart the archiver to repair it");
     }

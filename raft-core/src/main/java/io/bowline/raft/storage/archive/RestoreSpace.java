@@ -10,21 +10,32 @@ public record RestoreSpace(Archive archive, ArchivedBackup backup, long lastInde
   /** Covers the log's preallocation and padding. */
   private static final long MARGIN_BYTES = 64 << 20;
 
-  /** Returns the space for the restore, and for a database of the backup's size after it. */
+  /** Returns the space for the restore, and for a database to which every entry adds rows. */
   public long recommendedBytes() throws IOException {
-    return 2 * archive.files().size(backup.file())
-        + archive.segmentBytes(backup.last().index() + 1, lastIndex)
-        + MARGIN_BYTES;
+    return bytesWithoutNewRows() + segmentBytes();
   }
 
-  /** Throws a {@link StorageException} unless the volume has {@link #recommendedBytes} free. */
-  public void requireRecommended(Disk disk, Path directory) throws IOException {
-    require(recommendedBytes(), disk, directory);
+  private long bytesWithoutNewRows() throws IOException {
+    return 2 * archive.files().size(backup.file()) + segmentBytes() + MARGIN_BYTES;
+  }
+
+  private long segmentBytes() {
+    return archive.segmentBytes(backup.last().index() + 1, lastIndex);
+  }
+
+  /**
+   * Returns whether the volume has {@link #recommendedBytes} free.
+   *
+   * @throws StorageException if it is too small even for a database of the backup's size
+   */
+  public boolean checkRecommended(Disk disk, Path directory) throws IOException {
+    require(bytesWithoutNewRows(), disk, directory);
+    return freeBytes(disk, directory) >= recommendedBytes();
   }
 
   /** Throws a {@link StorageException} only if the restore is certain to fill the volume. */
   public void requireMinimum(Disk disk, Path directory) throws IOException {
-    if (freeBytes(disk, directory) < recommendedBytes()) {
+    if (freeBytes(disk, directory) < bytesWithoutNewRows()) {
       // The backup's temporary copy is deleted before the entries are written.
       long backupBytes = archive.files().size(backup.file());
       require(backupBytes + Math.max(backupBytes, readEntryBytes()), disk, directory);

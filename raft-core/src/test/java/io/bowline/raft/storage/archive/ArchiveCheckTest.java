@@ -75,6 +75,23 @@ class ArchiveCheckTest {
     assertFails(2 * HOUR + 1_001, "has had no backup since");
   }
 
+  @Test
+  void backupWithAFutureDateDoesNotFailOnceTheClockIsCorrected() throws IOException {
+    fixture.archiver.skipGap();
+    fixture.begin(20, 5 * HOUR);
+    assertFails(3 * HOUR, "is stale");
+
+    fixture.appendUpTo(22, 3 * HOUR);
+    fixture.appendUpTo(24, 3 * HOUR + 9_000);
+
+    assertThat(check(3 * HOUR, 3 * HOUR + 9_000)).isEmpty();
+    assertThat(fixture.archive().ranges())
+        .last()
+        .isEqualTo(
+            new Archive.Range(
+                20, Instant.ofEpochMilli(3 * HOUR), 24, Instant.ofEpochMilli(3 * HOUR + 9_000)));
+  }
+
   @ParameterizedTest
   @CsvSource({".backup, lost the backup", ".entries, lost a segment", ".open, lost its last"})
   void lostFileIsNotReportedAsAGap(String suffix, String text) throws IOException {

@@ -213,7 +213,9 @@ class ArchiveCommandTest {
     startArchiver(names);
 
     groups.forEach(group -> awaitProgress(" " + group + ": verified a backup"));
-    assertThat(progress.toString()).doesNotContain("stream limit", "failed");
+    assertThat(progress.toString())
+        .doesNotContain("stream limit", "failed")
+        .containsPattern("verified a backup .*, from n0: [-0-9]+\\.backup");
   }
 
   @Test

@@ -30,6 +30,7 @@ import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.ArchivePolicy;
 import io.bowline.raft.storage.archive.Archiver;
+import io.bowline.raft.storage.archive.RestoreSpace;
 import io.bowline.raft.storage.directory.LogInspector;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.snapshot.BackupFormat;
@@ -41,6 +42,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,7 +50,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -84,7 +89,7 @@ class RestoreArchiveTest {
     }
   }
 
-  private static Membership members(long incarnation) {
+  static Membership members(long incarnation) {
     return new Membership(
         List.of(Member.voter(NodeId.of("old"), "old:1").named(new Incarnation(1, incarnation))),
         SETTINGS);
@@ -125,8 +130,13 @@ class RestoreArchiveTest {
   }
 
   private void backUp(Archiver archiver, Membership members, EntryId last) throws IOException {
+    backUp(archiver, members, last, root, millis(10));
+  }
+
+  static void backUp(Archiver archiver, Membership members, EntryId last, Path scratch, long millis)
+      throws IOException {
     SnapshotFiles files =
-        new SnapshotFiles(new FileDisk(), Files.createTempDirectory(root, "snapshots"), 0);
+        new SnapshotFiles(new FileDisk(), Files.createTempDirectory(scratch, "snapshots"), 0);
     SnapshotMeta meta =
         new SnapshotMeta(
             new SnapshotId(1, 1), last, 10, members, new MembershipAt(EntryId.ZERO, members));
@@ -135,9 +145,9 @@ class RestoreArchiveTest {
       writer.publish();
     }
     try (SnapshotReader reader = files.open(last, SnapshotPace.FREE);
-        Archiver.PendingBackup backup = archiver.beginBackup(millis(10))) {
+        Archiver.PendingBackup backup = archiver.beginBackup(millis)) {
       BackupFormat.write(reader, backup::write);
-      backup.publish(millis(10));
+      backup.publish(millis);
     }
   }
 
@@ -310,6 +320,29 @@ class RestoreArchiveTest {
         .contains("orders." + FoundingId.of(members(3)));
   }
 
+  @ParameterizedTest
+  @CsvSource({"90, 0", "120, 0", "121, 1"})
+  void historiesThatOverlapByMoreThanAMinuteAreNotARewind(long oldEndSeconds, int exit)
+      throws IOException {
+    addHistory("shop", 1_000_004);
+    markIdle(MEMBERS, 15, oldEndSeconds);
+    markIdle(members(3), 10, 200);
+
+    CommandOutput result = restore(archive, "orders", "");
+
+    assertThat(result.exit()).as(result.err()).isEqualTo(exit);
+    assertThat(exit == 0 ? result.out() : result.err())
+        .contains(exit == 0 ? "orders." + FoundingId.of(members(3)) : "several histories");
+  }
+
+  private void markIdle(Membership members, long index, long seconds) throws IOException {
+    try (Archiver archiver = newArchiver("shop")) {
+      AppliedEntries reply = new AppliedEntries(EntryBatch.EMPTY, millis(seconds), index);
+      archiver.append(
+          new Outcome.Committed<>(FoundingId.of(members), index, reply), millis(seconds));
+    }
+  }
+
   @Test
   void restoreOfOneFolderLeadsAboveTheTermsOfTheOthers() throws IOException {
     Path folder = file(".backup").getParent();
@@ -333,6 +366,51 @@ class RestoreArchiveTest {
     assertThat(restore(archive, "orders", "--dry-run").out()).contains("needs", "64.0 MiB");
     assertThat(data).doesNotExist();
     assertThat(archive).isDirectoryNotContaining("glob:**.restored");
+  }
+
+  @Test
+  void dryRunCountsTheEntriesAsRowsButRefusesOnlyIfTheLogDoesNotFit() throws IOException {
+    Archive folder = Archive.find(new FileDisk(), archive).get(0);
+    RestoreSpace space = new RestoreSpace(folder, folder.backups().get(0), 15);
+    long entries = Files.size(file(".open"));
+    long withoutRows = 2 * Files.size(file(".backup")) + entries + (64 << 20);
+
+    assertThat(space.recommendedBytes()).isEqualTo(withoutRows + entries);
+    assertThat(space.checkRecommended(diskWithFree(withoutRows + entries), data)).isTrue();
+    assertThat(space.checkRecommended(diskWithFree(withoutRows), data)).isFalse();
+    assertThatIOException()
+        .isThrownBy(() -> space.checkRecommended(diskWithFree(withoutRows - 1), data));
+  }
+
+  private static Disk diskWithFree(long bytes) {
+    return new ForwardingDisk(new FileDisk()) {
+      @Override
+      public long usableBytes(Path directory) {
+        return bytes;
+      }
+    };
+  }
+
+  @Test
+  @Tag("slow")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void receiptInAReadOnlyArchiveOnlyCausesAWarning() throws Exception {
+    Files.writeString(archive.resolve("orders.shop.orders.restored"), "n1 at n1:1");
+    Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("r-xr-xr-x"));
+    List<String> command = new ArrayList<>();
+    if (Files.isWritable(archive)) { // root ignores permissions
+      command.addAll(List.of("setpriv", "--bounding-set=-dac_override"));
+    }
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    command.addAll(List.of(BowlineMain.class.getName(), "restore", "" + archive, "" + data));
+    command.addAll(List.of("--cluster=shop", "--group=orders", "--node=n1", "--address=n1:1"));
+
+    Process restore = new ProcessBuilder(command).redirectErrorStream(true).start();
+
+    String output = new String(restore.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(restore.waitFor()).as(output).isZero();
+    assertThat(output).containsPattern("warning: .* was restored as this cluster and group before");
   }
 
   @Test
@@ -381,13 +459,7 @@ class RestoreArchiveTest {
 
   @Test
   void restoreThatCannotFitIsRefusedBeforeItCopiesAnything() throws IOException {
-    Disk small =
-        new ForwardingDisk(new FileDisk()) {
-          @Override
-          public long usableBytes(Path directory) {
-            return 100;
-          }
-        };
+    Disk small = diskWithFree(100);
     Restoration.Wish options =
         new Restoration.Wish(
             ClusterId.of("shop"), GroupId.of("orders"), NodeId.of("n1"), "n1:1", SETTINGS);

@@ -158,13 +158,22 @@ final class GroupArchiver {
     backupBytes = 0;
     backupReportNanos = System.nanoTime();
     try (Archiver.PendingBackup pending = archiver.beginBackup(System.currentTimeMillis())) {
-      source.backup(
-          reply -> {
-            reply.getPart().writeTo(pending);
-            reportBackupProgress(reply.getPart().size());
-          });
+      String member =
+          source.backup(
+              reply -> {
+                reply.getPart().writeTo(pending);
+                reportBackupProgress(reply.getPart().size());
+              });
       ArchivedBackup backup = pending.publish(System.currentTimeMillis());
-      out.accept("verified a backup of " + backupBytes + " bytes, up to entry " + backup.last());
+      out.accept(
+          "verified a backup of "
+              + backupBytes
+              + " bytes, up to entry "
+              + backup.last()
+              + ", from "
+              + member
+              + ": "
+              + backup.file().getFileName());
     }
   }
 

@@ -233,11 +233,15 @@ final class RemoteGroup {
     }
   }
 
-  /** Takes a backup on the member that serves the entries, so that the two overlap. */
-  void backup(GrpcAdmin.Receiver parts) throws IOException {
+  /**
+   * Takes a backup on the member that serves the entries, so that the two overlap. Returns that
+   * member's node ID.
+   */
+  String backup(GrpcAdmin.Receiver parts) throws IOException {
+    Seen member = members.get(0);
     requireDone(
-        remote.ask(
-            members.get(0).address(), newRequest().setBackup(true).build(), BACKUP_TIMEOUT, parts));
+        remote.ask(member.address(), newRequest().setBackup(true).build(), BACKUP_TIMEOUT, parts));
+    return member.host().getNode();
   }
 
   private AdminRequest.Builder newRequest() {

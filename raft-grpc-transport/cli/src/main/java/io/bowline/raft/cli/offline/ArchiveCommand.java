@@ -185,6 +185,9 @@ public final class ArchiveCommand {
       printRanges(archives);
       for (Map.Entry<String, List<Archive>> group : groups.entrySet()) {
         problems.addAll(check(group.getKey(), group.getValue(), arguments, now));
+        if (verifies) {
+          problems.addAll(ArchiveCheck.findLostEnds(group.getValue(), arguments.since, now));
+        }
       }
       for (Archive archive : verifies ? archives : List.<Archive>of()) {
         verifyFiles(archive, arguments.since)
@@ -221,6 +224,8 @@ public final class ArchiveCommand {
     } catch (StorageException severalHistories) {
       EscapingPrinter.println("note: " + severalHistories.getMessage());
     }
+    ArchiveCheck.noteShortHistory(folders, now)
+        .ifPresent(note -> EscapingPrinter.println("note: " + note));
     return ArchiveCheck.run(folders, arguments.maxAge, arguments.since, now);
   }
 

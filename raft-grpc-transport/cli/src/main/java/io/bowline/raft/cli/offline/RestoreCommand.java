@@ -134,7 +134,14 @@ public final class RestoreCommand implements Callable<Integer> {
               ? folders.get(0).folder().resolveSibling(folders.get(0).group().value())
               : backup;
       String duplicateError = newGroup.duplicateRestoreError(source, group);
-      if (duplicateError != null) {
+      if (duplicateError != null && isArchive && isInReadOnlyDirectory(source)) {
+        EscapingPrinter.printError(
+            spec,
+            "warning: "
+                + source
+                + " was restored as this cluster and group before, but the archive is read-only,"
+                + " so its receipt is ignored. Make sure that the earlier group is gone");
+      } else if (duplicateError != null) {
         return refuse(duplicateError);
       }
       if (target.isDryRun) {
@@ -154,6 +161,10 @@ public final class RestoreCommand implements Callable<Integer> {
       EscapingPrinter.printError(spec, backup + " cannot be read: " + e);
       return FAILED;
     }
+  }
+
+  private static boolean isInReadOnlyDirectory(Path file) {
+    return !Files.isWritable(file.toAbsolutePath().resolveSibling("."));
   }
 
   private Archive.Target locate(List<Archive> folders) throws IOException {
@@ -180,7 +191,12 @@ public final class RestoreCommand implements Callable<Integer> {
 
   private ResultFields dryRun(Archive.Target chosen) throws IOException {
     RestoreSpace space = new RestoreSpace(chosen.archive(), chosen.backup(), chosen.last().index());
-    space.requireRecommended(disk, directory);
+    if (!space.checkRecommended(disk, directory)) {
+      EscapingPrinter.printError(
+          spec,
+          "warning: the volume has less free space than 'needs'. The restore fits, but the node"
+              + " may fill the volume if the entries add rows");
+    }
     spec.commandLine().getErr().println("verifying the entries");
     return new ResultFields()
         .add("backup", chosen.backup().file())
