@@ -93,7 +93,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'A handler of group {{ $labels.group }} threw an unexpected exception or exceeded maxWriteBytes; see the log for its stack trace'
+          summary: 'A handler of group {{ $labels.group }} threw an unexpected exception or exceeded a read or write limit; see the log for its stack trace'
           runbook: docs/operations/failing-command.md#rejected-by-an-exception
       - alert: BowlineUndeclaredTable
         expr: max by (job, group) (bowline_database_undeclared_tables) > 0

@@ -10,6 +10,8 @@ import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.HandlerFailureSource;
 import io.bowline.raft.testkit.cluster.process.ObservedLeaderTask;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.QueryWorkload;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -53,6 +56,7 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   private final List<QueryWorkload<?, ?>> typedQueries = new ArrayList<>();
   private Consumer<? super M> invariant = any -> {};
   private ToLongFunction<? super M> hash = any -> 0;
+  private boolean hashesState;
   private Consumer<? super RunEnd<C, R>> finalCheck = any -> {};
   private @Nullable Model<?, Request<C>, R> model;
   private @Nullable UnaryOperator<M> recovery;
@@ -169,9 +173,9 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
   }
 
   /**
-   * Lets the handlers of a {@code RocksService} with {@code rejectingExceptions()} throw. Otherwise
-   * any exception but a {@link io.bowline.raft.model.Rejection} fails the run, because that option
-   * would hide bugs from the test.
+   * Lets the handlers of a {@code RocksService} throw, or exceed a limit, if the service rejects
+   * such commands. Otherwise anything but a handler's own {@link io.bowline.raft.model.Rejection}
+   * fails the run, because the rejection would hide a bug from the test.
    */
   public ServiceUnderTest<C, R, M> allowingHandlerExceptions() {
     allowsHandlerExceptions = true;
@@ -183,7 +187,12 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
    */
   public ServiceUnderTest<C, R, M> hashedBy(ToLongFunction<? super M> stateHash) {
     hash = stateHash;
+    hashesState = true;
     return this;
+  }
+
+  boolean hashesState() {
+    return hashesState;
   }
 
   /**
@@ -336,21 +345,31 @@ public final class ServiceUnderTest<C, R, M extends StateMachine<C, R>>
         !allowsHandlerExceptions
                 && empty instanceof QueryableStateMachine<?, ?> typed
                 && !typed.commandTypes().isEmpty()
-            ? this::checkHandlersAndInvariant
+            ? handlerCheck(empty).andThen(invariant)
             : invariant::accept;
     return recovery == null
         ? Replica.of(empty, hash, check)
         : Replica.of(empty, hash, check, recovery);
   }
 
-  private void checkHandlersAndInvariant(M state) {
-    if (state instanceof DurableState database
-        && database.databaseMetrics().getOrDefault("handler.exceptions", 0L) > 0) {
-      throw new AssertionError(
-          "a handler threw an exception, which rejectingExceptions() caught. Remove that option to"
-              + " see the exception, or call allowingHandlerExceptions() if the test expects it");
+  /** The metric decides, because a machine that wraps a service does not offer the exception. */
+  private Consumer<M> handlerCheck(M empty) {
+    AtomicReference<@Nullable Exception> first = new AtomicReference<>();
+    if (empty instanceof HandlerFailureSource source) {
+      source.setHandlerFailureListener(failure -> first.compareAndSet(null, failure));
     }
-    invariant.accept(state);
+    return state -> {
+      if (state instanceof DurableState database
+          && database.databaseMetrics().getOrDefault("handler.exceptions", 0L) > 0) {
+        Exception cause = first.get();
+        throw new AssertionError(
+            "a handler threw an exception or exceeded a limit"
+                + (cause == null ? "" : " (" + FailureTracker.describe(cause) + ")")
+                + ". Fix the handler, make it throw a Rejection, or call"
+                + " allowingHandlerExceptions() if the test expects this",
+            cause);
+      }
+    };
   }
 
   @Override

@@ -63,6 +63,7 @@ public final class SimulatedCluster {
   private ClusterSettings settings;
   private final List<Runnable> undoActions = new ArrayList<>();
   private @Nullable Cluster running;
+  private boolean hasUpgraded;
 
   private SimulatedCluster(int nodes, long seed) {
     this.simulation = new Simulation(seed);
@@ -243,6 +244,7 @@ public final class SimulatedCluster {
   /**
    * Restarts a node with the service's current version; see {@link ServiceUnderTest#upgradedFrom}.
    * After the last node, pass a {@link MemberChange.RaiseApplicationLevel} to {@link #change}.
+   * Without {@link ServiceUnderTest#hashedBy}, the first call warns that no states are compared.
    *
    * @throws IllegalStateException if the node does not run an older version
    */
@@ -253,6 +255,14 @@ public final class SimulatedCluster {
           node
               + " already runs the current version. Give the service an older one with upgradedFrom, and upgrade each node once");
     }
+    if (!hasUpgraded
+        && cluster().service().application() instanceof ServiceUnderTest<?, ?, ?> service
+        && !service.hashesState()) {
+      System.err.println(
+          "WARNING: this scripted upgrade compares no states, so it misses a version that stores"
+              + " other data. Give both versions the same hashedBy");
+    }
+    hasUpgraded = true;
     cluster().service().install(slot, false);
     restart(node);
   }

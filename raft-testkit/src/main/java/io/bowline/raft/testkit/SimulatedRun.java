@@ -43,6 +43,7 @@ import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -108,6 +109,8 @@ public final class SimulatedRun {
    * a quorum recovers without them.
    */
   private final List<Integer> broken = new ArrayList<>();
+
+  private @Nullable Duration timeUntilPendingTimer;
 
   /**
    * Creates a run with the testkit's built-in ledger service.
@@ -223,6 +226,14 @@ public final class SimulatedRun {
    */
   public long appliedHash() {
     return cluster.referenceLog().appliedHash();
+  }
+
+  /**
+   * Returns the time from the last command to the earliest deadline, if the run has ended before a
+   * timer was due. A run waits only for the timers that are due within 30 s of the last call.
+   */
+  public Optional<Duration> timeUntilPendingTimer() {
+    return Optional.ofNullable(timeUntilPendingTimer);
   }
 
   /**
@@ -548,6 +559,11 @@ public final class SimulatedRun {
       OptionalLong deadline = service.leaderCommands().limit(service.nextDeadline(healthySlots()));
       if (deadline.isEmpty()) {
         await("settle after its timers", this::isSettled);
+        OptionalLong later = service.nextDeadline(healthySlots());
+        if (later.isPresent()) {
+          timeUntilPendingTimer =
+              Duration.ofNanos(later.getAsLong() - cluster.referenceLog().lastTime());
+        }
         return;
       } else if (simulation.now() > limit) {
         throw simulation.failure(

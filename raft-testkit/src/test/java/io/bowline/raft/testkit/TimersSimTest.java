@@ -134,6 +134,42 @@ class TimersSimTest {
     }
   }
 
+  /** Run by the next test. */
+  static class DelayTests {
+    @SimTest(
+        seeds = 2,
+        nodes = 1,
+        clients = 1,
+        seconds = 1,
+        operations = 5,
+        faults = {})
+    void longDelay(SimCluster cluster) {
+      cluster.run(service(Leases::new).querying(random -> null).asking(random -> "5400000"));
+    }
+
+    @SimTest(
+        seeds = 1,
+        nodes = 1,
+        clients = 1,
+        seconds = 1,
+        operations = 5,
+        faults = {})
+    void shortDelay(SimCluster cluster) {
+      cluster.run(service(Leases::new));
+    }
+  }
+
+  @Test
+  void simTestThatEndsBeforeATimerIsDuePassesWithOneWarning() {
+    String output =
+        StandardError.of(() -> assertThat(NestedTestRun.run(DelayTests.class).failed()).isEmpty());
+
+    assertThat(output)
+        .containsOnlyOnce("longDelay ended with a timer that was not run")
+        .contains("PT1H30M")
+        .doesNotContain("shortDelay");
+  }
+
   @Test
   void findsTimersThatFireOncePerBatch() {
     assertThat(failureOf(ExpiresOncePerBatch::new).check()).isEqualTo("STATE_MACHINE_EQUALITY");

@@ -19,12 +19,10 @@ import io.bowline.raft.testkit.campaign.PlanFile;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 import io.bowline.raft.testkit.simulation.RunObserver;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -230,18 +228,25 @@ class UpgradeSimTest {
 
   @Test
   void simTestThatNeverRunsTheOlderVersionPassesWithAWarning() {
-    PrintStream console = System.err;
-    ByteArrayOutputStream output = new ByteArrayOutputStream();
-    System.setErr(new PrintStream(output, true, UTF_8));
-    try {
-      assertThat(NestedTestRun.run(ReleaseTests.class).failed()).isEmpty();
-    } finally {
-      System.setErr(console);
-    }
+    String output =
+        StandardError.of(
+            () -> assertThat(NestedTestRun.run(ReleaseTests.class).failed()).isEmpty());
 
-    assertThat(output.toString(UTF_8))
+    assertThat(output)
         .contains("lacksOption DID NOT TEST", "lacksOddSeed DID NOT TEST")
         .doesNotContain("isComplete");
+  }
+
+  @Test
+  void scriptedUpgradeWarnsOnceUnlessItComparesStates() {
+    cluster.serve(versionTwo());
+    assertThat(StandardError.of(() -> cluster.nodes().forEach(cluster::upgrade)))
+        .containsOnlyOnce("compares no states");
+
+    SimulatedCluster hashed = SimulatedCluster.of(1);
+    versionOne.hashedBy(stock -> stock.query("+"));
+    hashed.serve(versionTwo().hashedBy(stock -> stock.query(new Add(1))));
+    assertThat(StandardError.of(() -> hashed.nodes().forEach(hashed::upgrade))).isEmpty();
   }
 
   @Test

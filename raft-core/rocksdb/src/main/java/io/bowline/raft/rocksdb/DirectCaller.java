@@ -7,9 +7,11 @@ import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.runtime.exec.TimerFailedException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 
 /** Stands in for the node in a unit test, and serves as each batch of one command. */
 final class DirectCaller implements CommittedBatch<Command, Reply> {
@@ -21,15 +23,37 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
   private Reply reply = Reply.tick();
   private boolean awaitsReply;
 
+  /** Why the handler of the current command failed, if it was rejected for that. */
+  private @Nullable Exception commandFailure;
+
+  /** The first exception of a timer before the current command, if it must fail the test. */
+  private @Nullable TimerFailedException timerFailure;
+
   DirectCaller(RocksStateMachine<Command, Reply> machine, TypedApplication application) {
     this.machine = machine;
     this.application = application;
+    application.failureListener = this::onHandlerFailure;
+  }
+
+  private void onHandlerFailure(Exception failure) {
+    if (!(failure instanceof TimerFailedException timer)) {
+      commandFailure = failure;
+    } else if (timerFailure == null
+        && !(timer.getCause() instanceof Rejection)
+        // Tests of rejectingExceptions() may rely on the retry, as earlier releases let them.
+        && application.rejections.rules.hasSafeDefaults()) {
+      timerFailure = timer;
+    }
   }
 
   <Q, A> A call(CommandType<Q, A> type, Q request) {
     apply(transfer(request, type.requests(), Command.codec(machine.commandTypes())));
     if (reply.rejection().isPresent()) {
-      throw new Rejection(reply.rejection().get());
+      Rejection rejection = new Rejection(reply.rejection().get());
+      if (commandFailure != null) {
+        rejection.initCause(commandFailure);
+      }
+      throw rejection;
     }
     return transfer(reply, Reply.codec(machine.commandTypes()), type.replies());
   }
@@ -68,6 +92,8 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
   private void apply(Command next) {
     command = next;
     awaitsReply = true;
+    commandFailure = null;
+    timerFailure = null;
     index++;
     var unused =
         unchecked(
@@ -75,6 +101,9 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
               machine.apply(this);
               return reply;
             });
+    if (timerFailure != null) {
+      throw timerFailure;
+    }
   }
 
   private static <S, T> T transfer(S value, Codec<S> sender, Codec<T> receiver) {

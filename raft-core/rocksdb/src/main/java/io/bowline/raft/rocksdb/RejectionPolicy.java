@@ -8,6 +8,8 @@ import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.RocksTransaction.Limits;
+import java.io.InterruptedIOException;
+import java.nio.channels.ClosedByInterruptException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -91,7 +93,7 @@ final class RejectionPolicy {
     }
   }
 
-  private final Rules rules;
+  final Rules rules;
 
   /** Whether the {@link #PROPERTY} names this group. */
   private volatile boolean isListed;
@@ -126,9 +128,11 @@ final class RejectionPolicy {
   /**
    * Rolls back the handler's changes and returns the reason, or throws to halt the node.
    *
-   * @param handler describes the command type or the timer table
+   * @param handler describes the command type or the timer table, each of which is throttled
+   * @param subject describes the command type or the single timer in the log
    */
-  String rejectOrThrow(Exception thrown, String handler, RocksTransaction tx) throws Exception {
+  String rejectOrThrow(Exception thrown, String handler, String subject, RocksTransaction tx)
+      throws Exception {
     Rejection limitExceeded = tx.limitExceeded;
     tx.limitExceeded = null;
     RocksView.DecodingFailure undecodable = tx.decodingFailure;
@@ -153,33 +157,39 @@ final class RejectionPolicy {
     }
     Throwable cause = thrown;
     for (int i = 0; cause != null && i < MAX_CAUSES; i++, cause = cause.getCause()) {
-      if (cause instanceof Error
-          || cause instanceof StorageException
-          || cause instanceof InterruptedException) {
+      if (cause instanceof Error || cause instanceof StorageException || isInterrupt(cause)) {
         throw new IllegalStateException(
             "the handler failed with " + cause + ", which other replicas may not meet", thrown);
       }
     }
     if (limitExceeded != null) {
       // Counted like an exception, because a timer has no caller that would notice.
-      report(limitExceeded, handler, tx);
+      report(limitExceeded, handler, subject, tx);
       return Objects.requireNonNull(limitExceeded.getMessage());
     }
     if (thrown instanceof Rejection) {
       return Objects.requireNonNull(thrown.getMessage());
     }
-    report(thrown, handler, tx);
+    report(thrown, handler, subject, tx);
     return UNEXPECTED;
   }
 
-  private void report(Exception thrown, String handler, RocksTransaction tx) {
+  private boolean isInterrupt(Throwable cause) {
+    // Other services must go on rejecting interrupted I/O, as members of an earlier release do.
+    return cause instanceof InterruptedException
+        || (rules.hasSafeDefaults()
+            && (cause instanceof InterruptedIOException
+                || cause instanceof ClosedByInterruptException));
+  }
+
+  private void report(Exception thrown, String handler, String subject, RocksTransaction tx) {
     unexpectedExceptions.incrementAndGet();
     long suppressed = throttle(handler, tx);
     if (suppressed != LogThrottle.SUPPRESSED) {
       LOG.warn(
           thrown,
           "the handler of "
-              + handler
+              + subject
               + " threw an exception and was rolled back. Guard its fix with a new application"
               + " level, or the replicas diverge; see docs/operations/failing-command.md",
           "index",
@@ -195,7 +205,7 @@ final class RejectionPolicy {
     if (suppressed != LogThrottle.SUPPRESSED) {
       LOG.warn(
           null,
-          timer + " of " + table + " was rejected, and fires again in a minute: " + reason,
+          timer + " was rejected, and fires again in a minute: " + reason,
           "index",
           tx.index(),
           "more",

@@ -246,7 +246,8 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * Treats a handler's other {@link RuntimeException}s like a {@link Rejection} with a fixed
    * reason, instead of halting the node. They are counted in {@code
    * bowline.database.handler.exceptions}, and logged once a minute for each handler. The node still
-   * halts on a storage error, an {@link Error}, an interrupt, or data that does not decode.
+   * halts on a storage error, an {@link Error}, an interrupt, or data that does not decode. A
+   * service from {@link #of} does not need this call.
    *
    * <p><b>This trades a halt for a risk of divergence.</b> If only an upgraded member throws, it
    * rejects a command that the others apply. Without this option it halts, and a rollback loses
@@ -312,6 +313,13 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * calls. A rollback does not reset the count. Missing keys and queries cost nothing. Once the
    * timers before a command have together exceeded the limit, the other due timers wait for the
    * next command.
+   *
+   * <p><b>One kind of pipeline reads more rows on JDK 17 than on 25:</b> a {@code flatMap} inside
+   * the function of another {@code flatMap}, if the outer stream stops early, as with {@code
+   * findFirst}, {@code anyMatch}, {@code limit} or {@code takeWhile}. JDK 17 then reads the
+   * innermost scan to its end, so replicas on different JDKs could decide differently. Put {@code
+   * limit} directly on that scan, so that the command stays below the read limit even if it reads
+   * all those rows.
    *
    * @param sinceLevel as for {@link #maxWriteBytes(int, long)}
    * @param bytes at least 1,024, and at most about a tenth of the smallest heap

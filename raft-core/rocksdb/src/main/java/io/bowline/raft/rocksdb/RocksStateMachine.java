@@ -21,6 +21,7 @@ import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
 import io.bowline.raft.rocksdb.engine.MemoryEngine;
 import io.bowline.raft.rocksdb.engine.RocksErrors;
+import io.bowline.raft.runtime.exec.HandlerFailureSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -169,7 +170,8 @@ public sealed class RocksStateMachine<C, R>
    * assertEquals(1, visits.call(Visits.VISIT, "ada"));
    * }</pre>
    *
-   * @throws io.bowline.raft.model.Rejection if the command is rejected
+   * @throws io.bowline.raft.model.Rejection if the command is rejected. If an exception or a limit
+   *     rejected it, that is the cause
    * @throws IllegalArgumentException if the service has no such command
    * @throws IllegalStateException unless this state machine is from {@link RocksService#inMemory},
    *     and no node has used it
@@ -185,7 +187,10 @@ public sealed class RocksStateMachine<C, R>
 
   /**
    * Advances the replicated time of {@link #call(CommandType, Object)}, which starts at zero, and
-   * fires each timer at its deadline.
+   * fires each timer at its deadline. If a timer's handler throws anything but a {@link
+   * io.bowline.raft.model.Rejection}, this method fails with that cause, and so does a {@code call}
+   * before which the timer fires. Only a service from {@link RocksService#create} with {@link
+   * RocksService#rejectingExceptions} retries the timer instead.
    *
    * @throws IllegalArgumentException if the duration is negative
    */
@@ -459,7 +464,7 @@ public sealed class RocksStateMachine<C, R>
 
   /** A subclass, because a node finds timers with {@code instanceof}. */
   private static final class Timed<C, R> extends RocksStateMachine<C, R>
-      implements TimedStateMachine<C, R> {
+      implements TimedStateMachine<C, R>, HandlerFailureSource {
     private final TimedRocksApplication<C, R> timed;
     private final Engine.Reader latest;
 
@@ -477,6 +482,13 @@ public sealed class RocksStateMachine<C, R>
     @Override
     public C tick() {
       return timed.tick();
+    }
+
+    @Override
+    public void setHandlerFailureListener(Consumer<Exception> listener) {
+      if (timed instanceof TypedApplication typed) {
+        typed.failureListener = listener;
+      }
     }
   }
 }

@@ -119,7 +119,8 @@ public sealed class RocksView permits RocksTransaction {
   /**
    * Returns the entries of a range, in its order. The stream is lazy, uses bounded memory and need
    * not be closed. A transaction may write while it scans, and the scan sees the writes to keys
-   * that it has not reached.
+   * that it has not reached. In a command or timer, each returned row counts against the
+   * {@linkplain RocksService#maxReadBytes(int, long) read limit}.
    *
    * <p>RocksDB steps over recently deleted keys one by one. In a table that serves as a queue,
    * store the position of the head and scan {@linkplain Table.Range#from from} there.

@@ -11,8 +11,8 @@ import java.util.Map;
 
 /**
  * Names a sorted map in the database, and gives the types of its keys and values. Declare it as a
- * constant, and pass it to {@link RocksService#tables}. A table needs no creation, and is empty
- * until a command writes to it. Immutable and thread-safe.
+ * constant, and pass it to {@link RocksService#of}. A table needs no creation, and is empty until a
+ * command writes to it. Immutable and thread-safe.
  *
  * @param <K> the key type
  * @param <V> the value type

@@ -34,7 +34,8 @@ import java.util.stream.Collectors;
  *   <li>A handler uses an undeclared table. On disk this is only reported, because throwing on the
  *       upgraded members alone would make them diverge. In memory it fails the test.
  *   <li>A handler writes a value that does not decode. This is checked only in memory, where it
- *       fails the test.
+ *       fails the test. Without declared tables it is only reported, because a correct service may
+ *       never read a table with the codec that wrote it.
  * </ol>
  *
  * <p>All of its own reads are {@linkplain Engine#probe probes}, so the work depends on the number
@@ -55,6 +56,8 @@ final class TableChecker {
   private final DeclaredTables declared;
   private final boolean failsOnUse;
   private final Set<TableId> usedUndeclared = new ConcurrentSkipListSet<>();
+
+  private final Set<TableId> reportedUndecodable = new ConcurrentSkipListSet<>();
 
   private record BadRow(KeySpan fromKey, String description) {}
 
@@ -82,15 +85,20 @@ final class TableChecker {
 
   /** Called for every value that a handler writes. */
   void onWrite(Table<?, ?> table, byte[] value) {
-    if (failsOnUse) {
-      try {
-        table.decodeValue(value);
-      } catch (Exception e) { // Kotlin and Scala codecs throw checked exceptions too.
-        throw new IllegalStateException(
-            table + " cannot decode a value that it has just encoded. Fix its type or codec: " + e,
-            e);
-      }
+    if (!failsOnUse || reportedUndecodable.contains(table.id)) {
+      return;
     }
+    Throwable thrown = UserCodeGuard.attempt(() -> table.decodeValue(value));
+    if (thrown == null) {
+      return;
+    }
+    String problem =
+        table + " cannot decode a value that it has just encoded. Fix its type or codec: " + thrown;
+    if (declared.isComplete()) {
+      throw new IllegalStateException(problem, thrown);
+    }
+    reportedUndecodable.add(table.id);
+    LOG.warn(thrown, problem);
   }
 
   private static String describeUse(Collection<TableId> tables) {
@@ -113,18 +121,35 @@ final class TableChecker {
     if (unknown.isEmpty()) {
       return Optional.empty();
     }
-    String problem =
-        "the database has rows in "
-            + join(unknown)
-            + ", which this version of the service does not declare";
+    List<TableId> retired = unknown.stream().filter(declared.retired()::contains).toList();
+    List<TableId> undeclared = unknown.stream().filter(id -> !retired.contains(id)).toList();
+    List<String> problems = new ArrayList<>();
+    List<String> remedies = new ArrayList<>();
+    if (!undeclared.isEmpty()) {
+      problems.add(
+          "the database has rows in "
+              + join(undeclared)
+              + ", which this version of the service does not declare");
+      remedies.add(
+          "If the name was changed, restore the old name. Otherwise declare or retire the table.");
+    }
+    if (!retired.isEmpty()) {
+      problems.add(
+          "the database has a pending timer in "
+              + join(retired)
+              + ", which this version of the service has retired");
+      remedies.add("Run the previous version until it has fired or cancelled the retired timers.");
+    }
+    String problem = String.join("; also, ", problems);
     if (Boolean.getBoolean(ALLOW_PROPERTY)) {
       LOG.warn(null, problem + ". Continuing, because " + ALLOW_PROPERTY + " is set");
       return Optional.empty();
     }
     return Optional.of(
         problem
-            + ". The data is intact. If the name was changed, restore the old name. Otherwise"
-            + " declare or retire the table; a retired timer table must be empty. See "
+            + ". The data is intact. "
+            + String.join(" ", remedies)
+            + " See "
             + RUNBOOK
             + ". If you are rolling back a version that wrote the table, start with -D"
             + ALLOW_PROPERTY

@@ -12,7 +12,9 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.RocksTransaction.Limits;
 import io.bowline.raft.rocksdb.ServiceHandlers.CommandHandler;
 import io.bowline.raft.rocksdb.ServiceHandlers.TimerHandler;
+import io.bowline.raft.runtime.exec.HandlerFailureSource;
 import io.bowline.raft.runtime.exec.TimerFailedException;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,6 +25,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the handlers of a {@link RocksService} for one replica, on its apply stage. */
@@ -39,6 +42,9 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
   private final ServiceHandlers handlers;
   final RejectionPolicy rejections;
   private final Set<String> reportedTimerTables = new HashSet<>();
+
+  /** Replaced only by tests; see {@link HandlerFailureSource}. */
+  Consumer<Exception> failureListener = failure -> {};
 
   /** By command name, and absent until first counted, because a host may have many groups. */
   private final Map<String, OutcomeCounts> outcomes = new ConcurrentHashMap<>();
@@ -108,8 +114,14 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
       counts.succeeded().increment();
       return reply;
     } catch (Exception e) {
-      (isIntendedRejection(e, tx) ? counts.rejected() : counts.failed()).increment();
-      return handler.type().rejection(rejections.rejectOrThrow(e, handler.type().toString(), tx));
+      boolean isIntended = isIntendedRejection(e, tx);
+      (isIntended ? counts.rejected() : counts.failed()).increment();
+      String name = handler.type().toString();
+      String reason = rejections.rejectOrThrow(e, name, name, tx);
+      if (!isIntended) {
+        failureListener.accept(e);
+      }
+      return handler.type().rejection(reason);
     }
   }
 
@@ -142,9 +154,12 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
           });
     } catch (Exception e) {
       boolean isIntended = isIntendedRejection(e, tx);
-      String reason = rejections.rejectOrThrow(e, name, tx);
+      String timer = describeTimer(key) + " of " + name;
+      String reason = rejections.rejectOrThrow(e, name, timer, tx);
       if (isIntended) {
-        rejections.logRejectedTimer(describeTimer(key), name, reason, tx);
+        rejections.logRejectedTimer(timer, name, reason, tx);
+      } else {
+        failureListener.accept(new TimerFailedException(timer, e));
       }
       // Dropping the timer would lose an expiry.
       timers.table().schedule(tx, key, TIMER_RETRY_DELAY);
@@ -155,7 +170,11 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
     if (key == null) {
       return "the first timer";
     }
-    String text = key instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : key.toString();
+    // The key's toString is user code, and a log line must not decide whether the node halts.
+    StringBuilder text = new StringBuilder();
+    Throwable unused =
+        UserCodeGuard.attempt(
+            () -> text.append(key instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : key));
     return "the timer '"
         + ControlCharacters.escape(text.substring(0, Math.min(text.length(), MAX_KEY_CHARS)))
         + "'";

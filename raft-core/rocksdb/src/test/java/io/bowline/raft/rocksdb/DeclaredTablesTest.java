@@ -99,7 +99,9 @@ class DeclaredTablesTest {
     store(tx -> HOLDS.put(tx, "seat", 5));
 
     assertThat(refusalOf(version)).contains("timer table 'holds'");
-    assertThat(refusalOf(version.retiredTimerTables("holds"))).contains("timer table 'holds'");
+    assertThat(refusalOf(version.retiredTimerTables("holds")))
+        .contains("pending timer in timer table 'holds'", "Run the previous version")
+        .doesNotContain("does not declare");
     assertThat(refusalOf(version.timerTables(HOLDS))).isEmpty();
     assertThat(refusalOf(version.timers(HOLDS, (key, tx) -> {}))).isEmpty();
 

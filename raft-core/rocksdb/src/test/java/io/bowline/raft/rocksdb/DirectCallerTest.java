@@ -12,6 +12,7 @@ import io.bowline.raft.model.Reply;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -70,6 +71,62 @@ class DirectCallerTest {
     assertThat(service.call(GET, "pulses")).isZero();
     service.letPass(Duration.ofMillis(2_001));
     assertThat(service.call(GET, "pulses")).isEqualTo(3);
+  }
+
+  /** The command sets a timer that is due after the given seconds, and divides by them. */
+  private static RocksStateMachine<Command, Reply> withTimerThatThrows(
+      RocksService start, Exception thrown) {
+    return start
+        .command(
+            DIVIDE,
+            (seconds, tx) -> {
+              PULSE.schedule(tx, "first", Duration.ofSeconds(seconds));
+              if (seconds > 100) {
+                throw new Rejection("too late");
+              }
+              return 6 / seconds;
+            })
+        .timers(PULSE, (key, tx) -> Scripts.throwUndeclared(thrown))
+        .inMemory();
+  }
+
+  @Test
+  void rejectionCarriesOnlyItsOwnHandlersException() {
+    var machine = withTimerThatThrows(RocksService.of(), new IOException());
+
+    assertThatThrownBy(() -> machine.call(DIVIDE, 0L))
+        .isInstanceOf(Rejection.class)
+        .hasMessage("the handler threw an exception; see the server's log")
+        .hasCauseInstanceOf(ArithmeticException.class);
+    assertThatThrownBy(() -> machine.call(DIVIDE, 101L)).hasMessage("too late").hasNoCause();
+  }
+
+  @Test
+  void timersExceptionFailsLetPassAndCall() {
+    Exception bug = new IOException("a bug");
+    var machine = withTimerThatThrows(RocksService.of(), bug);
+    machine.call(DIVIDE, 1L);
+
+    assertThatThrownBy(() -> machine.letPass(Duration.ofSeconds(1)))
+        .hasMessageContaining("the timer 'first'")
+        .hasCause(bug);
+    machine.call(DIVIDE, -1L); // The timer is due at once.
+    assertThatThrownBy(() -> machine.call(DIVIDE, 1L)).hasCause(bug);
+  }
+
+  @Test
+  void letPassRetriesARejectedTimerAndAnyTimerOfRejectingExceptions() {
+    for (var machine :
+        List.of(
+            withTimerThatThrows(RocksService.of(), new Rejection("not yet")),
+            withTimerThatThrows(
+                RocksService.create().rejectingExceptions(), new IllegalStateException()))) {
+      machine.call(DIVIDE, 1L);
+
+      machine.letPass(Duration.ofSeconds(61));
+
+      assertThat(machine.inspect(PULSE::nextDeadline)).hasValue(Duration.ofSeconds(121).toNanos());
+    }
   }
 
   @Test

@@ -202,7 +202,7 @@ class RejectionTest {
     assertThatThrownBy(
             () ->
                 new RejectionPolicy(RejectionPolicy.Rules.NONE)
-                    .rejectOrThrow(new Rejection("no"), "", tx))
+                    .rejectOrThrow(new Rejection("no"), "", "", tx))
         .isSameAs(error);
   }
 
@@ -267,6 +267,49 @@ class RejectionTest {
           .contains("WARN", "the timer 'x'", "'expiry'", "not yet");
     }
     assertThat(machine.databaseMetrics()).containsEntry("handler.exceptions", 0L);
+  }
+
+  @Test
+  void failingTimersAreLoggedByKeyButThrottledByTable() throws Exception {
+    var machine = service.rejectingExceptions().inMemory();
+    run(machine, 0, tx -> TIMERS.put(tx, "x\n", 5), tx -> TIMERS.put(tx, "y", 5));
+    afterTimer = throwing(new ArithmeticException());
+
+    assertThat(Scripts.logOf(() -> run(machine, 7, tx -> {})))
+        .singleElement()
+        .asString()
+        .contains("the timer 'x", "timer table 'expiry'", "ArithmeticException")
+        .doesNotContain("\n");
+  }
+
+  @Test
+  void keyThatCannotBePrintedDoesNotHaltAFailingTimer() {
+    record Unprintable(long high, long low) {
+      @Override
+      public String toString() {
+        throw new UnsupportedOperationException();
+      }
+    }
+    TimerTable<Unprintable> timers =
+        TimerTable.of(
+            "odd",
+            KeyCodec.pair(
+                Unprintable::new,
+                Unprintable::high,
+                KeyCodec.int64(),
+                Unprintable::low,
+                KeyCodec.int64()));
+    var machine =
+        service
+            .rejectingExceptions()
+            .timers(timers, (key, tx) -> throwing(new ArithmeticException()).accept(tx))
+            .inMemory();
+    scripts.add(tx -> timers.put(tx, new Unprintable(1, 2), 5));
+    machine.call(RUN, 0L);
+
+    machine.letPass(Duration.ofSeconds(1));
+
+    assertThat(machine.databaseMetrics()).containsEntry("handler.exceptions", 1L);
   }
 
   private static final Reply TOO_LARGE =
@@ -428,16 +471,29 @@ class RejectionTest {
     assertThat(counter.write(RUN, 1L)).isOne();
 
     assertThatThrownBy(() -> counter.write(RUN.command(10L)))
-        .hasMessageContaining("allowingHandlerExceptions()");
+        .hasMessageContainingAll("a bug", "allowingHandlerExceptions()")
+        .hasRootCauseInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  void simulatorCarriesATimersExceptionAfterACrash() {
+    var cluster = SimulatedCluster.of(1);
+    var served =
+        cluster.serve(
+            ServiceUnderTest.of(service.rejectingExceptions()::inMemory)
+                .recoveredBy(RocksStateMachine::afterCrash));
+    scripts.add(tx -> TIMERS.schedule(tx, "hold", Duration.ofSeconds(1)));
+    afterTimer = throwing(new ArithmeticException("a bug"));
+    served.write(RUN, 0L);
+    cluster.restart(cluster.leader());
+
+    assertThatThrownBy(() -> cluster.letPass(Duration.ofSeconds(10)))
+        .hasMessageContaining("the timer 'hold'")
+        .hasRootCauseInstanceOf(ArithmeticException.class);
   }
 
   private static Consumer<RocksTransaction> throwing(Exception thrown) {
-    return tx -> throwUndeclared(thrown);
-  }
-
-  @SuppressWarnings("unchecked") // Imitates a language without checked exceptions.
-  private static <E extends Exception> void throwUndeclared(Exception thrown) throws E {
-    throw (E) thrown;
+    return tx -> Scripts.throwUndeclared(thrown);
   }
 
   private static List<Map.Entry<String, String>> notes(RocksStateMachine<?, ?> machine) {

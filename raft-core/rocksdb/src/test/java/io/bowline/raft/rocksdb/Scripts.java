@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.IntToLongFunction;
 
 /** Drives a state machine without a node. Each command is a function of its transaction. */
 final class Scripts {
@@ -84,6 +85,17 @@ final class Scripts {
       List<Command> commands,
       List<String> signals)
       throws Exception {
+    return applyTyped(state, position -> time, level, commands, signals);
+  }
+
+  /** Gives each command its own time, by its position in the batch. */
+  static List<Reply> applyTyped(
+      RocksStateMachine<Command, Reply> state,
+      IntToLongFunction times,
+      int level,
+      List<Command> commands,
+      List<String> signals)
+      throws Exception {
     List<Reply> replies = new ArrayList<>();
     state.apply(
         new CommittedBatch<>() {
@@ -104,7 +116,7 @@ final class Scripts {
 
           @Override
           public long timeNanos() {
-            return time;
+            return times.applyAsLong(replies.size());
           }
 
           @Override
@@ -123,6 +135,11 @@ final class Scripts {
           }
         });
     return replies;
+  }
+
+  @SuppressWarnings("unchecked") // Imitates a language without checked exceptions.
+  static <E extends Throwable> void throwUndeclared(Throwable thrown) throws E {
+    throw (E) thrown;
   }
 
   /** Returns the lines that the action logs on this thread. */

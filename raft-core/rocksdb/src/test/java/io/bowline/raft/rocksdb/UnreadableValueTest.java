@@ -7,7 +7,11 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class UnreadableValueTest {
   /** Encodes any text, but decodes only numbers. */
@@ -20,12 +24,46 @@ class UnreadableValueTest {
 
   @Test
   void simulatorFailsAtTheWriteEvenIfTheHandlerCatchesTheError() {
-    RocksService service = RocksService.create().command(STORE, UnreadableValueTest::store);
+    RocksService service = RocksService.of(CODES).command(STORE, UnreadableValueTest::store);
     var codes = SimulatedCluster.of(1).serve(ServiceUnderTest.of(service::inMemory));
     assertThat(codes.write(STORE, "12")).isEqualTo("stored");
 
     assertThatThrownBy(() -> codes.write(STORE, "twelve"))
         .hasStackTraceContaining("table 'codes' cannot decode a value that it has just encoded");
+  }
+
+  @Test
+  void serviceWithoutDeclaredTablesOnlyWarnsOnceForEachTable() throws Exception {
+    Table<Long, String> copies = Table.of("copies", KeyCodec.int64(), DIGITS);
+    var machine =
+        RocksService.create()
+            .command(
+                STORE,
+                (code, tx) -> {
+                  tx.put(copies, tx.index(), code);
+                  return store(code, tx);
+                })
+            .inMemory();
+    List<String> replies = new ArrayList<>();
+
+    List<String> log =
+        Scripts.logOf(
+            () -> replies.addAll(List.of(machine.call(STORE, "one"), machine.call(STORE, "two"))));
+
+    assertThat(replies).containsExactly("stored", "stored");
+    assertThat(log)
+        .satisfiesExactly(
+            line -> assertThat(line).startsWith("WARN table 'copies' cannot decode"),
+            line -> assertThat(line).startsWith("WARN table 'codes' cannot decode"));
+  }
+
+  @Test
+  void decodingNeverDecidesAWriteOnDisk(@TempDir Path directory) throws Exception {
+    try (var machine =
+        RocksService.of(CODES).command(STORE, UnreadableValueTest::store).open(directory)) {
+      assertThat(Scripts.applyTyped(machine, 0, List.of(STORE.command("one")), List.of()))
+          .containsExactly(STORE.reply("stored"));
+    }
   }
 
   private static String store(String code, RocksTransaction tx) {

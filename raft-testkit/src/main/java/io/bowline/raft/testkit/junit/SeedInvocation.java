@@ -34,12 +34,13 @@ final class SeedInvocation
       FailureReport failure,
       AtomicBoolean failed,
       StateCallTotals totals,
-      UpgradeRunTracker upgrades) {
+      UpgradeRunTracker upgrades,
+      PendingTimerTracker timers) {
     this.plan = plan;
     this.failure = failure;
     this.failed = failed;
     this.totals = totals;
-    this.cluster = new SimCluster(plan, failure, upgrades);
+    this.cluster = new SimCluster(plan, failure, upgrades, timers);
   }
 
   @Override

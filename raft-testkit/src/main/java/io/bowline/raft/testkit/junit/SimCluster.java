@@ -20,12 +20,15 @@ public final class SimCluster {
   private final FailureReport failure;
   private final List<StateCalls> stateCalls = new ArrayList<>();
   private final UpgradeRunTracker upgrades;
+  private final PendingTimerTracker timers;
   private boolean used;
 
-  SimCluster(RunPlan plan, FailureReport failure, UpgradeRunTracker upgrades) {
+  SimCluster(
+      RunPlan plan, FailureReport failure, UpgradeRunTracker upgrades, PendingTimerTracker timers) {
     this.plan = plan;
     this.failure = failure;
     this.upgrades = upgrades;
+    this.timers = timers;
   }
 
   /**
@@ -57,7 +60,9 @@ public final class SimCluster {
     upgrades.onRun(customPlan, application);
     RunReport report;
     try {
-      report = new SimulatedRun(customPlan, RunObserver.NONE, application).run();
+      SimulatedRun run = new SimulatedRun(customPlan, RunObserver.NONE, application);
+      report = run.run();
+      run.timeUntilPendingTimer().ifPresent(timers::onPendingTimer);
     } catch (RuntimeException | AssertionError thrown) {
       throw failure.of(customPlan, application, FailureReport.UNCAUGHT, 0, thrown);
     }

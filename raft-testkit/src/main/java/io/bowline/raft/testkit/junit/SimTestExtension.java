@@ -44,13 +44,16 @@ final class SimTestExtension implements TestTemplateInvocationContextProvider {
         new FailureReport(context.getRequiredTestClass(), method, test.shrinking());
     StateCallTotals totals = new StateCallTotals();
     UpgradeRunTracker upgrades = new UpgradeRunTracker();
+    PendingTimerTracker timers = new PendingTimerTracker();
     String name = context.getRequiredTestClass().getSimpleName() + "." + method.getName();
     return seeds(test)
         .takeWhile(seed -> !failed.get())
         .<TestTemplateInvocationContext>mapToObj(
-            seed -> new SeedInvocation(plan.withSeed(seed), failure, failed, totals, upgrades))
+            seed ->
+                new SeedInvocation(plan.withSeed(seed), failure, failed, totals, upgrades, timers))
         .onClose(() -> totals.print(name))
-        .onClose(() -> upgrades.warnIfNoneRan(name));
+        .onClose(() -> upgrades.warnIfNoneRan(name))
+        .onClose(() -> timers.warnIfAnyPending(name));
   }
 
   private static RunPlan plan(SimTest test) {

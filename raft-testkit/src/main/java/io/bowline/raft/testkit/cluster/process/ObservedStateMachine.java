@@ -163,9 +163,10 @@ public class ObservedStateMachine<C, R> implements QueryableStateMachine<C, R> {
     } catch (ProcessDied died) {
       throw died;
     } catch (RuntimeException | Error broken) {
-      throw service
-          .simulation()
-          .failure("INVARIANT", "n" + (slot + 1) + " at " + lastIndex + ": " + broken.getMessage());
+      String problem = "n" + (slot + 1) + " at " + lastIndex + ": " + broken.getMessage();
+      AssertionError failure = service.simulation().failure("INVARIANT", problem);
+      failure.initCause(broken);
+      throw failure;
     }
   }
 

@@ -1,0 +1,31 @@
+package io.bowline.raft.testkit.junit;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices a {@link SimTest} method whose runs end before a timer is due. That is only a warning,
+ * because a recurring timer is always pending. Thread-safe.
+ */
+final class PendingTimerTracker {
+  /** The least time until a deadline at the end of any run, or null if no timer was pending. */
+  private @Nullable Duration earliest;
+
+  synchronized void onPendingTimer(Duration untilDeadline) {
+    if (earliest == null || untilDeadline.compareTo(earliest) < 0) {
+      earliest = untilDeadline;
+    }
+  }
+
+  synchronized void warnIfAnyPending(String test) {
+    if (earliest != null) {
+      System.err.println(
+          "WARNING: "
+              + test
+              + " ended with a timer that was not run. The earliest deadline was "
+              + Duration.ofSeconds(earliest.toSeconds())
+              + " after the last command. Unless the timer recurs, shorten its delay in the test;"
+              + " see docs/guide/testing.md#timers");
+    }
+  }
+}
