@@ -1,0 +1,213 @@
+package io.bowline.raft.examples.plugins.sqlite;
+
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The open storage of one replica. Each write is one SQLite transaction, and completes after its
+ * commit.
+ *
+ * <p>Thread-safe. This object's monitor guards the database, so a read waits for a running write.
+ * Methods that must not block use only the volatile and final fields.
+ */
+final class SqliteStorage implements RaftStorage {
+  private static final Logger LOG = LoggerFactory.getLogger(SqliteStorage.class);
+
+  private final Database database;
+  private final MetadataTables metadata;
+  private final LogTable log;
+  private final SnapshotFiles snapshots;
+  private final Closeable directoryLock;
+  private final Ballot ballotAtOpen;
+  private final LogShape logAtOpen;
+
+  // Copies of stored values. Each changes only after its transaction has committed.
+  private volatile Identity identity;
+  private volatile Map<Incarnation, StartPair> peers;
+  private volatile long indexBeforeLog;
+
+  SqliteStorage(Database database, SnapshotFiles snapshots, Closeable directoryLock)
+      throws IOException {
+    this.database = database;
+    this.metadata = new MetadataTables(database);
+    this.log = new LogTable(database);
+    this.snapshots = snapshots;
+    this.directoryLock = directoryLock;
+
+    // The process may have died after it received a snapshot, but before beginBehind.
+    snapshots.settle();
+    SnapshotMeta newest = snapshots.newest();
+    if (newest != null && !log.reaches(newest.last())) {
+      database.write(() -> log.restartAfter(newest.last(), newest.replicatedTime()));
+    }
+
+    this.identity = metadata.identity();
+    this.peers = metadata.peers();
+    this.ballotAtOpen = metadata.ballot();
+    this.logAtOpen = log.scan();
+    this.indexBeforeLog = logAtOpen.before().index();
+  }
+
+  @Override
+  public Identity identity() {
+    return identity;
+  }
+
+  @Override
+  public synchronized void saveFounding(Founding next) throws StorageException {
+    saveIdentity(identity.movedTo(next));
+  }
+
+  @Override
+  public synchronized void fence(String why) throws StorageException {
+    if (!identity.fenced()) {
+      saveIdentity(identity.fencedBecause(why));
+      database.refuseWrites("the replica is fenced: " + why);
+    }
+  }
+
+  private void saveIdentity(Identity next) throws StorageException {
+    database.write(() -> metadata.save(next));
+    identity = next;
+  }
+
+  @Override
+  public Map<Incarnation, StartPair> remembered() {
+    return Collections.unmodifiableMap(peers);
+  }
+
+  @Override
+  public synchronized @Nullable Incarnation remember(
+      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+    Incarnation evicted =
+        peers.containsKey(of) || peers.size() < MOST_REMEMBERED
+            ? null
+            : peers.keySet().stream().filter(isMember.negate()).findFirst().orElseThrow();
+    database.write(
+        () -> {
+          if (evicted != null) {
+            metadata.deletePeer(evicted);
+          }
+          metadata.savePeer(of, pair);
+        });
+    peers = metadata.peers();
+    return evicted;
+  }
+
+  @Override
+  public Ballot ballot() {
+    return ballotAtOpen;
+  }
+
+  @Override
+  public LogShape log() {
+    return logAtOpen;
+  }
+
+  @Override
+  public RecoveryReport report() {
+    long entries = logAtOpen.last().index() - logAtOpen.before().index();
+    return new RecoveryReport(0, 0, entries, 0, 0, List.of());
+  }
+
+  @Override
+  public void saveBallot(Ballot ballot, Completion done) {
+    identity.requireFounded();
+    done.after(() -> write(() -> metadata.save(ballot)));
+  }
+
+  @Override
+  public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
+    identity.requireFounded();
+    Database.Transaction appendAll =
+        () -> {
+          for (EntryBatch batch : batches) {
+            log.append(batch);
+          }
+        };
+    done.after(() -> write(appendAll));
+  }
+
+  /** Writes nothing, because SQLite recovers from torn writes itself. */
+  @Override
+  public void idle(Completion done) {
+    done.after(() -> write(() -> {}));
+  }
+
+  /** Callers report the result only after this returns, because a completion may write again. */
+  private synchronized void write(Database.Transaction transaction) throws StorageException {
+    database.write(transaction);
+    indexBeforeLog = log.indexBefore();
+  }
+
+  @Override
+  public synchronized EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
+    return log.read(firstIndex, maxBytes);
+  }
+
+  @Override
+  public SnapshotFiles snapshots() {
+    return snapshots;
+  }
+
+  @Override
+  public void compact(long upTo) {
+    try {
+      write(() -> log.compact(upTo));
+    } catch (StorageException e) {
+      // This method must not throw. The next write fails with the same error and halts the node.
+      LOG.warn("cannot compact the log up to index {}", upTo, e);
+    }
+  }
+
+  @Override
+  public long beginsBehind() {
+    return indexBeforeLog;
+  }
+
+  @Override
+  public void beginBehind(SnapshotMeta snapshot, Completion done) {
+    done.after(() -> write(() -> log.restartAfter(snapshot.last(), snapshot.replicatedTime())));
+  }
+
+  // A write fails on a full disk instead of waiting, so these three methods have nothing to do.
+
+  @Override
+  public void onRoom(RoomListener listener) {}
+
+  @Override
+  public void seekRoom() {}
+
+  @Override
+  public void waitNoLonger() {}
+
+  @Override
+  public synchronized void close() {
+    snapshots.close();
+    try (directoryLock) {
+      database.close();
+    } catch (IOException e) {
+      LOG.warn("cannot close the storage; all completed writes are durable", e);
+    }
+  }
+}
