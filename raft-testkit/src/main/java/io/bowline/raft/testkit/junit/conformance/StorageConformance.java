@@ -29,8 +29,12 @@ import org.junit.jupiter.api.Test;
  * error at every disk mutation. For any other storage, implement {@link StorageMedium} and declare
  * whether it survives process kills and power cuts; tests that do not apply are skipped with a
  * reason. All random choices use fixed seeds, so failures are reproducible.
+ *
+ * <p>If the storage supports snapshots, the tests also compact the log, read below its start,
+ * install a snapshot, and stop between publishing a snapshot and installing it. They accept a
+ * storage that discards fewer entries than {@code compact} allows, or none.
  */
-public abstract class StorageConformance extends StorageCrashContract {
+public abstract class StorageConformance extends StorageSnapshotContract {
   private static final int MAX_DISK_OPERATIONS = 2_000;
   private static final int LARGE_ENTRY_BYTES = 24_000;
 

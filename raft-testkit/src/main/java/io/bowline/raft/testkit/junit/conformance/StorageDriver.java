@@ -96,6 +96,11 @@ final class StorageDriver {
     return write(storage::idle);
   }
 
+  /** Makes a write that the model does not follow, and asserts that it succeeds. */
+  void complete(String what, Consumer<Completion> call) {
+    assertNull(write(call), what + " failed on a healthy disk");
+  }
+
   private @Nullable IOException write(Consumer<Completion> call) {
     Pending pending = new Pending(this::succeeded);
     call.accept(pending);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,10 +12,12 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StorageProvider;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -131,6 +134,47 @@ abstract class StorageIdentityContract extends StorageContract {
         assertEquals(
             Map.of(PEER_INCARNATION, pair), storage.storage().remembered(), how + " after " + pair);
       }
+    }
+  }
+
+  @Test
+  final void fullPeerTableEvictsLeastRecentNonMember() throws StorageException {
+    StorageFixture fixture = newFixture();
+    RaftStorage storage = fixture.bootstrap().storage();
+    for (int peer = 1; peer <= RaftStorage.MOST_REMEMBERED; peer++) {
+      storage.remember(new Incarnation(1, peer), new StartPair(1, peer), any -> false);
+    }
+    Incarnation member = new Incarnation(1, 1);
+    assertNull(storage.remember(new Incarnation(1, 2), new StartPair(2, 2), member::equals));
+
+    Incarnation evicted = storage.remember(PEER_INCARNATION, new StartPair(1, 1), member::equals);
+
+    assertEquals(new Incarnation(1, 3), evicted, "peer 1 is a member, and peer 2 was just updated");
+    assertEquals(RaftStorage.MOST_REMEMBERED, storage.remembered().size());
+    assertFalse(storage.remembered().containsKey(evicted), "the evicted peer is still stored");
+  }
+
+  /** A replica that forgot that it is joining could bootstrap a second group. */
+  @Test
+  final void joiningStateSurvivesRestart() throws StorageException {
+    StorageFixture fixture = newFixture();
+    Membership self = Membership.of(Member.voter(StorageFixture.NODE, "n1:1"));
+    StorageProvider process = fixture.medium().process();
+    RaftStorage created =
+        process.join(
+            StorageFixture.CLUSTER,
+            StorageFixture.GROUP,
+            StorageFixture.NODE,
+            self,
+            fixture.random());
+    Identity first = created.identity();
+    created.close();
+
+    for (Identity found : List.of(first, process.owner(), fixture.resume().storage().identity())) {
+      assertEquals(Founding.JOINING, found.founding());
+      assertTrue(found.past().joined(), "past().joined() must be true after join");
+      assertEquals(self, found.list());
+      assertEquals(first.incarnation(), found.incarnation());
     }
   }
 

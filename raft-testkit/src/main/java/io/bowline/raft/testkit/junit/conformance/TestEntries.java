@@ -44,7 +44,7 @@ final class TestEntries {
   }
 
   /** Returns the timestamp to store in a test entry. It increases with the term and index. */
-  private static long time(long index, long term) {
+  static long time(long index, long term) {
     return term * 1_000_000_000L + index * 1_000;
   }
 

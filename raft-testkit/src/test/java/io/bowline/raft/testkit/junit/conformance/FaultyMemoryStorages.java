@@ -23,7 +23,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** Faulty in-memory storages that each violate one method's contract, without needing a crash. */
 final class FaultyMemoryStorages {
@@ -64,7 +66,16 @@ final class FaultyMemoryStorages {
           FaultyStorage.of(
               "forgets the boot IDs of peers",
               ForgetsPeerBootIds::new,
-              "peerBootIdsSurviveRestart"),
+              "peerBootIdsSurviveRestart",
+              "fullPeerTableEvictsLeastRecentNonMember"),
+          FaultyStorage.of(
+              "evicts the boot ID of a member",
+              EvictsMembers::new,
+              "fullPeerTableEvictsLeastRecentNonMember"),
+          FaultyStorage.of(
+              "bootstraps instead of joining",
+              BootstrapsOnJoin::new,
+              "joiningStateSurvivesRestart"),
           FaultyStorage.of(
               "uses the same nonce for every boot", SameNonce::new, "eachBootRecordsUniqueNonce"),
           FaultyStorage.of(
@@ -118,6 +129,34 @@ final class FaultyMemoryStorages {
         @Override
         public boolean exists() {
           return true;
+        }
+      };
+    }
+  }
+
+  private static final class BootstrapsOnJoin extends MemoryMedium {
+    @Override
+    public StorageProvider process() {
+      return new FaultyProvider(super.process()) {
+        @Override
+        public RaftStorage join(
+            ClusterId cluster, GroupId group, NodeId node, Membership self, RandomGenerator random)
+            throws StorageException {
+          return bootstrap(cluster, group, node, self, random);
+        }
+      };
+    }
+  }
+
+  private static final class EvictsMembers extends MemoryMedium {
+    @Override
+    RaftStorage wrap(RaftStorage storage) {
+      return new ForwardingStorage(storage) {
+        @Override
+        public @Nullable Incarnation remember(
+            Incarnation of, StartPair pair, Predicate<Incarnation> isMember)
+            throws StorageException {
+          return super.remember(of, pair, any -> false);
         }
       };
     }

@@ -39,7 +39,11 @@ class FaultyStoragesTest {
   }
 
   static List<FaultyStorage> wrongStorages() {
-    return Stream.of(FaultyMemoryStorages.ALL, CrashUnsafeStorages.ALL, FaultyDiskStorages.ALL)
+    return Stream.of(
+            FaultyMemoryStorages.ALL,
+            CrashUnsafeStorages.ALL,
+            FaultyDiskStorages.ALL,
+            FaultySnapshotStorages.ALL)
         .flatMap(List::stream)
         .toList();
   }
@@ -64,6 +68,16 @@ class FaultyStoragesTest {
 
     assertThat(run.failures()).isEmpty();
     assertThat(run.passed()).hasSizeGreaterThan(15);
+  }
+
+  @Test
+  void storageThatNeverCompactsPasses() {
+    underTest = FaultySnapshotStorages::neverCompacts;
+
+    ConformanceRun run = ConformanceRun.of(Kit.class);
+
+    assertThat(run.failures()).isEmpty();
+    assertThat(run.passed()).contains("compactionKeepsLaterEntries", "readBelowLogStartIsEmpty");
   }
 
   @Test
