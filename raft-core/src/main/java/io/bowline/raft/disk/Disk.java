@@ -9,6 +9,12 @@ import java.util.List;
  * The file system interface that storage uses for its I/O. Creating, renaming or deleting a file is
  * durable only after its directory has been fsynced (durability.md rule F7).
  *
+ * <p>For encryption, quotas or another file system, implement this interface and {@link DiskFile},
+ * or extend {@link ForwardingDisk}, and pass the result to {@code RaftHost.Builder.disk}. Unlike a
+ * custom {@code RaftStorage}, a custom disk keeps Bowline's crash recovery, identity checks and
+ * rebuilds. It cannot put the log into a database. A state machine's own database does not use it,
+ * and the command-line tools read only the local file system.
+ *
  * <p>Implementations must be thread-safe. Never interrupt a thread that is performing I/O.
  */
 public interface Disk {

@@ -22,9 +22,14 @@ import org.jspecify.annotations.Nullable;
  * The open durable state of one replica: identity, term and vote, log and snapshots.
  *
  * <p>The node's log stage, the serial task that performs its disk writes, calls {@link
- * #saveBallot}, {@link #append} and {@link #idle} one at a time, each after the previous one has
- * completed. Other threads may call {@link #read} concurrently. After a write fails, every later
- * write must fail too (durability.md rule D-e).
+ * #saveBallot}, {@link #append}, {@link #beginBehind} and {@link #idle} one at a time, each after
+ * the previous one has completed. Other threads may call {@link #read} concurrently. A write may
+ * complete only when it would survive a power cut. After a write fails, every later write must fail
+ * too (durability.md rule D-e).
+ *
+ * <p>To support snapshots, override {@link #snapshots} and {@link #beginBehind}, and follow the
+ * rules of {@link StorageProvider#resume}. To free the log's space, also override {@link #compact}
+ * and {@link #beginsBehind}. {@link StorageProvider} lists the limits of a custom storage.
  */
 public interface RaftStorage extends AutoCloseable {
   /**
@@ -200,6 +205,9 @@ public interface RaftStorage extends AutoCloseable {
    * future entries damages no data, so it is reported to this listener and is not fatal
    * (durability.md rule D-e). The node then transfers leadership and refuses proposals until space
    * is available.
+   *
+   * <p>A storage that cannot wait for space may ignore the listener and fail the write, which halts
+   * the node. {@link #seekRoom} and {@link #waitNoLonger} then have nothing to do.
    */
   void onRoom(RoomListener listener);
 
@@ -236,22 +244,30 @@ public interface RaftStorage extends AutoCloseable {
    * least one. The result is empty if the log ends earlier, and may omit entries whose append has
    * not completed.
    *
+   * <p>The result must also be empty if {@link #compact} or {@link #beginBehind} has discarded the
+   * entry at {@code firstIndex}. Such reads are normal, because they race with both methods. An
+   * exception would halt the node, and a batch must never start at another index.
+   *
    * @throws StorageException if the entries are unreadable or corrupt
    */
   EntryBatch read(long firstIndex, long maxBytes) throws StorageException;
 
   /**
    * Returns the snapshot store, or null if snapshots are unsupported and the log is never
-   * compacted.
+   * compacted. Always return the same instance, and close it in {@link #close}.
    */
   default @Nullable SnapshotFiles snapshots() {
     return null;
   }
 
   /**
-   * Allows the storage to discard entries up to {@code upTo}, inclusive. The node calls this
-   * between log writes, or during one while the storage {@linkplain #onRoom lacks space}. It may
-   * block. A failure is logged and retried on the next call.
+   * Allows the storage to discard entries up to {@code upTo}, inclusive. It may discard fewer, or
+   * none, and the index may already be compacted. It must keep the index, term and time of the last
+   * discarded entry for {@link #log}.
+   *
+   * <p>The node calls this between log writes, or during one while the storage {@linkplain #onRoom
+   * lacks space}. It may block. An exception halts the node, so log a failure instead, and retry on
+   * the next call.
    */
   default void compact(long upTo) {}
 
@@ -295,8 +311,8 @@ public interface RaftStorage extends AutoCloseable {
   }
 
   /**
-   * Returns the index just before the first entry that compaction has retained. Called by the task
-   * that performs the node's log writes.
+   * Returns the index just before the first entry that compaction has retained. The node calls this
+   * on the log stage after {@link #compact}, and expects {@link #read} to find every later entry.
    */
   default long beginsBehind() {
     return 0;
@@ -304,7 +320,9 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Discards the entire log and restarts it after the given snapshot, which is already durable.
-   * Called by the log stage under the same rules as {@link #append}.
+   * Entries after the snapshot's index go too, because they may conflict with it. The snapshot's
+   * last entry and time become {@link LogShape#before} and {@link LogShape#lastTime}. Called by the
+   * log stage under the same rules as {@link #append}.
    */
   default void beginBehind(SnapshotMeta snapshot, Completion done) {
     throw new IllegalStateException("this storage does not support snapshots");

@@ -5,9 +5,27 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.util.random.RandomGenerator;
 
-/** Creates or opens the storage of one replica. {@code SegmentedStorage} does so in a directory. */
+/**
+ * Creates or opens the storage of one replica. {@code SegmentedStorage} does so in a directory.
+ *
+ * <p>Implement this interface and {@link RaftStorage} to keep the log elsewhere, such as in a
+ * database, and test them with the testkit's {@code StorageConformance}. For encryption, quotas or
+ * another file system, implement {@link io.bowline.raft.disk.Disk} instead. A custom storage has
+ * these limits:
+ *
+ * <ul>
+ *   <li>Its snapshots are still files, kept by {@link SnapshotFiles}.
+ *   <li>{@code rebuildFromPeers} does not rebuild it. Replace a corrupt replica by a new member.
+ *   <li>It cannot be part of a host directory.
+ *   <li>The offline commands, such as {@code recover}, {@code restore} and {@code renew}, cannot
+ *       read it. No tool can therefore recover a group that has lost its majority.
+ * </ul>
+ *
+ * <p>The node's messages name the storage by the provider's {@code toString()}.
+ */
 public interface StorageProvider {
   /**
    * Returns whether a storage has been created here, so that {@link #resume} can open it.
@@ -49,6 +67,19 @@ public interface StorageProvider {
   /**
    * Opens an existing storage: runs crash recovery, makes the result durable and assigns a new boot
    * ID.
+   *
+   * <p>A process can die after it has published the leader's snapshot, but before {@link
+   * RaftStorage#beginBehind}. A storage with snapshots must therefore also do the following
+   * (durability.md rule D-i):
+   *
+   * <ol>
+   *   <li>Call {@link SnapshotFiles#settle}, and then {@link SnapshotFiles#newest}.
+   *   <li>If the log ends before that snapshot's last entry, or has another term at its index,
+   *       durably discard the whole log as {@code beginBehind} does. The node refuses to open
+   *       otherwise.
+   *   <li>Keep any other log, even if it starts after the snapshot. That happens when a newer
+   *       snapshot is corrupt, and the node then asks the leader for one.
+   * </ol>
    *
    * @throws StorageException if the storage is missing, locked, corrupt or fenced, or belongs to
    *     another cluster, group or node (identity.md rules 6, 12)

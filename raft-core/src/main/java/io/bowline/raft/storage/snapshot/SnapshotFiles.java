@@ -42,6 +42,11 @@ import org.jspecify.annotations.Nullable;
  * synced (durability.md rule F8). It counts as one of the two. The newest <em>full</em> snapshot is
  * retained in addition, until {@link #discardFull} deletes it.
  *
+ * <p>This class is the only way to store snapshots, so a custom {@code RaftStorage} needs a
+ * directory too. It creates one instance while it holds its lock, calls {@link #settle} and {@link
+ * #newest} as {@code StorageProvider.resume} describes, and calls {@link #close} when it closes.
+ * The node calls the other methods.
+ *
  * <p>Thread-safe; calls block on disk I/O.
  */
 public final class SnapshotFiles {
