@@ -4,6 +4,10 @@
   <parent><groupId>io.bowline</groupId><artifactId>raft-examples</artifactId><version>0.1.0-SNAPSHOT</version></parent>
   <artifactId>raft-examples-plugins</artifactId>
   <name>Bowline :: examples :: plugins</name>
+  <properties>
+    <main.class>io.bowline.raft.examples.plugins.Demo</main.class>
+    <exec.skip>false</exec.skip>
+  </properties>
   <dependencies>
     <!-- Only for its encoding, which needs neither a gRPC server nor Netty. -->
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId>
@@ -19,4 +23,8 @@
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
   </dependencies>
+  <build><plugins>
+    <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId>
+      <configuration><arguments><argument>-cp</argument><classpath/><argument>${main.class}</argument></arguments></configuration></plugin>
+  </plugins></build>
 </project>

@@ -1,0 +1,31 @@
+package io.bowline.raft.examples.plugins.transport;
+
+import io.bowline.raft.client.ClientTransport;
+
+/**
+ * Connects a {@code RaftClient} to hosts that use {@link StreamTransport}. Clients may share an
+ * instance. Close it after them. Thread-safe.
+ */
+public final class StreamClientTransport implements ClientTransport {
+  private final Network network;
+  private final ConnectionRunner runner = new ConnectionRunner(new WarningLog());
+
+  /** Creates a transport that opens its streams on the network. */
+  public StreamClientTransport(Network network) {
+    this.network = network;
+  }
+
+  @Override
+  public ClientTransport.Connection connect(String address, Listener listener) {
+    ClientConnection connection = new ClientConnection(address, listener);
+    if (!runner.execute(() -> connection.run(network, runner))) {
+      listener.closed("the transport is closed");
+    }
+    return connection;
+  }
+
+  @Override
+  public void close() {
+    runner.close();
+  }
+}
