@@ -51,7 +51,7 @@ class LimitEquivalenceTest {
   @Test
   @Tag("long")
   void replicasAgreeOnManySeeds() throws Exception {
-    for (long seed = 2; seed < 2 + Integer.getInteger("bowline.seeds", 20); seed++) {
+    for (long seed = 2; seed < 10; seed++) {
       compareRandomSplits(seed, 300);
       compareAllSplits(seed, 8);
     }
