@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.runtime.database.DatabaseCondition.Event;
 import io.bowline.raft.runtime.database.DatabaseCondition.State;
@@ -37,9 +38,6 @@ import org.jspecify.annotations.Nullable;
 final class DatabaseDamage {
   static final String RUNBOOK = "docs/operations/damaged-database.md";
 
-  /** Bounds the search, because a cause chain can be cyclic. */
-  private static final int MAX_CAUSES = 32;
-
   private final boolean rebuildsFromPeers;
   private final Supplier<Membership> membership;
   private final UserCodeGuard guard;
@@ -69,13 +67,7 @@ final class DatabaseDamage {
 
   /** Returns the storage error behind an exception of the state machine, or null. */
   static @Nullable StorageException storageError(Throwable thrown) {
-    Throwable at = thrown;
-    for (int i = 0; at != null && i < MAX_CAUSES; i++, at = at.getCause()) {
-      if (at instanceof StorageException error) {
-        return error;
-      }
-    }
-    return null;
+    return CauseChain.find(thrown, StorageException.class);
   }
 
   /** Like {@link #storageError}, but only for a shortage of space or file descriptors. */
