@@ -540,7 +540,7 @@ public final class RaftHost implements AutoCloseable {
     // A hung disk must not hold this thread. A simulated environment has no other.
     Executor closer =
         ownsEnvironment && !directories.isEmpty()
-            ? environment.spareCallbackExecutor()
+            ? environment.executor(NodeEnvironment.Stage.MAINTENANCE)
             : Runnable::run;
     boolean all = nodes.close(timeout, () -> directories.forEach(ReplicaDirectory::close), closer);
     try {
