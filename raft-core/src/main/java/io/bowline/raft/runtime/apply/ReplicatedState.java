@@ -6,10 +6,12 @@ import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.TermRuns;
 import io.bowline.raft.runtime.compare.ReplyHashes;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -144,11 +146,15 @@ public final class ReplicatedState {
    * Returns the log prefix known to be committed at startup, from the newest snapshot or the
    * durable state machine, or null if there is none.
    *
-   * @throws StorageException if that prefix or the bootstrap membership needs an unsupported level
+   * @throws StorageException if that prefix or the bootstrap membership needs an unsupported level,
+   *     or if the log contradicts the newest snapshot
    */
   public @Nullable SnapshotMeta committedAtStartup(RaftStorage storage) throws StorageException {
     SnapshotFiles snapshots = storage.snapshots();
     SnapshotMeta newest = snapshots == null ? null : snapshots.newest();
+    if (newest != null) {
+      requireLogReaches(newest.last(), storage.log());
+    }
     SnapshotMeta persistedPrefix = store.persistedPrefix();
     boolean persistedIsNewer =
         persistedPrefix != null
@@ -162,6 +168,29 @@ public final class ReplicatedState {
       levels.requireSupported(new MembershipAt(EntryId.ZERO, bootstrap.record()));
     }
     return latest;
+  }
+
+  /**
+   * Refuses a storage that did not finish an interrupted snapshot install (durability.md rule D-i).
+   * The core would take entries that the log lacks for committed, and never apply another one. A
+   * log that starts after the snapshot is legal, because a newer snapshot may be corrupt
+   * (durability.md rule P6).
+   */
+  private static void requireLogReaches(EntryId snapshot, LogShape log) throws StorageException {
+    TermRuns terms = new TermRuns(log.before());
+    log.runs().forEach(run -> terms.append(run.term(), run.last()));
+    if (!terms.holds(snapshot)) {
+      String found =
+          terms.lastIndex() < snapshot.index()
+              ? "ends at " + terms.last()
+              : "holds " + new EntryId(snapshot.index(), terms.termAt(snapshot.index()));
+      throw new StorageException(
+          "the newest snapshot ends at "
+              + snapshot
+              + " (index@term), but the log "
+              + found
+              + ". Fix the storage: StorageProvider.resume must discard such a log, and restart it after the snapshot");
+    }
   }
 
   /**
