@@ -52,7 +52,9 @@ class CitationTest {
               + ")*)");
   private static final Pattern HEADING =
       Pattern.compile("(?m)^#+ (" + SHARED_LOG + " )?(" + RULE + ")\\.? ");
-  private static final Pattern PAGE = Pattern.compile("\\bdocs/[\\w/.-]+\\.(?:md|png|svg)\\b");
+  private static final Pattern PAGE =
+      Pattern.compile("\\b(docs/[\\w/.-]+\\.(?:md|png|svg))\\b(?:#([\\w-]+))?");
+  private static final Pattern CONCATENATION = Pattern.compile("\"\\s*\\+\\s*\"");
   private static final Pattern URL = Pattern.compile("https?://[^\\s)]+");
   private static final Pattern LINK = Pattern.compile("]\\(([^)#:]*)(?:#([^)]*))?\\)");
   private static final Pattern TITLE = Pattern.compile("(?m)^#{1,6} +(.+)$");
@@ -95,7 +97,7 @@ class CitationTest {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
               throws IOException {
-            if (file.toString().matches(".*\\.(java|md|proto|scenario|bugs|xml|sh|py)")) {
+            if (file.toString().matches(".*\\.(java|md|proto|scenario|bugs|xml|yml|json|sh|py)")) {
               texts.put(ROOT.relativize(file), Files.readString(file));
             }
             return FileVisitResult.CONTINUE;
@@ -193,21 +195,45 @@ class CitationTest {
   }
 
   @Test
-  void everyReferencedDocumentationPageExists() throws IOException {
+  void everyPageAndHeadingThatCodeOrAlertsNameExists() throws IOException {
     List<String> missing = new ArrayList<>();
 
-    texts()
-        .forEach(
-            (file, text) -> {
-              Matcher page = PAGE.matcher(URL.matcher(text).replaceAll(""));
-              while (page.find()) {
-                if (!Files.exists(ROOT.resolve(page.group()))) {
-                  missing.add(file + " names " + page.group());
-                }
-              }
-            });
+    for (Map.Entry<Path, String> file : texts().entrySet()) {
+      for (String reference : missingReferences(file.getValue())) {
+        missing.add(file.getKey() + " names " + reference);
+      }
+    }
 
     assertThat(missing).isEmpty();
+  }
+
+  /** The logs and alerts of a release keep naming these headings after the code has changed. */
+  @Test
+  void everyPageAndHeadingThatAReleaseNamesExists() throws IOException {
+    String released = Files.readString(Path.of("src/test/resources/released-links.txt"));
+
+    assertThat(missingReferences(released)).isEmpty();
+  }
+
+  @Test
+  void referenceCheckReportsAMissingHeadingInAConcatenatedString() throws IOException {
+    String reference = "docs/README.md" + '#' + "no-such-heading";
+
+    assertThat(missingReferences(reference.replace("#", "\"\n  + \"#"))).containsExactly(reference);
+  }
+
+  private static List<String> missingReferences(String text) throws IOException {
+    List<String> missing = new ArrayList<>();
+    String joined = CONCATENATION.matcher(text).replaceAll("");
+    Matcher reference = PAGE.matcher(URL.matcher(joined).replaceAll(""));
+    while (reference.find()) {
+      Path page = ROOT.resolve(reference.group(1));
+      String anchor = reference.group(2);
+      if (!Files.exists(page) || (anchor != null && !anchors(page).contains(anchor))) {
+        missing.add(reference.group());
+      }
+    }
+    return missing;
   }
 
   @Test

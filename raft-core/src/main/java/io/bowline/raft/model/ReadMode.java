@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * The consistency of a read, which also determines the members that can serve it. See
- * docs/guide/clients.md.
+ * docs/guide/client-reference.md.
  */
 public sealed interface ReadMode {
 

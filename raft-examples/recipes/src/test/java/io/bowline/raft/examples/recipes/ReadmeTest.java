@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -17,20 +19,36 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the README's example, and runs it on three processes. */
+/** Checks the README's examples, and runs its bank on three processes. */
 class ReadmeTest {
+  private static final Path ROOT = Path.of("../..");
+  private static final Pattern LINK_OR_BLOCK =
+      Pattern.compile("]\\((?<link>[^)]+\\.java)\\)|```java\n(?<block>.*?)```", Pattern.DOTALL);
   private static final Path SOURCE =
       Path.of("src/main/java/io/bowline/raft/examples/recipes/Bank.java");
 
   @TempDir Path directory;
 
   @Test
-  void readmeShowsTheWholeClassInThirtyLines() throws IOException {
-    String source = Files.readString(SOURCE);
-    String shown = source.substring(source.indexOf("final class Bank"));
+  void everyJavaBlockQuotesConsecutiveLinesOfTheProgramLinkedAboveIt() throws IOException {
+    Matcher part = LINK_OR_BLOCK.matcher(Files.readString(ROOT.resolve("README.md")));
+    String program = "";
+    int blocks = 0;
 
-    assertThat(Files.readString(Path.of("../../README.md"))).contains("```java\n" + shown + "```");
-    assertThat(shown.lines()).hasSizeLessThanOrEqualTo(30);
+    while (part.find()) {
+      if (part.group("link") != null) {
+        program = Files.readString(ROOT.resolve(part.group("link")));
+      } else {
+        assertThat(strippedLines(program)).containsSequence(strippedLines(part.group("block")));
+        blocks++;
+      }
+    }
+
+    assertThat(blocks).isEqualTo(3);
+  }
+
+  private static List<String> strippedLines(String text) {
+    return text.lines().map(String::strip).toList();
   }
 
   @Test
