@@ -57,9 +57,7 @@ public interface ClientTransport extends AutoCloseable {
      */
     default void retire() {}
 
-    /**
-     * Closes the connection after the queued requests are sent. {@link Listener#closed} follows.
-     */
+    /** Closes the connection, and may discard queued requests. {@link Listener#closed} follows. */
     void close();
   }
 

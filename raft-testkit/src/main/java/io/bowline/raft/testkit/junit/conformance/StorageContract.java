@@ -249,7 +249,8 @@ abstract class StorageContract {
     StorageFixture fixture = newFixture();
     StorageDriver storage = bootstrapInTermOne(fixture);
     storage.append(TestEntries.one(1, 1, EntryType.MEMBERSHIP, StorageFixture.INITIAL.encode()));
-    storage.append(TestEntries.commands(2, 1, 4, 10));
+    // Large entries make a storage that scans its log in pieces combine their summaries.
+    storage.append(TestEntries.commands(2, 1, 4, 2 << 20));
     storage.save(new Ballot(4, null));
     storage.append(TestEntries.commands(5, 4, 2, 10));
     EntryBatch last = TestEntries.one(7, 4, EntryType.MEMBERSHIP, StorageFixture.INITIAL.encode());

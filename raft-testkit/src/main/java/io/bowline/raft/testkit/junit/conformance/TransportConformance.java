@@ -4,16 +4,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.watch.WatchProtocol;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -51,6 +55,7 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class TransportConformance extends TransportHostMessageContract {
   private static final int CHUNK_BYTES = 16 << 10;
+  private static final int LARGE_REPLIES = 96;
   private static final int MAX_UNANSWERED_REQUESTS = 1 << 16;
 
   /** Creates the test instance; JUnit calls this once per test. */
@@ -285,6 +290,80 @@ public abstract class TransportConformance extends TransportHostMessageContract 
     assertEquals(accepted, receivedCommitIndexes(n2), "accepted messages must arrive in order");
     awaitUntil(
         "the send queue accepts messages again", () -> n1.send(n2, append(n1, EntryBatch.EMPTY)));
+  }
+
+  @Test
+  final void handshakeMessageIsNotDroppedByFullQueue() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    Cable cable = connectThroughProxy(n1, n2);
+    awaitConnected(n1, n2);
+    cable.holdAfter(0);
+    // The queue drains until the network's buffers are full too.
+    Message chunk = append(n1, TestEntries.commands(1, 1, 1, CHUNK_BYTES));
+    for (long bytes = 0; await(() -> n1.send(n2, chunk), aWhile()); bytes += CHUNK_BYTES) {
+      assumeTrue(bytes < mostBytesThatWait(), "the send queue never fills");
+    }
+    n2.runsHandshakes = false;
+    GroupWord hello =
+        new GroupWord.Hello(TransportTestHost.GROUP, 99, TransportTestHost.replicaState(n1.id, 1));
+
+    n1.events(TransportTestHost.Event.Opened.class).stream()
+        .filter(one -> one.link().isForEntries())
+        .forEach(one -> one.link().say(hello));
+    cable.holdAfter(Long.MAX_VALUE);
+
+    awaitUntil(
+        "the handshake message arrives, or its stream closes",
+        () ->
+            !n1.events(TransportTestHost.Event.Closed.class).isEmpty()
+                || n2.events(TransportTestHost.Event.HandshakeReceived.class).stream()
+                    .anyMatch(one -> one.message().equals(hello)));
+  }
+
+  @Test
+  final void repliesToSlowClientAreNotDropped() throws IOException {
+    TransportTestHost host = startClientHost();
+    Cable cable = proxyTo(host);
+    TransportTestClient client = new TransportTestClient(host, cable.address());
+    awaitUntil("the client connects", () -> client.send(LARGE_REPLIES));
+    awaitUntil("its requests arrive", client::isAllDelivered);
+    cable.holdAfter(0);
+
+    Payload large = Payload.of(new byte[512 << 10]);
+    for (ClientRequest request : client.requests()) {
+      client.sink().reply(List.of(new ClientReply.Done(request.id(), 1, large)));
+    }
+    cable.holdAfter(Long.MAX_VALUE);
+
+    awaitUntil(
+        "all replies arrive, or the connection closes",
+        () -> client.replies().size() == LARGE_REPLIES || client.isClosed());
+    client.close();
+  }
+
+  @Test
+  final void clientIsNotifiedWhenFullQueueDrains() throws IOException {
+    TransportTestHost host = startClientHost();
+    Cable cable = proxyTo(host);
+    TransportTestClient client = new TransportTestClient(host, cable.address());
+    // A host may stop reading while requests are unanswered.
+    host.onRequests =
+        (batch, sink) ->
+            batch.forEach(
+                one -> sink.reply(List.of(new ClientReply.Done(one.id(), 1, Payload.EMPTY))));
+    awaitUntil("the client connects", () -> client.send(1));
+    cable.holdAfter(0);
+    int before = client.writableCalls();
+    Payload query = Payload.of(new byte[CHUNK_BYTES]);
+    for (long bytes = 0; client.send(query); bytes += CHUNK_BYTES) {
+      assumeTrue(bytes < mostBytesThatWait(), "the client's queue never fills");
+    }
+
+    cable.holdAfter(Long.MAX_VALUE);
+
+    awaitUntil("writable() is called", () -> client.writableCalls() > before || client.isClosed());
+    client.close();
   }
 
   @Test

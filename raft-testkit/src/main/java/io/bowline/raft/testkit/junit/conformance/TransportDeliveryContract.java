@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Message;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,6 +24,12 @@ abstract class TransportDeliveryContract extends TransportEncodingContract {
   private static final int APPENDS = 300;
   private static final int SENDERS = 4;
   private static final int HEARTBEATS_PER_SENDER = 400;
+
+  /** Allocates the entry on first use, and only once however many transports are tested. */
+  private static final class LargestEntry {
+    static final EntryBatch BATCH =
+        TestEntries.one(1, 1, EntryType.COMMAND, new byte[Frame.MAX_PAYLOAD_BYTES]);
+  }
 
   @Test
   final void entriesArriveByteForByte() throws IOException {
@@ -85,6 +92,20 @@ abstract class TransportDeliveryContract extends TransportEncodingContract {
     assertTrue(n1.send(n2, append(n1, TestEntries.commands(2, 1, 1, 10))));
     awaitUntil("the following entry arrives", () -> firstIndexes(n2).contains(2L));
     assertEquals(connections, n1.connected().size(), "the large entry caused a reconnect");
+  }
+
+  @Test
+  final void entryOfMaximumSizeIsDelivered() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    awaitConnected(n1, n2);
+    EntryBatch entry = LargestEntry.BATCH;
+
+    awaitUntil("the transport accepts an entry of 64 MiB", () -> n1.send(n2, append(n1, entry)));
+
+    awaitUntil("the entry of 64 MiB arrives", () -> !batches(n2).isEmpty());
+    assertEquals(entry.byteLength(), batches(n2).get(0).byteLength());
   }
 
   @Test

@@ -226,6 +226,29 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     awaitRejectionLoggedOnBothSides("invalid term");
   }
 
+  /** The host admits asynchronously, so the stream may have been replaced by then. */
+  @Test
+  final void admitOnClosedStreamKeepsItsSuccessor() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    n1.setPeers(n2);
+    awaitUntil("both streams are admitted", () -> admissions(n1).size() >= 2);
+    List<TransportTestHost.Event.Admitted> old = admissions(n1);
+    n1.transport.reset(TransportTestHost.GROUP, n2.peer(TransportTestHost.GROUP), "no replies");
+    awaitUntil("both streams reopen after the dialer's reset", () -> admissions(n1).size() >= 4);
+
+    old.forEach(one -> one.link().admit(one.peer()));
+
+    assertFalse(
+        await(() -> n1.events(TransportTestHost.Event.Closed.class).size() > 2, aWhile()),
+        "admit() on a closed stream closed its successor");
+    assertTrue(n1.send(n2, n1.heartbeat(1)), "admit() on a closed stream changed the route");
+  }
+
+  private static List<TransportTestHost.Event.Admitted> admissions(TransportTestHost host) {
+    return host.events(TransportTestHost.Event.Admitted.class);
+  }
+
   @Test
   final void handshakeCompletesWhenGroupOpensLater() throws IOException {
     TransportTestHost n1 = start("n1").openGroup();
@@ -246,6 +269,21 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     awaitUntil(
         "a heartbeat arrives after the group opens",
         () -> n1.send(n2, n1.heartbeat(2)) && n2.rounds().contains(2L));
+  }
+
+  @Test
+  final void followsPeerToNewAddress() throws IOException {
+    assumeReal();
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost before = start("n2");
+    TransportTestHost after = start("n2").openGroup();
+    String oldAddress = before.transport.address();
+    before.close();
+    n1.transport.peers(TransportTestHost.GROUP, Map.of(before.id, List.of(oldAddress)));
+
+    n1.setPeers(after);
+
+    awaitConnected(n1, after);
   }
 
   @Test

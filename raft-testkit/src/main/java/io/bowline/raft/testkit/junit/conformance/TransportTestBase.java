@@ -130,10 +130,16 @@ abstract class TransportTestBase {
 
   /** Starts a host and connects a client. Skips the test if the transport provides no clients. */
   final TransportTestClient newClient() throws IOException {
+    TransportTestHost host = startClientHost();
+    return new TransportTestClient(host, host.transport.address());
+  }
+
+  /** Starts a host for clients. Skips the test if the transport provides no clients. */
+  final TransportTestHost startClientHost() throws IOException {
     TransportTestHost host = start("n1").openGroup().openGroup(TransportSamples.OTHER_GROUP, 2);
     assumeTrue(
         host.transport instanceof ClientTransportProvider, "the transport provides no clients");
-    return new TransportTestClient(host);
+    return host;
   }
 
   /**
@@ -166,13 +172,19 @@ abstract class TransportTestBase {
    * Makes {@code from} dial {@code to} through a proxy. Skips the test if no proxy is available.
    */
   final Cable connectThroughProxy(TransportTestHost from, TransportTestHost to) throws IOException {
+    Cable cable = proxyTo(to);
+    from.transport.peers(TransportTestHost.GROUP, Map.of(to.id, List.of(cable.address())));
+    return cable;
+  }
+
+  /** Starts a proxy to the host. Skips the test if no proxy is available. */
+  final Cable proxyTo(TransportTestHost to) throws IOException {
     Cable cable = cable(to.transport.address());
     assumeTrue(cable != null, "cable() provides no proxy for this transport");
     if (cable == null) {
       throw new AssertionError("unreachable: the assumption above aborts the test");
     }
     cables.add(cable);
-    from.transport.peers(TransportTestHost.GROUP, Map.of(to.id, List.of(cable.address())));
     return cable;
   }
 

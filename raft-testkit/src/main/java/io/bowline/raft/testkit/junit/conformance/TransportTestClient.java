@@ -23,14 +23,14 @@ final class TransportTestClient implements ClientTransport.Listener {
   private final List<ClientReply> replies = new ArrayList<>();
   private final ClientTransport.Connection connection;
   private @Nullable ReplySink sink;
+  private int writableCalls;
+  private boolean closed;
   private int sent;
 
-  TransportTestClient(TransportTestHost host) {
+  TransportTestClient(TransportTestHost host, String address) {
     host.onRequests = this::onRequests;
     this.connection =
-        ((ClientTransportProvider) host.transport)
-            .clientTransport()
-            .connect(host.transport.address(), this);
+        ((ClientTransportProvider) host.transport).clientTransport().connect(address, this);
   }
 
   /** Sends a batch of queries, and returns whether the connection accepted it. */
@@ -39,6 +39,12 @@ final class TransportTestClient implements ClientTransport.Listener {
         IntStream.rangeClosed(sent + 1, sent + count)
             .mapToObj(TransportTestClient::query)
             .toList());
+  }
+
+  /** Sends one query, and returns whether the connection accepted it. */
+  boolean send(Payload query) {
+    return send(
+        List.of(new ClientRequest.Query(sent + 1, TransportTestHost.GROUP, TIMEOUT_NANOS, query)));
   }
 
   /** Sends a batch, and returns whether the connection accepted it. */
@@ -87,10 +93,22 @@ final class TransportTestClient implements ClientTransport.Listener {
   public void opened() {}
 
   @Override
-  public void writable() {}
+  public synchronized void writable() {
+    writableCalls++;
+  }
+
+  synchronized int writableCalls() {
+    return writableCalls;
+  }
 
   @Override
-  public void closed(String reason) {}
+  public synchronized void closed(String reason) {
+    closed = true;
+  }
+
+  synchronized boolean isClosed() {
+    return closed;
+  }
 
   void close() {
     connection.close();

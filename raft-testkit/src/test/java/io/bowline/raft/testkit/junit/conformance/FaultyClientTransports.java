@@ -61,6 +61,28 @@ final class FaultyClientTransports {
     }
   }
 
+  static final class DropsLargeReplies extends WithClients {
+    DropsLargeReplies(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    boolean hasRoomFor(ClientReply reply) {
+      return !(reply instanceof ClientReply.Done done && done.reply().length() >= 512 << 10);
+    }
+  }
+
+  static final class NeverReportsWritable extends WithClients {
+    NeverReportsWritable(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    boolean hasRoomFor(ClientRequest request) {
+      return !(request instanceof ClientRequest.Query query && query.query().length() == 16 << 10);
+    }
+  }
+
   /** Connects clients to its own host, and limits their unanswered requests. */
   private abstract static class WithClients extends LoopbackTransport
       implements ClientTransportProvider {
@@ -80,6 +102,14 @@ final class FaultyClientTransports {
 
     boolean isAnswer(ClientReply reply) {
       return !reply.isUnsolicited();
+    }
+
+    boolean hasRoomFor(ClientRequest request) {
+      return true;
+    }
+
+    boolean hasRoomFor(ClientReply reply) {
+      return true;
     }
 
     void onClientClosed(Greetings client) {
@@ -111,6 +141,9 @@ final class FaultyClientTransports {
 
       @Override
       public boolean send(List<ClientRequest> batch) {
+        if (!batch.stream().allMatch(WithClients.this::hasRoomFor)) {
+          return false;
+        }
         batch.forEach(request -> waiting.add(carryRequest(request)));
         deliverWaiting();
         return true;
@@ -119,15 +152,20 @@ final class FaultyClientTransports {
       private void deliverWaiting() {
         if (unanswered < MAX_UNANSWERED && !waiting.isEmpty()) {
           unanswered += waiting.size();
-          handler().requests(List.copyOf(waiting), this);
+          List<ClientRequest> batch = List.copyOf(waiting);
           waiting.clear();
+          handler().requests(batch, this);
         }
       }
 
       @Override
       public void reply(List<ClientReply> replies) {
         unanswered -= replies.stream().filter(WithClients.this::isAnswer).count();
-        listener.replies(replies.stream().map(WithClients.this::carryReply).toList());
+        listener.replies(
+            replies.stream()
+                .filter(WithClients.this::hasRoomFor)
+                .map(WithClients.this::carryReply)
+                .toList());
         deliverWaiting();
       }
 

@@ -5,7 +5,10 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.transport.LocalNode;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Faulty transports that each violate a rule about handshakes, peer identity or reconnecting. */
@@ -151,6 +154,43 @@ final class FaultyConnectionTransports {
 
     @Override
     void admitted(LoopbackLink link, Peer peer) {}
+  }
+
+  static final class AdmitsOnClosedStream extends LoopbackTransport {
+    AdmitsOnClosedStream(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    boolean admitsOnClosedStream() {
+      return true;
+    }
+  }
+
+  static final class DropsHandshakesWhenFull extends LoopbackTransport {
+    DropsHandshakesWhenFull(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    boolean dropsHandshakesWhenFull() {
+      return true;
+    }
+  }
+
+  static final class KeepsOldAddress extends LoopbackTransport {
+    private final Map<NodeId, List<String>> first = new ConcurrentHashMap<>();
+
+    KeepsOldAddress(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    public void peers(GroupId group, Map<NodeId, List<String>> addresses) {
+      Map<NodeId, List<String>> kept = new HashMap<>(addresses);
+      kept.replaceAll((peer, latest) -> first.computeIfAbsent(peer, unknown -> latest));
+      super.peers(group, kept);
+    }
   }
 
   static final class IgnoresReset extends LoopbackTransport {

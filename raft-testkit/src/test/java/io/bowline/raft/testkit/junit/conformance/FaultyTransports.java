@@ -53,7 +53,8 @@ final class FaultyTransports {
           faulty(
               "drops an entry above the peer's batch limit",
               FaultyDeliveryTransports.DropsLargeFrames::new,
-              "singleEntryAbovePeerBatchLimitIsDelivered"),
+              "singleEntryAbovePeerBatchLimitIsDelivered",
+              "entryOfMaximumSizeIsDelivered"),
           faulty(
               "reorders the thousandth heartbeat",
               FaultyDeliveryTransports.ReordersHeartbeats::new,
@@ -95,6 +96,7 @@ final class FaultyTransports {
           faulty(
               "ignores reset()",
               FaultyConnectionTransports.IgnoresReset::new,
+              "admitOnClosedStreamKeepsItsSuccessor",
               "resetClosesAndReconnectsOnlyTargetReplica"),
           faulty(
               "ignores the incarnation in reset()",
@@ -108,6 +110,18 @@ final class FaultyTransports {
               "dials only the first address",
               FaultyConnectionTransports.DialsFirstAddressOnly::new,
               "triesNextAddressWhenFirstIsUnreachable"),
+          faulty(
+              "keeps a peer's old address",
+              FaultyConnectionTransports.KeepsOldAddress::new,
+              "followsPeerToNewAddress"),
+          faulty(
+              "admits a peer on a closed stream",
+              FaultyConnectionTransports.AdmitsOnClosedStream::new,
+              "admitOnClosedStreamKeepsItsSuccessor"),
+          faulty(
+              "drops a handshake message when the queue is full",
+              FaultyConnectionTransports.DropsHandshakesWhenFull::new,
+              "handshakeMessageIsNotDroppedByFullQueue"),
           faulty(
               "ignores the cluster ID",
               FaultyConnectionTransports.IgnoresClusterId::new,
@@ -144,6 +158,7 @@ final class FaultyTransports {
               "does not reconnect after the peer closes the connection",
               (net, address) -> new FaultyConnectionTransports.DialsOnce(net, address, false),
               "reconnectsAfterPeerRestart",
+              "admitOnClosedStreamKeepsItsSuccessor",
               "newStreamFromSameReplicaClosesOldStream",
               "resetClosesAndReconnectsOnlyTargetReplica"),
           faulty(
@@ -178,6 +193,14 @@ final class FaultyTransports {
               "hides a closed client",
               FaultyClientTransports.HidesClosedClients::new,
               "noticesReachTheClientWithoutARequest"),
+          faulty(
+              "drops replies that do not fit its queue",
+              FaultyClientTransports.DropsLargeReplies::new,
+              "repliesToSlowClientAreNotDropped"),
+          faulty(
+              "never calls writable()",
+              FaultyClientTransports.NeverReportsWritable::new,
+              "clientIsNotifiedWhenFullQueueDrains"),
           faulty(
               "counts notices as answers",
               FaultyClientTransports.CountsNoticesAsAnswers::new,

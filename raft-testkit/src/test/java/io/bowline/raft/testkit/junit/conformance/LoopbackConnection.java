@@ -95,7 +95,7 @@ final class LoopbackConnection {
   }
 
   void sendHandshake(boolean byDialer, GroupWord message) {
-    (byDialer ? out : back).add(new Item(message.group(), message, HEADER_BYTES));
+    (byDialer ? out : back).addHandshake(new Item(message.group(), message, HEADER_BYTES));
   }
 
   void refuse(boolean byDialer, GroupId group, Refusal refusal) {
@@ -169,6 +169,12 @@ final class LoopbackConnection {
       }
       add(new Item(group, message, bytes));
       return true;
+    }
+
+    synchronized void addHandshake(Item item) {
+      if (!sender().dropsHandshakesWhenFull() || queuedBytes < sender().maxQueuedBytes() / 2) {
+        add(item);
+      }
     }
 
     synchronized void add(Item item) {

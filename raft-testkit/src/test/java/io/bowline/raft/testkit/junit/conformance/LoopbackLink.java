@@ -72,8 +72,10 @@ final class LoopbackLink implements GroupLink {
 
   @Override
   public void admit(Peer peer) {
-    admitted = peer;
-    owner().admitted(this, peer);
+    if (!connection.isClosed() || owner().admitsOnClosedStream()) {
+      admitted = peer;
+      owner().admitted(this, peer);
+    }
   }
 
   @Override

@@ -6,8 +6,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +26,11 @@ final class LoopbackNet {
         return thread;
       };
 
-  final ExecutorService pool = Executors.newCachedThreadPool(THREADS);
+  /** Idle threads end soon, because no test closes its network, and thousands would pile up. */
+  final ExecutorService pool =
+      new ThreadPoolExecutor(
+          0, Integer.MAX_VALUE, 200, TimeUnit.MILLISECONDS, new SynchronousQueue<>(), THREADS);
+
   final List<String> refusals = new CopyOnWriteArrayList<>();
 
   /**

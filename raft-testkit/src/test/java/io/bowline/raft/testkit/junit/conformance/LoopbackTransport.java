@@ -59,6 +59,14 @@ class LoopbackTransport implements Transport {
     return false;
   }
 
+  boolean dropsHandshakesWhenFull() {
+    return false;
+  }
+
+  boolean admitsOnClosedStream() {
+    return false;
+  }
+
   boolean logsRefusals() {
     return true;
   }
