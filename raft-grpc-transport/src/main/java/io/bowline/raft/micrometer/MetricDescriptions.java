@@ -35,7 +35,7 @@ final class MetricDescriptions {
               "Commands whose handler threw a Rejection, by command"),
           Map.entry(
               "bowline.commands.failed.total",
-              "Commands whose handler threw another exception or wrote too much, by command"),
+              "Commands whose handler threw another exception or exceeded a limit, by command"),
           Map.entry("bowline.apply.seconds", "Time to apply one batch"),
           Map.entry(
               "bowline.replication.seconds",

@@ -39,8 +39,8 @@ final class DatabaseTool {
       """
       Give the levels with which the group was bootstrapped:
         FEATURE_LEVEL      3 under autopilot and 1 without it, unless the service set another
-        APPLICATION_LEVEL  the highest since() of the version that formed the group, or its
-                           GroupBuilder.applicationLevel if that was higher; 1 if it had neither
+        APPLICATION_LEVEL  the highest level that the version which formed the group named in
+                           applicationLevel, since, before or a limit; 1 if it named none
       A wrong application level silently changes how the restored group applies commands.""";
 
   private DatabaseTool() {}
