@@ -117,11 +117,13 @@ class DatabaseToolTest {
     Path existing = Files.writeString(root.resolve("existing"), "kept");
 
     assertThat(run(1, database, backup))
-        .contains("feature level and application level", "highest since()");
+        .contains(
+            "feature level and application level", "applicationLevel, since, before or a limit");
     assertThat(run(1, database.getParent())).contains("specify " + database);
     assertThat(run(1, database, backup, 3, 0)).contains("applicationLevel");
     assertThat(run(1, database, backup, 99, 1)).contains("featureLevel");
-    assertThat(run(2, database, backup, "three", 1)).contains("Usage", "highest since()");
+    assertThat(run(2, database, backup, "three", 1))
+        .contains("Usage", "applicationLevel, since, before or a limit");
     assertThat(run(1, root.resolve("typo"), backup, 3, 1)).contains("no RocksDB database");
     assertThat(run(1, database, existing, 3, 1)).contains("already exists");
 
