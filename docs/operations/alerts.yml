@@ -4,8 +4,9 @@ groups:
   - name: bowline
     rules:
       - alert: BowlineNoLeader
-        # The followers' view counts, because the scrape of a working leader can fail.
-        expr: max by (job, group) (bowline_leader_known unless bowline_members == 0) == 0
+        # A healthy follower counts, because the scrape of a working leader can fail. An unhealthy one does
+        # not, because a follower with a stalled disk can remember a leader that is gone.
+        expr: max by (job, group) (bowline_leading + bowline_serving unless bowline_members == 0) == 0
         for: 30s
         labels:
           severity: critical

@@ -6,6 +6,8 @@ tests:
   - name: BowlineNoLeader fires when no member knows a leader
     interval: 1m
     input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 0x10}
+      - {series: 'bowline_serving{node="n1"}', values: 0x10}
       - {series: 'bowline_leader_known{node="n1"}', values: 0x10}
       - {series: 'bowline_members{node="n1"}', values: 3x10}
     promql_expr_test:
@@ -14,9 +16,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="BowlineNoLeader"}', value: 1}
 
+  - name: BowlineNoLeader fires when a follower with a stalled disk remembers the last leader
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n2"}', values: 0x10}
+      - {series: 'bowline_serving{node="n2"}', values: 0x10}
+      - {series: 'bowline_leader_known{node="n2"}', values: 0x10}
+      - {series: 'bowline_leading{node="n3"}', values: 0x10}
+      - {series: 'bowline_serving{node="n3"}', values: 0x10}
+      - {series: 'bowline_leader_known{node="n3"}', values: 1x10}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BowlineNoLeader"}', value: 1}
+
   - name: BowlineNoLeader fires when bootstrap never completes
     interval: 1m
     input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 0x10}
+      - {series: 'bowline_serving{node="n1"}', values: 0x10}
       - {series: 'bowline_leader_known{node="n1"}', values: 0x10}
     promql_expr_test:
       - expr: *fired
@@ -28,9 +47,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'bowline_leading{node="n1"}', values: 1 1 stale _x3 1x4}
-      - {series: 'bowline_leader_known{node="n1"}', values: 1 1 stale _x3 1x4}
+      - {series: 'bowline_serving{node="n1"}', values: 1 1 stale _x3 1x4}
       - {series: 'bowline_leading{node="n2"}', values: 0x10}
-      - {series: 'bowline_leader_known{node="n2"}', values: 1x10}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
       - {series: 'bowline_members{node="n2"}', values: 3x10}
     promql_expr_test:
       - {expr: *fired, eval_time: 10m, exp_samples: []}
@@ -38,14 +57,16 @@ tests:
   - name: BowlineNoLeader stays silent during an election
     interval: 1m
     input_series:
-      - {series: 'bowline_leader_known{node="n1"}', values: 1 1 0 1x7}
+      - {series: 'bowline_leading{node="n1"}', values: 0x10}
+      - {series: 'bowline_serving{node="n1"}', values: 1 1 0 1x7}
     promql_expr_test:
       - {expr: *fired, eval_time: 10m, exp_samples: []}
 
   - name: BowlineNoLeader stays silent when only a removed node is left of a destroyed group
     interval: 1m
     input_series:
-      - {series: 'bowline_leader_known{node="n3"}', values: 0x10}
+      - {series: 'bowline_leading{node="n3"}', values: 0x10}
+      - {series: 'bowline_serving{node="n3"}', values: 0x10}
       - {series: 'bowline_members{node="n3"}', values: 0x10}
     promql_expr_test:
       - {expr: *fired, eval_time: 10m, exp_samples: []}

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,7 +39,7 @@ class TroubleshootingDrillTest {
 
   /** The conditions of alerts.yml, for a group of three. */
   private enum Alert {
-    NO_LEADER("bowline.leader.known", 3),
+    NO_LEADER("bowline.leading", 1),
     MEMBER_MISSING("bowline.serving", 3),
     NODE_HALTED("bowline.halted", 0),
     CORRUPT_FILE("bowline.scrub.corrupt.files", 0),
@@ -54,8 +55,9 @@ class TroubleshootingDrillTest {
       this.healthySum = healthySum;
     }
 
-    boolean firesAt(long sum) {
-      return this == NO_LEADER ? sum == 0 : sum != healthySum;
+    boolean fires(ToLongFunction<String> sums) {
+      long sum = sums.applyAsLong(metric);
+      return this == NO_LEADER ? sum + sums.applyAsLong("bowline.serving") == 0 : sum != healthySum;
     }
   }
 
@@ -356,7 +358,7 @@ class TroubleshootingDrillTest {
   }
 
   private List<Alert> firingAlerts() {
-    return Stream.of(Alert.values()).filter(alert -> alert.firesAt(sum(alert.metric))).toList();
+    return Stream.of(Alert.values()).filter(alert -> alert.fires(this::sum)).toList();
   }
 
   private long sum(String metric) {
