@@ -539,7 +539,7 @@ public final class RaftHost implements AutoCloseable {
     metrics.close();
     // A hung disk must not hold this thread. A simulated environment has no other.
     Executor closer =
-        ownsEnvironment && !directories.isEmpty()
+        ownsEnvironment && !directories.stream().allMatch(ReplicaDirectory::isClosed)
             ? environment.executor(NodeEnvironment.Stage.MAINTENANCE)
             : Runnable::run;
     boolean all = nodes.close(timeout, () -> directories.forEach(ReplicaDirectory::close), closer);

@@ -63,6 +63,9 @@ class HostDirectoryCloseTest {
 
       assertThat(unlocked).succeedsWithin(PATIENCE);
       assertThat(host.close(PATIENCE)).isTrue();
+      for (int i = 0; i < 20; i++) {
+        assertThat(host.close(Duration.ZERO)).as("a closed host needs no time").isTrue();
+      }
     }
   }
 }

@@ -701,4 +701,8 @@ public final class ReplicaDirectory {
     closed = true;
     openers.forEach(PacedGroupOpener::stop);
   }
+
+  public boolean isClosed() {
+    return closed;
+  }
 }
