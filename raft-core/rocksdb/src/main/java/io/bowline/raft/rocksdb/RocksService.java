@@ -314,12 +314,19 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * timers before a command have together exceeded the limit, the other due timers wait for the
    * next command.
    *
-   * <p><b>One kind of pipeline reads more rows on JDK 17 than on 25:</b> a {@code flatMap} inside
-   * the function of another {@code flatMap}, if the outer stream stops early, as with {@code
-   * findFirst}, {@code anyMatch}, {@code limit} or {@code takeWhile}. JDK 17 then reads the
-   * innermost scan to its end, so replicas on different JDKs could decide differently. Put {@code
-   * limit} directly on that scan, so that the command stays below the read limit even if it reads
-   * all those rows.
+   * <p><b>Two kinds of pipeline read more rows on JDK 17 than on 25,</b> so replicas on different
+   * JDKs could decide differently. In both, a stream stops early after a {@code flatMap}, as with
+   * {@code findFirst}, {@code anyMatch}, {@code limit} or {@code takeWhile}:
+   *
+   * <ul>
+   *   <li>The function of that {@code flatMap} has another {@code flatMap}. JDK 17 then reads the
+   *       innermost scan to its end.
+   *   <li>The function has a {@code sorted}, and reads rows after it, as in {@code sorted().map(key
+   *       -> tx.get(table, key))}. JDK 17 then reads a row for every element.
+   * </ul>
+   *
+   * <p>Put {@code limit} directly on the inner scan or after {@code sorted}, so that the command
+   * stays below the read limit even if it reads all those rows.
    *
    * @param sinceLevel as for {@link #maxWriteBytes(int, long)}
    * @param bytes at least 1,024, and at most about a tenth of the smallest heap
