@@ -114,8 +114,8 @@ public final class ArchiveCheck {
     } else if (age.compareTo(maxAge) > 0) {
       fail(
           folder,
-          "is stale: its archive ends at %s, %d s from now. Check the archiver's output"
-              .formatted(until, age.toSeconds()));
+          "is stale: its archive ends at %s, %d s %s. Check the archiver's output"
+              .formatted(until, age.toSeconds(), until.isAfter(now) ? "in the future" : "ago"));
     }
     FolderManifest manifest = folder.manifest();
     Instant backup = folder.backups().get(folder.backups().size() - 1).date();
