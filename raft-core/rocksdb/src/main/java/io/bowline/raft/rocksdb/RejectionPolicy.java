@@ -9,6 +9,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.RocksTransaction.Limits;
 import java.io.InterruptedIOException;
+import java.net.SocketTimeoutException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.HashMap;
 import java.util.Map;
@@ -178,7 +179,8 @@ final class RejectionPolicy {
     // Other services must go on rejecting interrupted I/O, as members of an earlier release do.
     return cause instanceof InterruptedException
         || (rules.hasSafeDefaults()
-            && (cause instanceof InterruptedIOException
+            && ((cause instanceof InterruptedIOException
+                    && !(cause instanceof SocketTimeoutException))
                 || cause instanceof ClosedByInterruptException));
   }
 

@@ -95,7 +95,8 @@ public final class RocksTransaction extends RocksView {
   /** Inserts or replaces the key's value, which must not be null. */
   public <K, V> void put(Table<K, V> table, K key, V value) {
     requireUsable(table);
-    write(table.encodeKey(key), Optional.of(encodeChecked(table, value)));
+    byte[] storedKey = table.encodeKey(key);
+    write(storedKey, Optional.of(encodeChecked(table, storedKey, value)));
   }
 
   /**

@@ -183,11 +183,11 @@ public sealed class RocksView permits RocksTransaction {
     }
   }
 
-  final <V> byte[] encodeChecked(Table<?, V> table, V value) {
+  final <V> byte[] encodeChecked(Table<?, V> table, byte[] storedKey, V value) {
     byte[] encoded = table.encodeValue(value);
     if (checker != null) {
       try {
-        checker.onWrite(table, encoded);
+        checker.onWrite(table, storedKey, encoded);
       } catch (IllegalStateException e) {
         failure = e;
         throw e;

@@ -83,17 +83,22 @@ final class TableChecker {
     }
   }
 
-  /** Called for every value that a handler writes. */
-  void onWrite(Table<?, ?> table, byte[] value) {
-    if (!failsOnUse || reportedUndecodable.contains(table.id)) {
-      return;
+  /** Called for every row that a handler writes. */
+  void onWrite(Table<?, ?> table, byte[] key, byte[] value) {
+    if (failsOnUse && !reportedUndecodable.contains(table.id)) {
+      checkDecoding(table, "key", () -> table.decodeKey(key));
+      checkDecoding(table, "value", () -> table.decodeValue(value));
     }
-    Throwable thrown = UserCodeGuard.attempt(() -> table.decodeValue(value));
+  }
+
+  private void checkDecoding(Table<?, ?> table, String part, Runnable decoding) {
+    Throwable thrown = UserCodeGuard.attempt(decoding);
     if (thrown == null) {
       return;
     }
     String problem =
-        table + " cannot decode a value that it has just encoded. Fix its type or codec: " + thrown;
+        "%s cannot decode a %s that it has just encoded. Fix its type or codec: %s"
+            .formatted(table, part, thrown);
     if (declared.isComplete()) {
       throw new IllegalStateException(problem, thrown);
     }

@@ -13,6 +13,7 @@ import io.bowline.raft.model.Reply;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
+import java.net.SocketTimeoutException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.ArrayList;
 import java.util.List;
@@ -135,6 +136,11 @@ class SafeDefaultsTest {
         .containsExactly(OK, OK, OK);
     assertThat(run(machine, read(0, 15).andThen(read(1, 1))))
         .containsExactly(readTooMuch(16 * MIB));
+  }
+
+  @Test
+  void socketTimeoutIsNoInterrupt() throws Exception {
+    assertThat(run(safe.inMemory(), throwing(new SocketTimeoutException()))).containsExactly(THREW);
   }
 
   @Test

@@ -8,8 +8,10 @@ import io.bowline.raft.model.CommandType;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import java.nio.file.Path;
+import java.time.DayOfWeek;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +32,20 @@ class UnreadableValueTest {
 
     assertThatThrownBy(() -> codes.write(STORE, "twelve"))
         .hasStackTraceContaining("table 'codes' cannot decode a value that it has just encoded");
+  }
+
+  @Test
+  void keyThatItsMappingCannotReadFailsAtTheWrite() {
+    KeyCodec<DayOfWeek> days =
+        KeyCodec.utf8().map(DayOfWeek::valueOf, day -> day.name().toLowerCase(Locale.ROOT));
+    Table<DayOfWeek, String> plans = Table.of("plans", days, Codec.utf8());
+    var machine =
+        RocksService.of(plans)
+            .command(STORE, (plan, tx) -> tx.merge(plans, DayOfWeek.MONDAY, plan, String::concat))
+            .inMemory();
+
+    assertThatThrownBy(() -> machine.call(STORE, "swim"))
+        .hasStackTraceContaining("table 'plans' cannot decode a key that it has just encoded");
   }
 
   @Test
