@@ -10,6 +10,7 @@
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <!-- In every tier, these tests mostly wait for child processes. -->
     <test.jit.args>-XX:TieredStopAtLevel=1</test.jit.args>
+    <forkCount>2</forkCount>
   </properties>
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId></dependency>

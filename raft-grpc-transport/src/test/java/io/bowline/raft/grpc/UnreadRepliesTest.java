@@ -137,6 +137,7 @@ class UnreadRepliesTest {
   }
 
   @Test
+  @Tag("long")
   void clientThatKeepsReadingReceivesAllReplies() {
     try (GrpcClientTransport clients = GrpcClientTransport.plaintext();
         RaftClient<String, String> client =

@@ -46,6 +46,7 @@ class AccountsTest {
   }
 
   @SimTest(upgrade = true, nodes = 3, clients = 1, seconds = 5)
+  @Tag("long")
   void survivesItsRelease(SimCluster cluster) {
     var released =
         ServiceUnderTest.of(Accounts.SERVICE::inMemory)

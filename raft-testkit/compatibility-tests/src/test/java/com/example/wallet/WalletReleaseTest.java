@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that preview 6's recipes for a release, with the levels on the builder, keep working. */
-@Tag("slow")
+@Tag("long")
 class WalletReleaseTest {
   /** Counts an owner's rows in the index, or returns -1 until the back-fill has ended. */
   private static final QueryType<String, Long> INDEXED =

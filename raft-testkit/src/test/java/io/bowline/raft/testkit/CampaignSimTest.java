@@ -48,7 +48,7 @@ class CampaignSimTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void threeNodeClusterViolatesNoInvariant() {
     seeds.run(0x1000, 60, 3, this::count);
 

@@ -51,7 +51,7 @@ class RunCatalogTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void groupServesDuringEachLastingFault() {
     Set<String> seen = new TreeSet<>();
     for (String name : RunCatalog.names()) {

@@ -55,7 +55,10 @@ final class SeedRangeRunner {
 
   private String replayLine(long seed) {
     return String.format(
-        Locale.ROOT, "replay   mvn -q -pl raft-testkit -am test -Dtest=%s -Dseed=0x%X", test, seed);
+        Locale.ROOT,
+        "replay   mvn -q -pl raft-testkit -am test -Plong -Dtest=%s -Dseed=0x%X",
+        test,
+        seed);
   }
 
   /** Replays the seed with text tracing, which the first run omits for speed. */

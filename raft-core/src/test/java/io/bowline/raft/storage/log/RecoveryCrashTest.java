@@ -36,7 +36,7 @@ class RecoveryCrashTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
-  @Tag("slow")
+  @Tag("long")
   void recoveryAfterProcessKillSurvivesCrashes(int writeUnit) throws Exception {
     CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     RaftStorage storage = bootstrap(disk);
@@ -50,7 +50,7 @@ class RecoveryCrashTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
-  @Tag("slow")
+  @Tag("long")
   void recoveryOfTornTailSurvivesCrashes(int writeUnit) throws Exception {
     CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     RaftStorage storage = bootstrap(disk);

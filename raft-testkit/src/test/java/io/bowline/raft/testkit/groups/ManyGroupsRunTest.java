@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ManyGroupsRunTest {
   @Test
-  @Tag("slow")
+  @Tag("long")
   void seedsPassAllChecksAndReachAllCoveragePoints() throws IOException {
     String[] seeds = System.getProperty("groups.seeds", "1-24").split("-", 2);
     String trace = System.getProperty("groups.trace");

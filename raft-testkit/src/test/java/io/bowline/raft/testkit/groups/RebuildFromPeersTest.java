@@ -284,7 +284,7 @@ class RebuildFromPeersTest {
 
   @ParameterizedTest
   @EnumSource
-  @Tag("slow")
+  @Tag("long")
   void survivesACrashAtEveryDiskOperation(Layout layout) {
     boolean crashed = true;
     for (int step = 1; crashed; step++) {

@@ -35,6 +35,7 @@ class SimulateCommandTest {
   }
 
   @Test
+  @Tag("long")
   void replayWritesHtmlTimeline() throws IOException {
     Path html = temp.resolve("made/61.html");
     CommandOutput output =
