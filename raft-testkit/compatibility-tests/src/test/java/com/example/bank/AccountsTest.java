@@ -45,8 +45,8 @@ class AccountsTest {
     }
   }
 
-  @SimTest(upgrade = true, nodes = 3, clients = 1, seconds = 5)
   @Tag("long")
+  @SimTest(upgrade = true, nodes = 3, clients = 1, seconds = 5)
   void survivesItsRelease(SimCluster cluster) {
     var released =
         ServiceUnderTest.of(Accounts.SERVICE::inMemory)
