@@ -304,10 +304,13 @@ final class FollowerProgress {
    * the other half lasts for a round trip. Otherwise a steady stream of writes would use up the
    * limit early in each round trip, and the later writes would wait for the next one. Batches that
    * are at least half full are not delayed, because they could hardly grow.
+   *
+   * <p>The pause is at most a heartbeat interval, because the round trip may be far too long: the
+   * first replies of a follower that was suspended measure the suspension, not the link.
    */
   void pace(long now, CoreConfig config) {
     int limit = config.maxInflightMessages();
-    long pause = window.roundTripNanos() / limit * 2;
+    long pause = Math.min(window.roundTripNanos() / limit * 2, config.heartbeatNanos());
     boolean isScarce = 2 * inflight.size() > limit;
     boolean areSmall = 2 * inflight.bytes() < inflight.size() * config.maxBatchBytes();
     pacedUntil = isScarce && areSmall && pause >= MIN_PACING_NANOS ? now + pause : Long.MIN_VALUE;
