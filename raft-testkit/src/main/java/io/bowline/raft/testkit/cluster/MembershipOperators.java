@@ -255,6 +255,14 @@ public final class MembershipOperators {
             .draw(kinds.get(random.nextInt(kinds.size())));
     draw.newcomers().forEach(cluster::restart);
     OperatorRequest request = submitValid(draw.changes(), Duration.ofSeconds(5));
-    return request == null ? null : request.retryUntilReady();
+    if (request == null) {
+      return null;
+    }
+    if (!draw.newcomers().isEmpty()) {
+      // A simulated machine is wiped and restarted in no time. The leader rightly sees its former
+      // replica until it has handled the end of their connection, and may refuse that replica.
+      request.waitFor(cluster.faultFreePhases().maxElectionTimeoutNanos());
+    }
+    return request.retryUntilReady();
   }
 }
