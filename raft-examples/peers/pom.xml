@@ -8,7 +8,7 @@
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-bench</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-recipes</artifactId><version>${project.version}</version></dependency>
-    <dependency><groupId>io.aeron</groupId><artifactId>aeron-cluster</artifactId><version>1.47.4</version></dependency>
+    <dependency><groupId>io.aeron</groupId><artifactId>aeron-cluster</artifactId><version>1.51.0</version></dependency>
     <dependency><groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>1.4.1</version>
       <exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions></dependency>
     <!-- Only the generated stubs, which run on Bowline's version of grpc-java. -->

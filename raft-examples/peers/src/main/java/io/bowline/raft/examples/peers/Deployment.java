@@ -26,7 +26,8 @@ import java.util.stream.Stream;
  *
  * <p>A deployment stays up while others are measured. After each load it waits for its background
  * work to end, so that this work does not slow the next system. Some of a store's work never ends,
- * such as scrubbing, so a store's processes are also suspended until its next window.
+ * such as scrubbing, so a store's processes are also suspended until its next window. The JIT
+ * compilers cannot work meanwhile, so a store warms up again before each window.
  */
 final class Deployment implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -45,6 +46,11 @@ final class Deployment implements AutoCloseable {
 
   /** Time for a resumed store to run its overdue timers, and to begin an election. */
   private static final double RESUME_SECONDS = 0.3;
+
+  /** The longest that a resumed store warms up, and the length of each step. */
+  private static final double MAX_REWARM_SECONDS = 10;
+
+  private static final double REWARM_STEP_SECONDS = 1;
 
   final Peer system;
   private final Path directory;
@@ -113,14 +119,26 @@ final class Deployment implements AutoCloseable {
    */
   boolean warmUp(List<Workload> workloads, double maxSeconds, Consumer<String> progress)
       throws IOException {
-    long began = System.nanoTime();
+    boolean isWarm =
+        runUntilCompiled(workloads, WARM_UP_RATE, WARM_UP_STEP_SECONDS, maxSeconds, progress);
+    settle();
+    return isWarm;
+  }
 
+  /** Runs unmeasured load in steps, and returns whether the JIT compilers became quiet in time. */
+  private boolean runUntilCompiled(
+      List<Workload> workloads,
+      long perSecond,
+      double stepSeconds,
+      double maxSeconds,
+      Consumer<String> progress)
+      throws IOException {
+    long began = System.nanoTime();
     int quietSteps = 0;
     while (quietSteps < QUIET_STEPS && System.nanoTime() - began < maxSeconds * 1e9) {
       Usage before = usage();
       for (Workload workload : workloads) {
-        double seconds = Math.min(maxSeconds, WARM_UP_STEP_SECONDS) / workloads.size();
-        run(workload, seconds, WARM_UP_RATE);
+        run(workload, Math.min(maxSeconds, stepSeconds) / workloads.size(), perSecond);
       }
       double cores = usage().compilerCoresSince(before);
       quietSteps = cores < QUIET_CORES ? quietSteps + 1 : 0;
@@ -128,14 +146,22 @@ final class Deployment implements AutoCloseable {
           String.format(
               Locale.ROOT, "%.0f s, JIT on %.2f cores", (System.nanoTime() - began) / 1e9, cores));
     }
-    settle();
     return quietSteps == QUIET_STEPS;
   }
 
-  /** Measures one window. Only a paced workload uses {@code perSecond}. */
+  /**
+   * Measures one window. Only a paced workload uses {@code perSecond}.
+   *
+   * <p>Every store first runs the workload unmeasured, because a short window right after a resume
+   * would also measure the JIT compilers.
+   */
   Window measure(Workload workload, int round, double seconds, long perSecond) throws IOException {
     resume();
     setResting(false);
+    if (system.isStore()) {
+      runUntilCompiled(
+          List.of(workload), perSecond, REWARM_STEP_SECONDS, MAX_REWARM_SECONDS, step -> {});
+    }
     Usage before = usage();
     Report result = run(workload, seconds, perSecond);
     double compilerCores = usage().compilerCoresSince(before);
