@@ -2,7 +2,7 @@ package io.bowline.raft;
 
 /**
  * The application state that Raft replicates (Raft paper §2). It is called by one thread at a time.
- * Most services declare a {@code RocksService} instead of implementing this interface.
+ * Implement it for plain Raft, or declare a {@code RocksService} instead.
  *
  * <p>It must be deterministic: the same commands in the same order must produce the same state and
  * replies on every replica. Do not depend on clocks, random numbers or anything else that is local
@@ -23,6 +23,11 @@ package io.bowline.raft;
  *   }
  * }
  * }</pre>
+ *
+ * <p><b>It must be empty when the group opens,</b> unless it is a {@link DurableState} that this
+ * replica has filled. A preloaded state is outside the log, and is missing on members that are
+ * added later. Bring existing data with {@link
+ * io.bowline.raft.storage.directory.Restoration#importState Restoration.importState}.
  *
  * <p>In production, also implement {@link Snapshottable}, because the log otherwise grows forever.
  *

@@ -1,12 +1,15 @@
 package io.bowline.raft;
 
-import java.io.Closeable;
+import io.bowline.raft.storage.snapshot.StateSource;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** An immutable view of the state of a {@link Snapshottable} state machine at one log index. */
+/**
+ * An immutable view of the state of a {@link Snapshottable} state machine at one log index. For a
+ * state in files, use {@link DirectorySnapshot}.
+ */
 @FunctionalInterface
-public interface StateSnapshot extends Closeable {
+public interface StateSnapshot extends StateSource {
   /**
    * Writes the entire state. Called at most once, on a background thread, while the state machine
    * continues to apply commands. Writes to the stream may block because of the snapshot rate limit.
@@ -16,6 +19,7 @@ public interface StateSnapshot extends Closeable {
    * @throws Exception to abandon this snapshot. The node deletes the partial file, keeps its log
    *     and takes another snapshot later
    */
+  @Override
   void writeTo(OutputStream out) throws Exception;
 
   /**

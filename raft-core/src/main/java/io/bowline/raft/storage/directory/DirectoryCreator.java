@@ -16,7 +16,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a group's data directory from existing data, for a restore or a migration.
+ * Creates a group's data directory from existing data, for a restore, import or migration.
  *
  * <p>The identity file is written first, with a fence that prevents any node from starting. The
  * fence is removed after everything else is durable. A node therefore never starts on a partial
@@ -52,10 +52,10 @@ final class DirectoryCreator {
     this.subdirectories =
         List.of(
             directory.resolve(SegmentedStorage.LOG), directory.resolve(SnapshotFiles.DIRECTORY));
-    this.fence = "a " + command + FENCE_SUFFIX;
+    this.fence = (command.equals("import") ? "an " : "a ") + command + FENCE_SUFFIX;
   }
 
-  /** Returns whether an interrupted restore or migration wrote this identity. */
+  /** Returns whether an interrupted restore, import or migration wrote this identity. */
   static boolean isIncomplete(Identity identity) {
     String fence = identity.fence();
     return fence != null && fence.endsWith(FENCE_SUFFIX);
@@ -103,7 +103,7 @@ final class DirectoryCreator {
 
   /**
    * Throws unless the target directory is empty, or holds only files left by an interrupted run of
-   * the same command (restore or migration).
+   * the same command.
    */
   private void requireEmpty() throws IOException {
     UnfinishedRebuild.requireComplete(disk, directory);

@@ -7,6 +7,7 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryBatch;
@@ -33,6 +34,9 @@ import io.bowline.raft.storage.shared.offline.SharedLogEditor;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.SnapshotPace;
+import io.bowline.raft.storage.snapshot.SnapshotWriter;
+import io.bowline.raft.storage.snapshot.StateSource;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * Restores a backup into the directory of a new single-member group. The group and its replica get
  * new IDs (bootstrap ID and incarnation), so they reject members and clients of the old group
  * (identity.md rules 7, 20). The state, index, term and replicated time are preserved; client
- * sessions are not.
+ * sessions are not. {@link #importState} creates such a group from data that Bowline did not write.
  *
  * <p>An instance also restores the entries after a backup, up to a chosen entry. The node applies
  * them when it starts, so the backup's sessions and group settings are kept until then.
@@ -63,6 +67,11 @@ import org.jspecify.annotations.Nullable;
  * a node never starts on a partial restore. Instances are not thread-safe.
  */
 public final class Restoration implements Closeable {
+  private static final GuardedLogger LOG = GuardedLogger.of(Restoration.class);
+
+  /** Leaves half of the indexes that the formats allow for later entries. */
+  private static final long MAX_IMPORTED_INDEX = 1L << 61;
+
   private final ReplaySource source;
   private @Nullable UnaryOperator<GroupSettings> settingsChange;
 
@@ -74,8 +83,8 @@ public final class Restoration implements Closeable {
    * Options that describe the new group.
    *
    * @param address the {@code host:port} at which the node will listen
-   * @param settings the group settings; the feature and application levels come from the backup
-   *     instead
+   * @param settings the group settings; a restore takes the feature and application levels from the
+   *     backup instead
    * @param minTerm the new group leads only in higher terms than this; from 0 to 2^31. Without it,
    *     the group continues from the backup's term, and repeats the old group's later fencing
    *     tokens. A restore with entries instead takes 0 to mean a million terms above its source's
@@ -130,7 +139,8 @@ public final class Restoration implements Closeable {
   public static Result restore(
       InputStream backup, Disk disk, Path directory, Wish options, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
-    return create(disk, directory, options, random, backupOnly(backup, disk, options, random));
+    return create(
+        "restore", disk, directory, options, random, backupOnly(backup, disk, options, random));
   }
 
   /**
@@ -144,7 +154,89 @@ public final class Restoration implements Closeable {
   public static Result restoreIntoHost(
       InputStream backup, Disk disk, Path directory, Wish options, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
-    return addToHost(disk, directory, options, random, backupOnly(backup, disk, options, random));
+    return addToHost(
+        "restore", disk, directory, options, random, backupOnly(backup, disk, options, random));
+  }
+
+  /**
+   * Creates a single-member group from an existing state, such as another library's snapshot. Start
+   * its node with {@code resume()} or under autopilot, and then add the other members, which
+   * receive the state as a snapshot. See docs/guide/import.md.
+   *
+   * <pre>{@code
+   * var options =
+   *     new Restoration.Wish(
+   *         cluster, GroupId.of("files"), NodeId.of("n1"), "host1:7101", GroupSettings.defaults());
+   * var state = DirectorySnapshot.of(Path.of("old", "checkpoint"));
+   * Restoration.importState(state, 81_250, new FileDisk(), directory, options, new SecureRandom());
+   * }</pre>
+   *
+   * <p><b>Run it once, on one host, as a separate step.</b> Never call it because a directory is
+   * empty: each host would form its own group, and a lost disk would bring back the old data.
+   *
+   * <p>The state machine must be {@code Snapshottable}. A {@code DurableState} needs a new, empty
+   * database on every member, because its {@code restore} replaces what it finds. A {@code
+   * RocksService} reads only its own snapshots, so send it the rows as commands instead.
+   *
+   * <p>The group has no sessions, and its replicated time starts at 0. The call blocks, and streams
+   * the state to disk without interpreting it. After an error or a crash, no node starts on a
+   * partial import; call this again with a new {@code state}.
+   *
+   * @param state a {@code StateSnapshot} that writes the bytes that {@code restore} reads. It is
+   *     written on the calling thread, and always closed
+   * @param lastIndex the last log index that the state includes, from 1 to 2^61, or 1 if it has
+   *     none. New entries get higher indexes
+   * @param disk the disk that the host uses; by default that is a {@code FileDisk}
+   * @param directory the group's directory, or its subdirectory {@code raft} if the group has a
+   *     {@code StateMachineFactory}. It is created if necessary
+   * @param options the group leads in terms above {@link Wish#minTerm}, and takes all its settings
+   *     and levels from {@link Wish#settings}
+   * @param random generates the incarnation, which must be unique
+   * @return the identity of the new replica
+   * @throws io.bowline.raft.model.ConfigException if {@code lastIndex} is out of range
+   * @throws DirectoryRefusedException if the directory is not empty; nothing was changed
+   * @throws StorageException if {@code state} throws, or I/O fails
+   */
+  public static Identity importState(
+      StateSource state,
+      long lastIndex,
+      Disk disk,
+      Path directory,
+      Wish options,
+      RandomGenerator random)
+      throws DirectoryRefusedException, StorageException {
+    requireNonNull(state, "state");
+    try {
+      Importer importer = stateOnly(state, lastIndex, disk, options, random);
+      return create("import", disk, directory, options, random, importer).identity();
+    } finally {
+      release(state);
+    }
+  }
+
+  /**
+   * Like {@link #importState}, but adds the group to a stopped host's directory, which is created
+   * if necessary. Other groups are unaffected.
+   *
+   * @throws DirectoryRefusedException if the directory already stores the group
+   * @throws StorageException if {@code state} throws, the directory is in use or belongs to another
+   *     node, or I/O fails
+   */
+  public static Identity importStateIntoHost(
+      StateSource state,
+      long lastIndex,
+      Disk disk,
+      Path directory,
+      Wish options,
+      RandomGenerator random)
+      throws DirectoryRefusedException, StorageException {
+    requireNonNull(state, "state");
+    try {
+      Importer importer = stateOnly(state, lastIndex, disk, options, random);
+      return addToHostOrCleanUp("import", disk, directory, options, random, importer).identity();
+    } finally {
+      release(state);
+    }
   }
 
   /**
@@ -211,7 +303,8 @@ public final class Restoration implements Closeable {
       RandomGenerator random,
       ObjDoubleConsumer<String> progress)
       throws DirectoryRefusedException, StorageException {
-    return create(disk, directory, options, random, withEntries(disk, options, random, progress));
+    return create(
+        "restore", disk, directory, options, random, withEntries(disk, options, random, progress));
   }
 
   /** Like {@link #restoreIntoHost}, with the arguments of {@link #writeTo}. */
@@ -222,20 +315,8 @@ public final class Restoration implements Closeable {
       RandomGenerator random,
       ObjDoubleConsumer<String> progress)
       throws DirectoryRefusedException, StorageException {
-    try {
-      return addToHost(
-          disk, directory, options, random, withEntries(disk, options, random, progress));
-    } catch (StorageException e) {
-      // Opening the directory deletes the partial copy, which a host would report as a group.
-      try {
-        if (SharedLogInspection.isHostDirectory(disk, directory)) {
-          openHost(disk, directory, options, random).close();
-        }
-      } catch (IOException cleanupFailure) {
-        e.addSuppressed(cleanupFailure);
-      }
-      throw e;
-    }
+    return addToHostOrCleanUp(
+        "restore", disk, directory, options, random, withEntries(disk, options, random, progress));
   }
 
   /** Returns the term above which the group leads, if it is written with these options. */
@@ -271,8 +352,36 @@ public final class Restoration implements Closeable {
     }
   }
 
+  private static Result addToHostOrCleanUp(
+      String command,
+      Disk disk,
+      Path directory,
+      Wish options,
+      RandomGenerator random,
+      Importer importer)
+      throws DirectoryRefusedException, StorageException {
+    try {
+      return addToHost(command, disk, directory, options, random, importer);
+    } catch (StorageException e) {
+      // Opening the directory deletes the partial copy, which a host would report as a group.
+      try {
+        if (SharedLogInspection.isHostDirectory(disk, directory)) {
+          openHost(disk, directory, options, random).close();
+        }
+      } catch (IOException cleanupFailure) {
+        e.addSuppressed(cleanupFailure);
+      }
+      throw e;
+    }
+  }
+
   private static Result addToHost(
-      Disk disk, Path directory, Wish options, RandomGenerator random, Importer importer)
+      String command,
+      Disk disk,
+      Path directory,
+      Wish options,
+      RandomGenerator random,
+      Importer importer)
       throws DirectoryRefusedException, StorageException {
     try (SharedLogEditor editor = openHost(disk, directory, options, random)) {
       if (editor.view().contains(options.group())) {
@@ -281,7 +390,9 @@ public final class Restoration implements Closeable {
             directory
                 + " already stores group '"
                 + options.group()
-                + "': destroy that group first, or restore under another group ID");
+                + "': destroy that group first, or "
+                + command
+                + " under another group ID");
       }
       if (new DestroyJournal(disk, directory).contains(options.group())) {
         throw new DirectoryRefusedException(
@@ -305,7 +416,7 @@ public final class Restoration implements Closeable {
     } catch (DirectoryRefusedException e) {
       throw e;
     } catch (IOException e) {
-      throw StorageException.of("cannot restore into " + directory, e);
+      throw StorageException.of("cannot " + command + " into " + directory, e);
     }
   }
 
@@ -316,9 +427,14 @@ public final class Restoration implements Closeable {
   }
 
   private static Result create(
-      Disk disk, Path directory, Wish options, RandomGenerator random, Importer importer)
+      String command,
+      Disk disk,
+      Path directory,
+      Wish options,
+      RandomGenerator random,
+      Importer importer)
       throws DirectoryRefusedException, StorageException {
-    DirectoryCreator creator = new DirectoryCreator(disk, directory, "restore");
+    DirectoryCreator creator = new DirectoryCreator(disk, directory, command);
     try {
       return creator.create(
           () -> {
@@ -337,7 +453,7 @@ public final class Restoration implements Closeable {
     } catch (DirectoryRefusedException e) {
       throw e;
     } catch (IOException e) {
-      throw StorageException.of(directory + " cannot be restored", e);
+      throw StorageException.of("cannot " + command + " into " + directory, e);
     }
   }
 
@@ -361,6 +477,47 @@ public final class Restoration implements Closeable {
       long term = Math.max(meta.last().term(), options.minTerm());
       return new Imported(meta, from[0], term, meta.last().index(), null);
     };
+  }
+
+  private static Importer stateOnly(
+      StateSource state, long lastIndex, Disk disk, Wish options, RandomGenerator random) {
+    Problems problems = new Problems("the import");
+    // At index 0 the log would look complete, so learners would replay it without the state.
+    problems.unless(
+        lastIndex >= 1 && lastIndex <= MAX_IMPORTED_INDEX,
+        "lastIndex=%d is invalid: give the last index that the state includes, from 1 to 2^61, or 1"
+            + " if it has none",
+        lastIndex);
+    problems.throwIfAny();
+    EntryId last = new EntryId(lastIndex, Math.max(1, options.minTerm()));
+    return (snapshots, self) -> {
+      Membership members = ReplayedLog.alone(self, options.settings());
+      SnapshotMeta meta =
+          new SnapshotMeta(
+              SnapshotId.draw(random), last, 0, members, new MembershipAt(EntryId.ZERO, members));
+      try (SnapshotWriter writer =
+          new SnapshotFiles(disk, snapshots, 0).create(meta, SnapshotPace.FREE)) {
+        state.writeTo(writer.state(0));
+        writer.publish();
+      } catch (IOException e) {
+        throw e;
+      } catch (Exception e) {
+        if (e instanceof InterruptedException) {
+          Thread.currentThread().interrupt();
+        }
+        throw new IOException("the state failed to write itself: " + e, e);
+      }
+      return new Imported(meta, FoundingId.of(members), last.term(), lastIndex, null);
+    };
+  }
+
+  /** Only logs a failure, because the caller would take an exception for a failed import. */
+  private static void release(StateSource state) {
+    try {
+      state.close();
+    } catch (IOException | RuntimeException e) {
+      LOG.warn(e, "cannot close the state of an import");
+    }
   }
 
   private Importer withEntries(

@@ -57,6 +57,8 @@ class DocSamplesTest {
       import io.bowline.raft.testkit.ServiceUnderTest;
       import io.bowline.raft.testkit.SimulatedCluster;
       import io.bowline.raft.testkit.linearizability.*;
+      import java.io.IOException;
+      import java.io.InputStream;
       import java.nio.file.*;
       import java.security.SecureRandom;
       import java.time.*;
@@ -140,6 +142,7 @@ class DocSamplesTest {
 
   @ParameterizedTest
   @CsvSource({
+    "raft-core, DirectorySnapshot",
     "raft-core, RaftHost",
     "raft-core, StateMachine",
     "raft-core, client/RaftClient",
