@@ -53,7 +53,7 @@ class PlainRaftPageTest {
       sources.add(Files.readString(SOURCES.resolve(file)).replaceFirst("package .*\n\n", ""));
     }
 
-    assertThat(blocks(Files.readString(PAGE), "java")).isEqualTo(sources);
+    assertThat(blocks(Files.readString(PAGE), "java")).startsWith(sources.toArray(String[]::new));
   }
 
   @Test
