@@ -62,7 +62,7 @@ public final class FileDisk implements Disk {
   @Override
   public void createDirectories(Path directory) throws IOException {
     requireNoLink(directory); // parent directories may be symbolic links
-    makeDirectories(directory.toAbsolutePath().normalize());
+    makeDirectories(directory.toAbsolutePath());
   }
 
   private void makeDirectories(Path absolute) throws IOException {

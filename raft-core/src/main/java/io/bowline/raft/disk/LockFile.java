@@ -187,7 +187,7 @@ final class LockFile implements Closeable {
   }
 
   private static Path realPath(Path file) throws IOException {
-    Path parent = file.toAbsolutePath().normalize().getParent();
+    Path parent = file.toAbsolutePath().getParent();
     return parent == null ? file : parent.toRealPath().resolve(file.getFileName());
   }
 

@@ -42,6 +42,18 @@ class FileDiskTest {
   }
 
   @Test
+  void dotsAfterALinkLeadToTheParentOfItsTarget() throws Exception {
+    Path release = Files.createDirectories(directory.resolve("releases/5"));
+    Path data = Files.createSymbolicLink(directory.resolve("current"), release).resolve("../data");
+
+    disk.createDirectories(data);
+    disk.lock(data.resolve("lock"), "test").close();
+
+    assertThat(directory.resolve("releases/data/lock")).exists();
+    assertThat(directory.resolve("data")).doesNotExist();
+  }
+
+  @Test
   void positionalWritesAreReadBack() throws Exception {
     Path file = directory.resolve("a");
     try (DiskFile open = disk.create(file)) {
