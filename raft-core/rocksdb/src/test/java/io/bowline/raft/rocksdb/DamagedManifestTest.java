@@ -11,13 +11,15 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.FieldSource;
 
 /** Tests which manifests open. An open that spins in native code ignores interrupts. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -26,6 +28,7 @@ class DamagedManifestTest {
   private static final int LENGTH_OFFSET = 4;
   private static final int TYPE_OFFSET = 6;
   private static final int HEADER_BYTES = 7;
+  static final List<Integer> HANGING_TYPES = List.of(5, 6, 7, 8, 11, 131);
 
   @TempDir private Path directory;
   private Path manifest;
@@ -36,7 +39,7 @@ class DamagedManifestTest {
     try (var state = Scripts.open(directory)) {
       Scripts.apply(state, tx -> tx.put(ROWS, 1L, 2L));
     }
-    manifest = directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
+    manifest = currentManifest();
     intact = Files.readAllBytes(manifest);
   }
 
@@ -59,15 +62,40 @@ class DamagedManifestTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {5, 8, 131})
-  void refusesATornRecordOfATypeThatNoManifestHas(int type) throws Exception {
-    byte[] torn = Arrays.copyOf(intact, HEADER_BYTES + 3);
-    torn[TYPE_OFFSET] = (byte) type;
-    Files.write(manifest, torn, APPEND);
+  @FieldSource("HANGING_TYPES")
+  void refusesATornRecordOfATypeOnWhichRocksDbHangs(int type) throws Exception {
+    appendTornRecord(type);
 
     assertThatThrownBy(() -> Scripts.open(directory).close())
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("corrupt record at offset " + intact.length);
+  }
+
+  /** If this times out after an upgrade of RocksDB, the verifier must refuse another type. */
+  @Test
+  @Tag("slow")
+  void opensWithATornRecordOfEveryOtherType() throws Exception {
+    for (int type = 0; type < 256; type++) {
+      if (!HANGING_TYPES.contains(type)) {
+        appendTornRecord(type);
+        try (var state = Scripts.open(directory)) {
+          long value = state.inspect(view -> view.get(ROWS, 1L).orElseThrow());
+          assertThat(value).as("type %d", type).isEqualTo(2);
+        }
+      }
+    }
+  }
+
+  /** The record is longer than the header of any type, so that RocksDB examines its type. */
+  private void appendTornRecord(int type) throws Exception {
+    byte[] torn = Arrays.copyOf(intact, 2 * HEADER_BYTES);
+    torn[TYPE_OFFSET] = (byte) type;
+    Files.write(currentManifest(), torn, APPEND);
+  }
+
+  /** Each open begins a new manifest. */
+  private Path currentManifest() throws Exception {
+    return directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
   }
 
   @ParameterizedTest

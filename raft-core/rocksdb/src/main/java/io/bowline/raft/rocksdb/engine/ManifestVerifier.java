@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.zip.CRC32C;
 
 /** Verifies RocksDB's manifest, and the file {@code CURRENT} that names it, without RocksDB. */
@@ -22,15 +23,17 @@ final class ManifestVerifier {
   // CRC (4 bytes), a length (2), a type (1) and its payload, and never crosses a block's end.
   private static final int BLOCK_BYTES = 32 << 10;
   private static final int HEADER_BYTES = 7;
-  private static final int MAX_TYPE = 4;
   private static final int CRC_ROTATION = 15;
   private static final int CRC_DELTA = 0xa282ead8;
+
+  /** The "recyclable" types, on which {@code Reader::ReadPhysicalRecord} loops in a manifest. */
+  private static final Set<Integer> HANGING_TYPES = Set.of(5, 6, 7, 8, 11, 131);
 
   private ManifestVerifier() {}
 
   /**
-   * Refuses a corrupt record, because RocksDB can spin for ever on one with a wrong type. A record
-   * passes if it is zero-filled, or incomplete but of a valid type, because a crash can leave it.
+   * Refuses a corrupt record, because RocksDB can spin for ever on certain wrong types. A record
+   * passes if it is zero-filled, or incomplete and of any other type, because a crash can leave it.
    */
   static void verifyBeforeOpen(Disk disk, Path directory) throws IOException {
     if (disk.exists(directory.resolve(CURRENT))) {
@@ -87,7 +90,7 @@ final class ManifestVerifier {
     }
     int bytes = recordBytes(blocks, start);
     int type = Byte.toUnsignedInt(blocks.get(start + HEADER_BYTES - 1));
-    return bytes > bytesLeft ? type <= MAX_TYPE : bytes == HEADER_BYTES && type == 0;
+    return bytes > bytesLeft ? !HANGING_TYPES.contains(type) : bytes == HEADER_BYTES && type == 0;
   }
 
   /** The CRC covers the type and the payload. */
