@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,8 +51,8 @@ final class NodeLoop extends Actor {
   private final Executor callbacks;
   private final Runnable runInline = this::wakeOnCallingThread;
 
-  /** Inputs for the Raft core that arrived before it was created. They are held until it starts. */
-  private final List<Input> early = new ArrayList<>();
+  /** Work that needs the Raft core, and arrived before it. It is held until the core starts. */
+  private final List<Runnable> early = new ArrayList<>();
 
   /**
    * Drives the Raft core. Null until the initial members have agreed on the first membership
@@ -98,9 +99,21 @@ final class NodeLoop extends Actor {
       core = started;
       started.runner().quiescence.wake();
       onCoreTimer();
-      early.forEach(this::step);
+      early.forEach(Runnable::run);
       early.clear();
     }
+  }
+
+  /** Passes the core's status to the task on this stage, once the core runs. Thread-safe. */
+  void withCoreStatus(Consumer<CoreStatus> task) {
+    mailbox.execute(
+        () -> {
+          if (core == null) {
+            early.add(() -> task.accept(status()));
+          } else {
+            task.accept(status());
+          }
+        });
   }
 
   /**
@@ -275,7 +288,7 @@ final class NodeLoop extends Actor {
 
   private void stepOrDefer(Input input) {
     if (core == null) {
-      early.add(input);
+      early.add(() -> step(input));
     } else {
       step(input);
     }

@@ -492,7 +492,7 @@ public final class NodeRuntime {
         committedAtStart,
         storage,
         mailbox,
-        loop::status,
+        loop,
         apply::lastApplied,
         observer,
         this::halt);
@@ -533,7 +533,9 @@ public final class NodeRuntime {
 
   private void onBootstrapped(Membership bootstrapped) {
     if (!lifecycle.isStopping()) {
-      observer.onBootstrapped(bootstrapped);
+      Membership given =
+          Objects.requireNonNullElse(setup.startup().hints(), setup.initialMembers());
+      observer.onBootstrapped(bootstrapped, given);
       startCore(bootstrapped);
     }
   }

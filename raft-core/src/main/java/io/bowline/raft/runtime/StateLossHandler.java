@@ -9,7 +9,6 @@ import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.storage.RaftStorage;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +29,7 @@ final class StateLossHandler {
 
   private final RaftStorage storage;
   private final Mailbox mailbox;
-  private final Supplier<CoreStatus> coreStatus;
+  private final NodeLoop loop;
   private final LongSupplier lastApplied;
   private final NodeObserver observer;
   private final HaltHandler haltHandler;
@@ -41,7 +40,7 @@ final class StateLossHandler {
       @Nullable SnapshotMeta committedAtStart,
       RaftStorage storage,
       Mailbox mailbox,
-      Supplier<CoreStatus> coreStatus,
+      NodeLoop loop,
       LongSupplier lastApplied,
       NodeObserver observer,
       HaltHandler haltHandler) {
@@ -50,7 +49,7 @@ final class StateLossHandler {
     this.committedAtStart = committedAtStart;
     this.storage = storage;
     this.mailbox = mailbox;
-    this.coreStatus = coreStatus;
+    this.loop = loop;
     this.lastApplied = lastApplied;
     this.observer = observer;
     this.haltHandler = haltHandler;
@@ -65,12 +64,13 @@ final class StateLossHandler {
   void onStateLost(boolean lost, boolean isDamaged, long atLeast) {
     mailbox.post(new Input.StateLost(lost, atLeast));
     if (lost) {
-      mailbox.execute(() -> haltOrAwaitSnapshot(isDamaged));
+      // A restore can fail before the core starts, when only the initial members are known.
+      loop.withCoreStatus(status -> haltOrAwaitSnapshot(status, isDamaged));
     }
   }
 
-  private void haltOrAwaitSnapshot(boolean isDamaged) {
-    boolean isAlone = isSoleVoter(coreStatus.get());
+  private void haltOrAwaitSnapshot(CoreStatus status, boolean isDamaged) {
+    boolean isAlone = isSoleVoter(status);
     if (isAlone && isDamaged) {
       String reason =
           "the database is corrupt, and the group has no other voter to restore from: see"

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
 
 /** Tests restarting nodes with member lists that differ from their stored membership. */
 class ChangedMemberListTest {
@@ -89,6 +90,25 @@ class ChangedMemberListTest {
     assertThat(warnings.containing("n1 is configured with the address " + now.address(), stored))
         .hasSize(1);
     assertThat(warnings.containing("differs from its stored membership")).isEmpty();
+  }
+
+  @Test
+  void memberWarnsIfBootstrapStoresOtherAddressesThanItsListGave() throws Exception {
+    RaftHost n1 = host("n1");
+    RaftHost n2 = host("n2");
+    String alias = n1.address().replace("127.0.0.1", "localhost");
+    try (var log = new CapturedWarnings(Logger.ROOT_LOGGER_NAME)) {
+      List<RaftNode<String, Long>> nodes =
+          List.of(
+              group(n1).bootstrap(Membership.of(Member.voter(n1.node(), alias), member(n2))),
+              group(n2).bootstrap(Membership.of(member(n1), member(n2))));
+      await().atMost(TIMEOUT).until(() -> nodes.stream().anyMatch(ChangedMemberListTest::commits));
+
+      assertThat(log.containing("bootstrap has stored"))
+          .singleElement()
+          .asString()
+          .contains("the address " + alias + " for n1", "gave " + n1.address());
+    }
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
@@ -155,9 +156,28 @@ public final class NodeObserver {
 
   // ---- startup and shutdown
 
-  /** Reports that the group's bootstrap has completed. Called by the handshake stage. */
-  public void onBootstrapped(Membership initial) {
+  /**
+   * Reports that the group's bootstrap has completed. Called by the handshake stage.
+   *
+   * @param given this node's own list, whose addresses bootstrap does not compare
+   */
+  public void onBootstrapped(Membership initial, Membership given) {
     log.routine("group bootstrap is complete on this node", "founding", FoundingId.of(initial));
+    Incarnation self = storage.identity().incarnation();
+    if (initial.members().stream().noneMatch(member -> self.equals(member.incarnation()))) {
+      return; // This replica joins later, and the initial members may have moved since.
+    }
+    for (Member stored : initial.members()) {
+      Member listed = given.member(stored.id());
+      if (listed != null && !listed.address().equals(stored.address())) {
+        log.warn(
+            null,
+            "bootstrap has stored the address %s for %s, but this node's list gave %s"
+                    .formatted(stored.address(), stored.id(), listed.address())
+                + ". If other machines cannot reach the stored address, correct it before a"
+                + " restart; see docs/operations/members.md#change-an-address");
+      }
+    }
   }
 
   /**
