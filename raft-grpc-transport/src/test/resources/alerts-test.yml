@@ -406,11 +406,11 @@ tests:
       - {expr: *fired, eval_time: 10m, exp_samples: []}
 
   - name: BowlinePeerLags fires when the leader sees a lasting lag
-    interval: 1m
+    interval: 15s
     input_series:
-      - {series: 'bowline_leading{node="n1"}', values: 1x10}
-      - {series: 'bowline_peer_lag_entries{node="n1",peer="n2"}', values: 1001x10}
-      - {series: 'bowline_peer_lag_entries{node="n1",peer="n3"}', values: 0x10}
+      - {series: 'bowline_leading{node="n1"}', values: 1x40}
+      - {series: 'bowline_peer_lag_entries{node="n1",peer="n2"}', values: 1001x40}
+      - {series: 'bowline_peer_lag_entries{node="n1",peer="n3"}', values: 0x40}
     promql_expr_test:
       - expr: *fired
         eval_time: 10m
@@ -422,30 +422,30 @@ tests:
           - {labels: '{peer="n2"}', value: 1}
 
   - name: BowlinePeerLags stays silent at the limit and after a burst
-    interval: 1m
+    interval: 15s
     input_series:
-      - {series: 'bowline_leading{node="n1"}', values: 1x10}
-      - {series: 'bowline_peer_lag_entries{node="n1",peer="n2"}', values: 1000x10}
-      - {series: 'bowline_peer_lag_entries{node="n1",peer="n3"}', values: 0 0 9000 0x7}
+      - {series: 'bowline_leading{node="n1"}', values: 1x40}
+      - {series: 'bowline_peer_lag_entries{node="n1",peer="n2"}', values: 1000x40}
+      - {series: 'bowline_peer_lag_entries{node="n1",peer="n3"}', values: 0x7 9000 0x31}
     promql_expr_test:
       - {expr: *fired, eval_time: 10m, exp_samples: []}
 
   - name: BowlinePeerLags stays silent when only a halted leader reports the lag
-    interval: 1m
+    interval: 15s
     input_series:
-      - {series: 'bowline_leading{node="n1"}', values: 0x10}
-      - {series: 'bowline_peer_lag_entries{node="n1",peer="n3"}', values: 5000x10}
-      - {series: 'bowline_leading{node="n2"}', values: 1x10}
-      - {series: 'bowline_peer_lag_entries{node="n2",peer="n3"}', values: 0x10}
+      - {series: 'bowline_leading{node="n1"}', values: 0x40}
+      - {series: 'bowline_peer_lag_entries{node="n1",peer="n3"}', values: 5000x40}
+      - {series: 'bowline_leading{node="n2"}', values: 1x40}
+      - {series: 'bowline_peer_lag_entries{node="n2",peer="n3"}', values: 0x40}
     promql_expr_test:
       - {expr: *fired, eval_time: 10m, exp_samples: []}
 
   - name: BowlineSlowDisk fires when 2% of the fsyncs are slow
-    interval: 1m
+    interval: 15s
     input_series:
-      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="0.1"}', values: 0+980x10}
-      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="1"}', values: 0+1000x10}
-      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="+Inf"}', values: 0+1000x10}
+      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="0.1"}', values: 0+980x40}
+      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="1"}', values: 0+1000x40}
+      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="+Inf"}', values: 0+1000x40}
     promql_expr_test:
       - expr: *fired
         eval_time: 10m
@@ -453,11 +453,11 @@ tests:
           - {labels: '{alertname="BowlineSlowDisk"}', value: 1}
 
   - name: BowlineSlowDisk stays silent when 0.5% of the fsyncs are slow
-    interval: 1m
+    interval: 15s
     input_series:
-      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="0.1"}', values: 0+995x10}
-      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="1"}', values: 0+1000x10}
-      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="+Inf"}', values: 0+1000x10}
+      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="0.1"}', values: 0+995x40}
+      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="1"}', values: 0+1000x40}
+      - {series: 'bowline_log_fsync_seconds_bucket{node="n1",le="+Inf"}', values: 0+1000x40}
     promql_expr_test:
       - {expr: *fired, eval_time: 10m, exp_samples: []}
 

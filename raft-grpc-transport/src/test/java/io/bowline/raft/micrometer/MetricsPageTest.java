@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -47,6 +48,23 @@ class MetricsPageTest {
                   .flatMap(file -> findMatches("\"(bowline\\.[a-z.]+)\"", file)))
           .hasSameElementsAs(MetricDescriptions.BY_NAME.keySet());
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"alerts.yml", "dashboard.json"})
+  void everyRangeHoldsTwoSamplesAtTheIntervalThatThePageNames(String file) {
+    List<Duration> intervals =
+        findMatches("`scrape_interval: (\\w+)`", OPERATIONS.resolve("metrics.md"))
+            .map(text -> Duration.parse("PT" + text))
+            .toList();
+
+    assertThat(intervals).hasSize(1);
+    assertThat(findMatches("\\[(\\d+[smh])]", OPERATIONS.resolve(file)))
+        .isNotEmpty()
+        .allSatisfy(
+            range ->
+                assertThat(Duration.parse("PT" + range))
+                    .isGreaterThanOrEqualTo(intervals.get(0).multipliedBy(2)));
   }
 
   @Test
