@@ -3,6 +3,7 @@ package io.bowline.raft.rocksdb;
 import static java.util.Collections.emptyNavigableMap;
 
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.GroupId;
@@ -144,17 +145,13 @@ final class RejectionPolicy {
             || rules.hasSafeDefaults()
             || (rules.rejectsUnchecked() && thrown instanceof RuntimeException);
     boolean mayReject = thrown instanceof Rejection || limitExceeded != null || isCovered;
-    if (!mayReject && (undecodable == null || !thrown.equals(undecodable.cause()))) {
+    if (!mayReject
+        && (undecodable == null || !CauseChain.of(thrown).contains(undecodable.cause()))) {
       throw thrown;
     }
     tx.rollback(); // Throws a storage error that the handler wrapped or swallowed.
     if (undecodable != null) {
-      throw new IllegalStateException(
-          "a stored key or value of "
-              + undecodable.table()
-              + " does not decode: "
-              + undecodable.cause(),
-          undecodable.cause());
+      throw undecodable.toException();
     }
     Throwable cause = thrown;
     for (int i = 0; cause != null && i < MAX_CAUSES; i++, cause = cause.getCause()) {
@@ -215,7 +212,7 @@ final class RejectionPolicy {
     }
   }
 
-  private long throttle(String handler, RocksTransaction tx) {
+  long throttle(String handler, RocksTransaction tx) {
     return throttlesByHandler
         .computeIfAbsent(handler, first -> new LogThrottle(WARNING_INTERVAL_NANOS))
         .acquire(tx.timeNanos());

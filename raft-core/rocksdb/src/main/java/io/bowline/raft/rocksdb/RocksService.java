@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
@@ -55,6 +56,7 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
   private final Levels levels;
   private final RocksConfig config;
   private final RejectionPolicy.Rules rejections;
+  private final AtomicBoolean hasWarnedInSimulation = new AtomicBoolean();
 
   private RocksService(
       ServiceHandlers handlers,
@@ -312,21 +314,11 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * That includes the reads of {@code merge}, {@code remove} and a handler's {@link TimerTable}
    * calls. A rollback does not reset the count. Missing keys and queries cost nothing. Once the
    * timers before a command have together exceeded the limit, the other due timers wait for the
-   * next command.
+   * next command, and the node logs a warning.
    *
-   * <p><b>Two kinds of pipeline read more rows on JDK 17 than on 25,</b> so replicas on different
-   * JDKs could decide differently. In both, a stream stops early after a {@code flatMap}, as with
-   * {@code findFirst}, {@code anyMatch}, {@code limit} or {@code takeWhile}:
-   *
-   * <ul>
-   *   <li>The function of that {@code flatMap} has another {@code flatMap}. JDK 17 then reads the
-   *       innermost scan to its end.
-   *   <li>The function has a {@code sorted}, and reads rows after it, as in {@code sorted().map(key
-   *       -> tx.get(table, key))}. JDK 17 then reads a row for every element.
-   * </ul>
-   *
-   * <p>Put {@code limit} directly on the inner scan or after {@code sorted}, so that the command
-   * stays below the read limit even if it reads all those rows.
+   * <p><b>Under this limit, what a handler reads is behaviour,</b> so change it only at a new
+   * application level. Use nested loops, and no {@code flatMap}, in a handler that reads, because
+   * JDKs differ in how many rows such a stream reads.
    *
    * @param sinceLevel as for {@link #maxWriteBytes(int, long)}
    * @param bytes at least 1,024, and at most about a tenth of the smallest heap
@@ -384,6 +376,6 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
             levels.oldest(),
             tables.keyShapes(),
             tables.retiredLabels());
-    return new TypedApplication(handlers, tables, declaration, rejections);
+    return new TypedApplication(handlers, tables, declaration, rejections, hasWarnedInSimulation);
   }
 }

@@ -1,8 +1,11 @@
 package io.bowline.raft.rocksdb;
 
+import static java.util.Objects.requireNonNull;
+
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
+import io.bowline.raft.runtime.exec.UndecodableRowException;
 import io.bowline.raft.threads.QueryHeapGuard;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
@@ -27,7 +30,11 @@ import org.jspecify.annotations.Nullable;
  * is a {@link io.bowline.raft.disk.StorageException}.
  */
 public sealed class RocksView permits RocksTransaction {
-  record DecodingFailure(Table<?, ?> table, Throwable cause) {}
+  record DecodingFailure(Table<?, ?> table, Throwable cause) {
+    UndecodableRowException toException() {
+      return new UndecodableRowException(table.id.toString(), cause);
+    }
+  }
 
   static final LongSupplier NO_CLOCK =
       () -> {
@@ -103,7 +110,8 @@ public sealed class RocksView permits RocksTransaction {
 
   private <V> V decodeValue(Table<?, V> table, byte[] key, byte[] value) {
     countReturnedRow(key.length, value.length);
-    return decode(table, table::decodeValue, value);
+    // Outside decode(), because members of an earlier release reject this command, and do not halt.
+    return requireNonNull(decode(table, table::decodeValue, value), Table.DECODED_NULL);
   }
 
   /** Returns all entries in ascending key order. See {@link #scan(Table.Range)}. */

@@ -18,6 +18,8 @@ import java.util.Map;
  * @param <V> the value type
  */
 public final class Table<K, V> {
+  static final String DECODED_NULL = "the table's codec decoded a row as null";
+
   private final String name;
 
   /** For a part of a timer table, identifies the whole. */

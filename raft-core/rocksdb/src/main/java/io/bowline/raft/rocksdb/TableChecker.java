@@ -7,6 +7,7 @@ import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
 import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.UndecodableRowException;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -91,8 +93,9 @@ final class TableChecker {
     }
   }
 
-  private void checkDecoding(Table<?, ?> table, String part, Runnable decoding) {
-    Throwable thrown = UserCodeGuard.attempt(decoding);
+  private void checkDecoding(Table<?, ?> table, String part, Supplier<?> decoding) {
+    Throwable thrown =
+        UserCodeGuard.attempt(() -> requireNonNull(decoding.get(), Table.DECODED_NULL));
     if (thrown == null) {
       return;
     }
@@ -275,7 +278,9 @@ final class TableChecker {
       problems.add(
           "this version of the service cannot read "
               + join(badRows.keySet())
-              + ". If it has changed a key or a value type, roll it back. For example, "
+              + ". Stop any release or rollback, and "
+              + UndecodableRowException.REMEDY
+              + ". For example, "
               + badRows.values().iterator().next().description());
     }
     return problems.isEmpty() ? Optional.empty() : Optional.of(String.join("; also, ", problems));

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.bowline.raft.ServiceDeclaration;
 import io.bowline.raft.logging.ControlCharacters;
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Rejection;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,9 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
   final RejectionPolicy rejections;
   private final Set<String> reportedTimerTables = new HashSet<>();
 
+  /** Shared by the replicas of one service, because a test simulates hundreds of them. */
+  private final AtomicBoolean hasWarnedInSimulation;
+
   /** Replaced only by tests; see {@link HandlerFailureSource}. */
   Consumer<Exception> failureListener = failure -> {};
 
@@ -55,7 +60,9 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
       ServiceHandlers handlers,
       DeclaredTables tables,
       ServiceDeclaration declaration,
-      RejectionPolicy.Rules rules) {
+      RejectionPolicy.Rules rules,
+      AtomicBoolean hasWarnedInSimulation) {
+    this.hasWarnedInSimulation = hasWarnedInSimulation;
     this.tables = tables;
     this.declaration = declaration;
     this.handlers = handlers;
@@ -88,9 +95,11 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
     for (int fired = 0; fired < MAX_TIMERS_PER_COMMAND; fired++) {
       TimerHandler<?> due = earliest(tx, tx.timeNanos());
       // A batch cannot end between timers, so further ones wait for the next command.
-      if (due == null
-          || tx.keptBytes - keptBefore > limits.writeBytes()
-          || tx.batchReadBytes - readBefore > limits.readBytes()) {
+      if (due == null || tx.keptBytes - keptBefore > limits.writeBytes()) {
+        break;
+      }
+      if (tx.batchReadBytes - readBefore > limits.readBytes()) {
+        reportWaitingTimers(tx);
         break;
       }
       fireFirst(due, tx);
@@ -98,6 +107,29 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
     Reply reply = command.equals(tick()) ? Reply.tick() : runHandler(command, tx);
     reportTimersWithoutHandler(tx);
     return reply;
+  }
+
+  /** A simulation keeps its log to itself, so a service's first warning also bypasses that. */
+  private void reportWaitingTimers(RocksTransaction tx) {
+    if (rejections.throttle("waiting timers", tx) == LogThrottle.SUPPRESSED) {
+      return;
+    }
+    String warning =
+        "due timers wait for the next command, because the timers before them have read over"
+            + " maxReadBytes="
+            + rejections.limits(tx).readBytes()
+            + ". Any change in their reads can now make the replicas diverge. At a new application"
+            + " level, make them read less, or raise the limit; see"
+            + " docs/guide/releases.md#a-changed-read";
+    LOG.warn(null, warning, "index", tx.index());
+    GuardedLogger.Diversion simulation = GuardedLogger.divert(null);
+    try {
+      if (simulation != null && !hasWarnedInSimulation.getAndSet(true)) {
+        LOG.warn(null, warning);
+      }
+    } finally {
+      GuardedLogger.divert(simulation);
+    }
   }
 
   private Reply runHandler(Command command, RocksTransaction tx) throws Exception {
@@ -138,7 +170,12 @@ final class TypedApplication implements TimedRocksApplication<Command, Reply> {
       runTimer(timers, key, tx);
       tx.keepChanges();
     } catch (Throwable e) {
-      throw new TimerFailedException(describeTimer(key) + " of table '" + table.name + "'", e);
+      // Without a key, the handler has not run.
+      Throwable cause =
+          key == null && e instanceof Exception && tx.decodingFailure != null
+              ? tx.decodingFailure.toException()
+              : e;
+      throw new TimerFailedException(describeTimer(key) + " of table '" + table.name + "'", cause);
     }
   }
 

@@ -175,7 +175,9 @@ class DeclaredTablesTest {
 
     try (var machine = service.tables(numbers).open(directory)) {
       assertThat(machine.checkStoredTables()).isEmpty();
-      assertThat(machine.tableProblem().orElseThrow()).contains("table 'jobs'", "does not decode");
+      assertThat(machine.tableProblem().orElseThrow())
+          .contains("table 'jobs'", "does not decode", "the version that wrote")
+          .doesNotContain("roll it back");
 
       run(machine, tx -> tx.delete(numbers, key));
       assertThat(machine.tableProblem()).isEmpty();

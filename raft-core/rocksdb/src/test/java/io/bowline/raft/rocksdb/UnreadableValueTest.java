@@ -21,6 +21,8 @@ class UnreadableValueTest {
       Codec.of(Codec.utf8()::encode, bytes -> Long.valueOf(Codec.utf8().decode(bytes)).toString());
 
   private static final Table<Long, String> CODES = Table.of("codes", KeyCodec.int64(), DIGITS);
+  private static final Table<Long, String> NULLS =
+      Table.of("nulls", KeyCodec.int64(), Codec.of(Codec.utf8()::encode, bytes -> null));
   private static final CommandType<String, String> STORE =
       CommandType.of("store", Codec.utf8(), Codec.utf8());
 
@@ -80,6 +82,34 @@ class UnreadableValueTest {
       assertThat(Scripts.applyTyped(machine, 0, List.of(STORE.command("one")), List.of()))
           .containsExactly(STORE.reply("stored"));
     }
+  }
+
+  @Test
+  void decoderThatReturnsNullFailsAtTheWrite() {
+    var machine = RocksService.of(NULLS).command(STORE, UnreadableValueTest::replace).inMemory();
+
+    assertThatThrownBy(() -> machine.call(STORE, "a"))
+        .hasStackTraceContaining("table 'nulls' cannot decode a value that it has just encoded");
+  }
+
+  @Test
+  void decoderThatReturnsNullRejectsTheReadInAnyBatch(@TempDir Path directory) throws Exception {
+    var command = STORE.command("a");
+    try (var machine =
+        RocksService.of(NULLS).command(STORE, UnreadableValueTest::replace).open(directory)) {
+      var sameBatch = Scripts.applyTyped(machine, 0, List.of(command, command), List.of()).get(1);
+      machine.beginSync().call();
+      var laterBatch = Scripts.applyTyped(machine, 0, List.of(command), List.of()).get(0);
+
+      assertThat(laterBatch.rejection()).isPresent();
+      assertThat(sameBatch).isEqualTo(laterBatch);
+    }
+  }
+
+  private static String replace(String value, RocksTransaction tx) {
+    String before = tx.get(NULLS, 0L).orElse("absent");
+    tx.put(NULLS, 0L, value);
+    return before;
   }
 
   private static String store(String code, RocksTransaction tx) {

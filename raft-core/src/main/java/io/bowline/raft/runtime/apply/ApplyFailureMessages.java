@@ -5,6 +5,7 @@ import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.runtime.exec.TimerFailedException;
+import io.bowline.raft.runtime.exec.UndecodableRowException;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 
 /** Builds the halt reasons for failures on the apply stage. Each includes a remedy. */
@@ -13,6 +14,15 @@ final class ApplyFailureMessages {
 
   /** Describes an exception that the state machine or its codec threw during a batch. */
   static String reason(ApplyCursor cursor, Throwable thrown) {
+    UndecodableRowException row = CauseChain.find(thrown, UndecodableRowException.class);
+    if (row != null) {
+      return "while applying "
+          + cursor.describeFailedEntry()
+          + ", "
+          + row.getMessage()
+          + ". No entry is skipped; "
+          + UndecodableRowException.REMEDY;
+    }
     if (thrown instanceof TimerFailedException) {
       return "before the command at index "
           + cursor.failedAt()

@@ -18,6 +18,7 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.KeyCodec;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.Table;
+import io.bowline.raft.rocksdb.TimerTable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -25,6 +26,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -89,6 +91,46 @@ class DeclaredServiceTest {
     deploy(RETYPED);
 
     assertThat(failures()).contains("cannot read table 'bans'");
+  }
+
+  @Test
+  void haltOnAnUndecodableRowEndsWithTheVersionThatWroteIt() throws Exception {
+    Table<String, Long> counts = Table.of("bans", KeyCodec.utf8(), Codec.int64());
+    keepOnlyASnapshot();
+    deploy(
+        RocksService.of(counts)
+            .command(BAN, (customer, tx) -> tx.get(counts, customer).toString()));
+
+    assertThat(haltAfterBan())
+        .contains("table 'bans' does not decode", "run the version that wrote", "fix the codec")
+        .doesNotContain("--stop-before", "rejectingExceptions", "fix the state machine");
+
+    deploy(FIRST);
+    assertThat(ban()).isEqualTo("xxx");
+  }
+
+  @Test
+  void haltOnAnUndecodableTimerKeyDoesNotBlameTheHandler() {
+    TimerTable<Integer> expiry =
+        TimerTable.of("expiry", KeyCodec.utf8().map(Integer::valueOf, id -> "#" + id));
+    deploy(
+        RocksService.of(BANS)
+            .timers(expiry, (id, tx) -> {})
+            .command(
+                BAN,
+                (customer, tx) -> {
+                  expiry.schedule(tx, 1, Duration.ofMillis(1));
+                  return customer;
+                }));
+
+    assertThat(haltAfterBan())
+        .contains("timer table 'expiry' does not decode", "fix the codec")
+        .doesNotContain("handler");
+  }
+
+  private String haltAfterBan() {
+    var unused = cluster.client().submit(BAN, "mallory");
+    return await().until(() -> status().haltedBecause(), Objects::nonNull);
   }
 
   @Test
