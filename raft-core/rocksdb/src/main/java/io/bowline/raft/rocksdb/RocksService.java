@@ -317,8 +317,8 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
    * next command, and the node logs a warning.
    *
    * <p><b>Under this limit, what a handler reads is behaviour,</b> so change it only at a new
-   * application level. Use nested loops, and no {@code flatMap}, in a handler that reads, because
-   * JDKs differ in how many rows such a stream reads.
+   * application level. Use nested loops, and no {@code Stream.flatMap}, in a handler that reads,
+   * because JDKs differ in how many rows such a stream reads.
    *
    * @param sinceLevel as for {@link #maxWriteBytes(int, long)}
    * @param bytes at least 1,024, and at most about a tenth of the smallest heap
