@@ -52,7 +52,8 @@ import org.junit.jupiter.params.provider.CsvSource;
   "33adec5a, 3",
   "fd01f100, 3",
   "bf041975, 3",
-  "8074054a, 3"
+  "8074054a, 3",
+  "848ca5ec, 3"
 })
 class GoldenDataTest {
   private static final NodeId N1 = NodeId.of("n1");

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * released build. As with {@link GoldenDataTest}, never regenerate the data.
  */
 @ParameterizedClass
-@ValueSource(strings = {"459a0d35", "33adec5a", "fd01f100", "bf041975", "8074054a"})
+@ValueSource(strings = {"459a0d35", "33adec5a", "fd01f100", "bf041975", "8074054a", "848ca5ec"})
 class GoldenJournalsTest {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final GoldenDataHost n1;

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("slow")
 @ParameterizedClass
-@ValueSource(strings = "8074054a")
+@ValueSource(strings = "848ca5ec")
 class GoldenArchiveTest {
   private final String release;
   @TempDir Path data;

@@ -19,14 +19,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class GoldenShardsTest {
   @ParameterizedTest
-  @ValueSource(strings = "8074054a")
+  @ValueSource(strings = "848ca5ec")
   void placedGroupsContinueWithTheirTypedCommandsAndTimers(String release, @TempDir Path data)
       throws Exception {
     assertContinues(release, data);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fd01f100", "bf041975"})
+  @ValueSource(strings = {"fd01f100", "bf041975", "8074054a"})
   @Tag("long")
   void placedGroupsOfAnOlderReleaseContinue(String release, @TempDir Path data) throws Exception {
     assertContinues(release, data);

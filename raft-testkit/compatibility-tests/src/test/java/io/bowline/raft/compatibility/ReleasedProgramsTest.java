@@ -29,13 +29,15 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"Agenda", "TimeBytes"})
+  @ValueSource(strings = {"Readings", "WireBytes"})
   void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
     assertWorksWithoutRecompilation(ReleasedBuild.LATEST, program);
   }
 
   @ParameterizedTest
   @CsvSource({
+    "8074054a, Agenda",
+    "8074054a, TimeBytes",
     "bf041975, Lending",
     "bf041975, StableBytes",
     "fd01f100, Warehouse",
