@@ -51,7 +51,7 @@
         <protobuf.version>3.25.5</protobuf.version>
         <micrometer.version>1.13.0</micrometer.version>
         <opentelemetry.version>1.37.0</opentelemetry.version>
-        <slf4j.version>2.0.0</slf4j.version>
+        <slf4j.version>1.7.25</slf4j.version>
         <junit.version>5.10.0</junit.version>
       </properties>
       <dependencyManagement><dependencies>

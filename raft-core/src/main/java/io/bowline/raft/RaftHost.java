@@ -57,7 +57,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The entry point of the library: one cluster node in this process. A host owns the node ID, the
@@ -859,8 +858,7 @@ public final class RaftHost implements AutoCloseable {
      * @return the host, with no groups open yet
      * @throws io.bowline.raft.model.ConfigException if settings are missing or invalid; it lists
      *     every problem
-     * @throws RaftException if the transport cannot start, for example because the port is in use,
-     *     or if slf4j on the class path is older than 2.0
+     * @throws RaftException if the transport cannot start, for example because the port is in use
      */
     public RaftHost open() throws RaftException {
       Problems problems = new Problems("RaftHost");
@@ -892,10 +890,6 @@ public final class RaftHost implements AutoCloseable {
               + "callbackExecutor or disk",
           environment);
       problems.throwIfAny();
-      String unusable = GuardedLogger.versionProblem(Logger.class);
-      if (unusable != null) {
-        throw new RaftException(unusable);
-      }
       ClusterId clusterId = Objects.requireNonNull(cluster);
       NodeId self = Objects.requireNonNull(node);
       GuardedLogger.of(RaftHost.class)
@@ -909,6 +903,7 @@ public final class RaftHost implements AutoCloseable {
             NodeEnvironment.real(
                 self.value(), callbackExecutor, disk == null ? new FileDisk() : disk);
       }
+      RaftHost started = null;
       boolean opened = false;
       try {
         RaftHost host = new RaftHost(clusterId, self, hostTransport, nodeEnvironment, this);
@@ -919,6 +914,7 @@ public final class RaftHost implements AutoCloseable {
                 host.nodes,
                 host.services,
                 hosts == null ? group -> false : host::isStarting));
+        started = host;
         if (balancingEnabled) {
           host.services.startBalancing();
         }
@@ -943,7 +939,9 @@ public final class RaftHost implements AutoCloseable {
       } catch (IOException e) {
         throw new RaftException("the transport did not start: " + e.getMessage(), e);
       } finally {
-        if (owns && !opened) {
+        if (!opened && started != null) {
+          started.close();
+        } else if (!opened && owns) {
           nodeEnvironment.close();
         }
       }

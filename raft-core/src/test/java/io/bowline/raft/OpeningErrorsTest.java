@@ -4,6 +4,7 @@ import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.CommandTooLargeException;
@@ -15,9 +16,14 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.transport.Transport;
+import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,6 +57,41 @@ class OpeningErrorsTest {
         .node(NodeId.of(node))
         .transport(network.transport("local:1"))
         .open();
+  }
+
+  @Test
+  void errorAfterTheTransportHasStartedClosesIt() {
+    List<String> calls = new CopyOnWriteArrayList<>();
+    Transport transport = intercept(Transport.class, network.transport("local:2"), calls::add);
+    try (NodeEnvironment real = NodeEnvironment.real("n2", null, new FileDisk())) {
+      Consumer<String> failOnceStarted =
+          method -> {
+            if (method.equals("schedule") && calls.contains("start")) {
+              throw new OutOfMemoryError("unable to create native thread");
+            }
+          };
+      RaftHost.Builder builder =
+          RaftHost.builder()
+              .cluster(ClusterId.of("test"))
+              .node(NodeId.of("n2"))
+              .transport(transport)
+              .environment(intercept(NodeEnvironment.class, real, failOnceStarted));
+
+      assertThatThrownBy(builder::open).isInstanceOf(OutOfMemoryError.class);
+    }
+
+    assertThat(calls).containsSubsequence("start", "close");
+  }
+
+  private static <T> T intercept(Class<T> type, T delegate, Consumer<String> beforeCall) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (self, method, arguments) -> {
+              beforeCall.accept(method.getName());
+              return method.invoke(delegate, arguments);
+            }));
   }
 
   private GroupBuilder<String, Long> group() {

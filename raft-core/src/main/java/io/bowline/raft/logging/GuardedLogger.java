@@ -1,5 +1,6 @@
 package io.bowline.raft.logging;
 
+import java.util.Arrays;
 import java.util.StringJoiner;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +16,8 @@ import org.slf4j.spi.LoggingEventBuilder;
  * node's event loop or leave a request unanswered.
  *
  * <p>The node, group, term and key-value fields are part of the message text, because most log
- * patterns do not print key-value pairs. Backends that keep pairs apart from the message also
- * receive them as pairs, for structured output.
+ * patterns do not print key-value pairs. With slf4j 2, backends that keep pairs apart from the
+ * message also receive them as pairs, for structured output.
  *
  * <p>Control characters in the message, the values and the exception are escaped here, so callers
  * may pass untrusted text.
@@ -30,6 +31,10 @@ public final class GuardedLogger {
 
   private static final ThreadLocal<@Nullable Diversion> DIVERTED = new ThreadLocal<>();
   private static final @Nullable Object[] NO_CONTEXT = {};
+
+  /** False on slf4j 1.7, where a call of the fluent API would fail and lose the message. */
+  private static final boolean HAS_FLUENT_API =
+      Arrays.stream(Logger.class.getMethods()).anyMatch(m -> m.getName().equals("atLevel"));
 
   static {
     // Load the class now, because its first real use may come when the heap is full.
@@ -86,21 +91,6 @@ public final class GuardedLogger {
     return before;
   }
 
-  /**
-   * Returns an error message if slf4j is too old, otherwise null. Without the fluent API of 2.0,
-   * every log call would throw {@code NoSuchMethodError}.
-   */
-  public static @Nullable String versionProblem(Class<?> loggerType) {
-    try {
-      loggerType.getMethod("atInfo");
-      return null;
-    } catch (NoSuchMethodException e) {
-      return "the slf4j on the class path is older than 2.0 ("
-          + loggerType.getName()
-          + " has no atInfo): use slf4j-api 2.0 or newer and a binding made for it";
-    }
-  }
-
   /** Logs a failure that stops the node from serving. {@code fields} alternates keys and values. */
   public void error(@Nullable Throwable cause, String message, @Nullable Object... fields) {
     log(Level.ERROR, cause, message, fields);
@@ -147,20 +137,42 @@ public final class GuardedLogger {
     }
     boolean interrupted = Thread.currentThread().isInterrupted();
     try {
-      if (logger.isEnabledForLevel(level)) {
-        LoggingEventBuilder event = logger.atLevel(level);
-        if (supportsKeyValuePairs(event)) {
-          event = with(with(event, contextFields), fields);
+      if (isEnabled(level)) {
+        String text = ControlCharacters.escape(text(contextFields, message, fields));
+        Throwable escapedCause = EscapedException.ifNeeded(cause);
+        if (HAS_FLUENT_API) {
+          LoggingEventBuilder event = logger.atLevel(level);
+          if (supportsKeyValuePairs(event)) {
+            event = with(with(event, contextFields), fields);
+          }
+          event.setCause(escapedCause).log(text);
+        } else {
+          logWithoutPairs(level, text, escapedCause);
         }
-        event
-            .setCause(EscapedException.ifNeeded(cause))
-            .log(ControlCharacters.escape(text(contextFields, message, fields)));
       }
     } catch (Throwable lost) { // a logging failure cannot be reported, so ignore it
       clearNewInterrupt(interrupted);
       return;
     }
     clearNewInterrupt(interrupted);
+  }
+
+  private boolean isEnabled(Level level) {
+    return switch (level) {
+      case ERROR -> logger.isErrorEnabled();
+      case WARN -> logger.isWarnEnabled();
+      case INFO -> logger.isInfoEnabled();
+      default -> logger.isDebugEnabled();
+    };
+  }
+
+  private void logWithoutPairs(Level level, String text, @Nullable Throwable cause) {
+    switch (level) {
+      case ERROR -> logger.error(text, cause);
+      case WARN -> logger.warn(text, cause);
+      case INFO -> logger.info(text, cause);
+      default -> logger.debug(text, cause);
+    }
   }
 
   /**

@@ -7,14 +7,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 
-/** Tests that a failing or outdated logging backend cannot break its caller. */
+/** Tests that a failing logging backend cannot break its caller. */
 class GuardedLoggerTest {
-  /** A logger without the fluent API, as in slf4j 1.7. */
-  private interface OldLogger {
-    @SuppressWarnings("unused") // the interface is only inspected by reflection
-    void info(String message);
-  }
-
   @Test
   void backendErrorAndInterruptDoNotReachCaller() {
     for (Error thrown : List.of(new NoSuchMethodError("atInfo"), new OutOfMemoryError())) {
@@ -32,13 +26,5 @@ class GuardedLoggerTest {
 
       assertThat(Thread.currentThread().isInterrupted()).isFalse();
     }
-  }
-
-  @Test
-  void oldSlf4jIsReportedWithRemedy() {
-    assertThat(GuardedLogger.versionProblem(OldLogger.class))
-        .contains("older than 2.0")
-        .contains("use slf4j");
-    assertThat(GuardedLogger.versionProblem(Logger.class)).isNull();
   }
 }
