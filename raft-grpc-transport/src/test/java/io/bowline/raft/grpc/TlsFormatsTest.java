@@ -12,6 +12,7 @@ import io.bowline.raft.model.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.security.Security;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,6 +20,8 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509KeyManager;
 import javax.net.ssl.X509TrustManager;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
+import org.bouncycastle.jsse.provider.BouncyCastleJsseProvider;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -96,6 +99,33 @@ class TlsFormatsTest {
           .hasMessageContaining(expected)
           .hasMessageNotContaining("secret");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"pair=ec", "keyStore=n1.p12"})
+  void connectsWithBouncyCastleAsTheFirstProviders(String settings) throws Exception {
+    Tls jdk = configure("pair=ec").build();
+    Security.insertProviderAt(new BouncyCastleProvider(), 1);
+    Security.insertProviderAt(new BouncyCastleJsseProvider(), 2);
+    try {
+      Tls tls = configure(settings).build();
+
+      assertThat(tls.context().sslContext().getProvider().getName()).isEqualTo("BCJSSE");
+      assertConnectsWithRetries(tls, tls);
+      assertConnectsWithRetries(jdk, tls);
+      assertConnectsWithRetries(tls, jdk);
+    } finally {
+      Security.removeProvider(BouncyCastleJsseProvider.PROVIDER_NAME);
+      Security.removeProvider(BouncyCastleProvider.PROVIDER_NAME);
+    }
+  }
+
+  /** Loading a provider's classes can make its first handshake outlast the dial timeout. */
+  private static void assertConnectsWithRetries(Tls client, Tls server) {
+    Polling.await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () -> assertThat(TlsProbe.connect(client, server)).isEqualTo(TlsProbe.CONNECTED));
   }
 
   @ParameterizedTest
