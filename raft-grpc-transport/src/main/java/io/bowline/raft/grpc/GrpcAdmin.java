@@ -37,17 +37,20 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. A node accepts up to 16 concurrent calls from one instance.
  */
 public final class GrpcAdmin implements AutoCloseable {
-  private static final MethodDescriptor<AdminRequest, AdminReply> ASK =
-      MethodDescriptor.newBuilder(
-              ProtoUtils.marshaller(AdminRequest.getDefaultInstance()),
-              ProtoUtils.marshaller(AdminReply.getDefaultInstance()))
-          .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
-          .setFullMethodName(
-              MethodDescriptor.generateFullMethodName(RpcMethods.ADMIN, RpcMethods.ASK))
-          .build();
+  /** A class of its own, so that protobuf loads only after the constructor has checked it. */
+  private static final class Methods {
+    static final MethodDescriptor<AdminRequest, AdminReply> ASK =
+        MethodDescriptor.newBuilder(
+                ProtoUtils.marshaller(AdminRequest.getDefaultInstance()),
+                ProtoUtils.marshaller(AdminReply.getDefaultInstance()))
+            .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
+            .setFullMethodName(
+                MethodDescriptor.generateFullMethodName(RpcMethods.ADMIN, RpcMethods.ASK))
+            .build();
 
-  private static final MethodDescriptor<AdminRequest, AdminReply> ASK_BIDI =
-      ASK.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
+    static final MethodDescriptor<AdminRequest, AdminReply> ASK_BIDI =
+        ASK.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
+  }
 
   /** Receives the intermediate replies of a call: events, progress reports and backup chunks. */
   @FunctionalInterface
@@ -148,9 +151,10 @@ public final class GrpcAdmin implements AutoCloseable {
                 request.hasBackup() || request.hasResumeBackup()
                     ? ClientCalls.blockingServerStreamingCall(
                         new BackupDownloadCall(
-                            channel.newCall(ASK_BIDI, options), System::nanoTime),
+                            channel.newCall(Methods.ASK_BIDI, options), System::nanoTime),
                         request)
-                    : ClientCalls.blockingServerStreamingCall(channel, ASK, options, request),
+                    : ClientCalls.blockingServerStreamingCall(
+                        channel, Methods.ASK, options, request),
                 receiver));
   }
 
@@ -167,7 +171,8 @@ public final class GrpcAdmin implements AutoCloseable {
         address,
         timeout,
         (channel, options) ->
-            new RestoreBackupUploader().send(channel.newCall(ASK_BIDI, options), request, backup));
+            new RestoreBackupUploader()
+                .send(channel.newCall(Methods.ASK_BIDI, options), request, backup));
   }
 
   @FunctionalInterface

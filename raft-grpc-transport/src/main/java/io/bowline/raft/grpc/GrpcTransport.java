@@ -103,36 +103,43 @@ public final class GrpcTransport implements Transport, ClientTransportProvider {
     }
     GuardedLogger own = log.withContext(local.node(), null);
     ThrottledWarnings warnings = new ThrottledWarnings(own, timer::nanoTime);
-    TransportContext started =
-        new TransportContext(
-            local,
-            handler,
-            limits,
-            warnings,
-            accessControl,
-            timer,
-            this::onInboundConnection,
-            this::ensureSnapshotConnection);
-    if (!accessControl.isPlaintext()) {
-      CipherWarmup.start();
-    }
-    CodecWarmup.runOnce();
-    GrpcListener open;
+    TransportContext started = null;
+    GrpcListener open = null;
     try {
+      started =
+          new TransportContext(
+              local,
+              handler,
+              limits,
+              warnings,
+              accessControl,
+              timer,
+              this::onInboundConnection,
+              this::ensureSnapshotConnection);
+      if (!accessControl.isPlaintext()) {
+        CipherWarmup.start();
+      }
+      CodecWarmup.runOnce();
       open =
           GrpcListener.open(
               accessControl.isLoopbackOnly() ? LoopbackPolicy.toLiteral(listen) : listen,
               started,
               admin);
-    } catch (IOException | RuntimeException e) {
-      started.loops.close();
-      throw e;
+      listener = open;
+      address = advertisedAddress(open.port());
+      dialers = new PeerDialerRegistry(started);
+      accessControl.open(handler::onCredentialsReloaded);
+      context = started;
+    } catch (LinkageError e) {
+      throw new IOException(DependencyCheck.describeIncompatibility(e), e);
+    } finally {
+      if (context == null && open != null) {
+        open.close();
+      }
+      if (context == null && started != null) {
+        started.loops.close();
+      }
     }
-    listener = open;
-    address = advertisedAddress(open.port());
-    dialers = new PeerDialerRegistry(started);
-    context = started;
-    accessControl.open(handler::onCredentialsReloaded);
     own.info("listening", "address", address());
     if (accessControl.isLoopbackOnly()) {
       own.warn(null, LoopbackPolicy.WARNING);

@@ -1,45 +1,65 @@
 package io.bowline.raft.grpc.internal.net;
 
+import io.bowline.raft.grpc.proto.MemberAddresses;
 import io.grpc.LoadBalancerRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects a gRPC installation that cannot work. Each of these faults would otherwise appear later,
- * on a gRPC thread, and look like a network that never connects.
+ * Rejects a gRPC or protobuf installation that cannot work. Each of these faults would otherwise
+ * appear later, on a gRPC thread, and look like a network that never connects.
+ *
+ * <p>The shaded artifact relocates every string that starts with a package of gRPC. A class name
+ * must therefore be a whole constant, and a message must start with another word.
  */
 public final class DependencyCheck {
   private static final int MIN_GRPC_MINOR_VERSION = 69;
 
   private DependencyCheck() {}
 
-  /** Throws {@link IllegalStateException} if gRPC is incomplete, too old or badly packaged. */
+  /** Throws {@link IllegalStateException} if a library is incomplete, too old or badly packaged. */
   public static void requireUsableGrpc(ClassLoader loader) {
+    try {
+      requireGrpcModules(loader);
+      requireMergedServices(LoadBalancerRegistry.getDefaultRegistry());
+      // An older protobuf than the stated minimum may work, so try it instead of its version.
+      byte[] unused = MemberAddresses.getDefaultInstance().toByteArray();
+    } catch (LinkageError | UnsupportedOperationException e) {
+      throw new IllegalStateException(describeIncompatibility(e), e);
+    }
+  }
+
+  /** Explains an error that an old version of gRPC or protobuf, or a mix of versions, causes. */
+  public static String describeIncompatibility(Throwable error) {
+    return withRemedy("gRPC or protobuf failed with " + error);
+  }
+
+  private static String withRemedy(String problem) {
+    return problem
+        + ". Bowline needs grpc-java 1."
+        + MIN_GRPC_MINOR_VERSION
+        + " or newer, with all io.grpc artifacts at one version, and protobuf-java 3.25.5 or newer."
+        + " Set those versions where the build declares them, because a parent POM overrides an"
+        + " imported grpc-bom. Or keep them, and replace raft-grpc-transport with"
+        + " raft-grpc-transport-shaded; see docs/operations/dependencies.md#the-shaded-transport";
+  }
+
+  private static void requireGrpcModules(ClassLoader loader) {
     if (!isPresent("io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder", loader)) {
       throw new IllegalStateException(
-          "io.grpc:grpc-netty-shaded is missing: add it to the runtime dependencies."
+          "the artifact io.grpc:grpc-netty-shaded is missing: add it to the runtime dependencies."
               + " io.grpc:grpc-netty can be used beside it, but cannot replace it");
     }
     String version = coreVersion(loader);
     if (version != null && isTooOld(version)) {
-      throw tooOld("grpc-core is version " + version);
+      throw new IllegalStateException(withRemedy("grpc-core is version " + version));
     } else if (!isPresent("io.grpc.StatusOr", loader)) {
-      throw tooOld("grpc-api is older");
+      throw new IllegalStateException(withRemedy("grpc-api is too old"));
     }
-    requireMergedServices(LoadBalancerRegistry.getDefaultRegistry());
   }
 
   static boolean isTooOld(String version) {
     return version.matches("1\\.\\d{1,4}\\..*")
         && Integer.parseInt(version.substring(2, version.indexOf('.', 2))) < MIN_GRPC_MINOR_VERSION;
-  }
-
-  private static IllegalStateException tooOld(String found) {
-    return new IllegalStateException(
-        "Bowline needs grpc-java 1."
-            + MIN_GRPC_MINOR_VERSION
-            + " or newer, but "
-            + found
-            + ": import a newer io.grpc:grpc-bom before any other BOM that manages gRPC");
   }
 
   static void requireMergedServices(LoadBalancerRegistry policies) {

@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.tls;
 
+import io.bowline.raft.grpc.internal.net.DependencyCheck;
 import io.bowline.raft.grpc.internal.net.NettySocketErrors;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.logging.CauseChain;
@@ -55,6 +56,10 @@ public final class ConnectionFailures {
 
   /** Explains why an outgoing stream closed. */
   static String describeOutgoing(Status status, boolean wasOpen, @Nullable TlsContext tls) {
+    // Mixed gRPC modules fail in a client only once it connects.
+    if (status.getCause() instanceof LinkageError error) {
+      return DependencyCheck.describeIncompatibility(error);
+    }
     String known = tls == null ? null : describeTlsError(status.getCause(), tls);
     if (known != null) {
       return known;
