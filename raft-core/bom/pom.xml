@@ -13,6 +13,7 @@
   <dependencyManagement><dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport-shaded</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-rocksdb</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-spring-boot-starter</artifactId><version>${project.version}</version></dependency>

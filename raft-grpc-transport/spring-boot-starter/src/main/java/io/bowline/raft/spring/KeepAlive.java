@@ -1,24 +1,22 @@
 package io.bowline.raft.spring;
 
-import com.google.common.util.concurrent.Uninterruptibles;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 
 /**
  * Keeps the JVM running until the application context closes. Bowline's threads are daemons, so a
  * member without a web server would otherwise exit right after its start.
  */
 final class KeepAlive implements AutoCloseable {
-  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Semaphore closed = new Semaphore(0);
 
   KeepAlive() {
-    Thread thread =
-        new Thread(() -> Uninterruptibles.awaitUninterruptibly(closed), "bowline-keep-alive");
+    Thread thread = new Thread(closed::acquireUninterruptibly, "bowline-keep-alive");
     thread.setDaemon(false);
     thread.start();
   }
 
   @Override
   public void close() {
-    closed.countDown();
+    closed.release();
   }
 }

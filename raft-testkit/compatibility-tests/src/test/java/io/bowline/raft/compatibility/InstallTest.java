@@ -1,20 +1,35 @@
 package io.bowline.raft.compatibility;
 
+import static io.bowline.raft.compatibility.ExistingService.openHost;
+import static io.bowline.raft.compatibility.ExistingService.secureTransport;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.protobuf.Struct;
+import io.bowline.raft.RaftHost;
+import io.bowline.raft.codec.ProtobufCodec;
+import io.bowline.raft.examples.fixtures.OpenSslCa;
+import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.model.Codec;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -61,6 +76,7 @@ class InstallTest {
       strings = {
         "raft-core",
         "raft-grpc-transport",
+        "raft-grpc-transport-shaded",
         "raft-testkit",
         "raft-rocksdb",
         "raft-spring-boot-starter",
@@ -115,9 +131,7 @@ class InstallTest {
 
   @Test
   void shadedJarListsTheLicenseOfEveryLibraryInIt() throws IOException {
-    Path jar =
-        work.resolve("clone/raft-grpc-transport/cli/target/bowline-cli-" + VERSION + "-all.jar");
-    try (ZipFile zip = new ZipFile(jar.toFile());
+    try (ZipFile zip = new ZipFile(cliJar().toFile());
         InputStream in = zip.getInputStream(zip.getEntry("META-INF/THIRD-PARTY-LICENSES.txt"))) {
       String licenses = new String(in.readAllBytes(), StandardCharsets.UTF_8);
       assertThat(zip.stream().map(ZipEntry::getName))
@@ -125,6 +139,95 @@ class InstallTest {
           .map(name -> name.replaceFirst("/[^/]*$", "").replaceFirst("^([^/]+/[^/]+)/.*", "$1"))
           .allMatch(prefix -> licenses.contains("\n" + prefix.replace('/', '.')));
     }
+  }
+
+  @Test
+  void shadedTransportHasNothingThatCanClash() throws IOException {
+    try (ZipFile jar = new ZipFile(shadedTransport().toFile())) {
+      assertThat(jar.stream().filter(entry -> !entry.isDirectory()).map(ZipEntry::getName))
+          .contains(
+              "META-INF/bowline/THIRD-PARTY-LICENSES.txt", "META-INF/bowline/netty-NOTICE.txt")
+          .noneMatch(name -> name.contains("ProtobufCodec") || name.endsWith("module-info.class"))
+          .filteredOn(name -> !name.matches("(META-INF/(\\w+/)?(lib)?)?(io.)?bowline[/._].*"))
+          .containsExactlyInAnyOrder("META-INF/MANIFEST.MF", "META-INF/LICENSE");
+    }
+    assertThat(shadedTransport().getParent()).isDirectoryNotContaining("glob:**-all.jar");
+  }
+
+  @Test
+  void serviceWithOldLibrariesRunsAMemberOnTheShadedTransport(@TempDir Path directory)
+      throws Exception {
+    assumeTrue(OpenSslCa.isAvailable(), "needs OpenSSL 3 or newer");
+    String classPath = resolveExistingService(directory);
+    OpenSslCa ca = new OpenSslCa(directory.resolve("ca"), ExistingService.CLUSTER);
+    List<String> addresses = Ports.free(3).stream().map(port -> "127.0.0.1:" + port).toList();
+    String members = "n1=%s,n2=%s,n3=%s".formatted(addresses.toArray());
+    List<String> command = new ArrayList<>(MixedProcesses.java(classPath));
+    command.addAll(List.of(ExistingService.class.getName(), ca.issue("node/n3").toString()));
+    command.addAll(List.of(addresses.get(2), directory.toString(), members));
+    Path log = directory.resolve("service.log");
+    Codec<Struct> codec = ProtobufCodec.of(Struct.parser());
+
+    try (NodeProcess service = NodeProcess.start(command, log);
+        RaftHost n1 = openHost("n1", secureTransport(ca.issue("node/n1"), addresses.get(0)));
+        RaftHost n2 = openHost("n2", secureTransport(ca.issue("node/n2"), addresses.get(1)))) {
+      ExistingService.bootstrap(n1, codec, directory, members);
+      ExistingService.bootstrap(n2, codec, directory, members);
+      UnaryOperator<String> ask =
+          request ->
+              service
+                  .ask(request, MixedProcesses.TIMEOUT)
+                  .orElseThrow(() -> new AssertionError(contentOf(log.toFile())));
+
+      assertThat(ask.apply("write"))
+          .isEqualTo(HexFormat.of().formatHex(codec.encode(ExistingService.fields("a", "b"))));
+      assertThat(ask.apply("own health")).isEqualTo("SERVING");
+      assertThat(ask.apply("host health")).isEqualTo("SERVING");
+      assertThat(ask.apply("wire")).isEqualTo(ExistingService.wireBytes());
+      assertThat(ask.apply("epoll")).isEqualTo(String.valueOf(OS.LINUX.isCurrentOs()));
+      for (String logger :
+          List.of(
+              "io.grpc.internal.ServerImpl",
+              "io.grpc.netty.shaded.io.grpc.netty.NettyServerHandler")) {
+        assertThat(ask.apply(logger)).isEqualTo("unfiltered");
+        assertThat(ask.apply("io.bowline.shaded." + logger)).isEqualTo("filtered");
+      }
+      CliRunner cli = new CliRunner(cliJar().toString(), directory);
+      String target = " --nodes " + addresses.get(2) + " --tls " + ca.issue("admin/operator");
+      cli.repeatUntilSuccess("admin transfer n3" + target);
+      assertThat(ask.apply("write")).isNotEmpty();
+      assertThat(cli.repeatUntilSuccess("doctor" + target)).contains("findings: none");
+    }
+    assertThat(log).content().contains("role changed (role=LEADER, leader=n3)");
+  }
+
+  /** Returns the class path that Maven gives a service with old libraries. */
+  private static String resolveExistingService(Path directory) throws Exception {
+    Files.copy(Path.of("src/test/resources/existing-service.xml"), directory.resolve("pom.xml"));
+    commands.runOrFail(
+        directory,
+        List.of(
+            BuildCommands.maven(),
+            "-B",
+            "dependency:copy-dependencies",
+            "-Dmaven.repo.local=" + repository));
+    Path libraries = directory.resolve("target/dependency");
+    assertThat(libraries.toFile().list())
+        .contains("grpc-api-1.53.0.jar", "protobuf-java-3.20.3.jar", "slf4j-api-1.7.36.jar")
+        .filteredOn(name -> name.startsWith("raft-"))
+        .containsExactlyInAnyOrder(
+            "raft-core-" + VERSION + ".jar", shadedTransport().getFileName().toString());
+    return Path.of("target/test-classes").toAbsolutePath() + File.pathSeparator + libraries + "/*";
+  }
+
+  private static Path shadedTransport() {
+    String artifact = "raft-grpc-transport-shaded";
+    return repository.resolve(
+        Path.of("io", "bowline", artifact, VERSION, artifact + "-" + VERSION + ".jar"));
+  }
+
+  private static Path cliJar() {
+    return work.resolve("clone/raft-grpc-transport/cli/target/bowline-cli-" + VERSION + "-all.jar");
   }
 
   /** Links the entries of a directory into another, so that downloads are not repeated. */
