@@ -183,8 +183,22 @@ final class BlockWriter {
 
   /** Writes one group commit into preallocated space, without fsync. */
   void write(List<EntryBatch> batches) throws IOException {
-    beginStaging();
+    writeBlocks(planBlocks(batches));
+  }
+
+  /** Like {@link #write}, for the entries of a block that recovery found. */
+  void writeCopy(BlockHeader original, List<EntryBatch> batches) throws IOException {
     List<PlannedBlock> pieces = planBlocks(batches);
+    if (original.first() <= termIndex.before().index()) {
+      // The block overwrote the end of a segment that compaction has since deleted, so the log
+      // starts with it. It was planned as an overwrite above, which the next recovery relies on.
+      termIndex.resetAfter(original.previous(), 0);
+    }
+    writeBlocks(pieces);
+  }
+
+  private void writeBlocks(List<PlannedBlock> pieces) throws IOException {
+    beginStaging();
     BlockHeader[] written = new BlockHeader[pieces.size()];
     for (int i = 0; i < written.length; i++) {
       EntryBatch batch = pieces.get(i).batch();

@@ -195,7 +195,7 @@ final class LogReopener {
       writer
           .preallocator()
           .allocateTo(writer.position() + writer.requiredBytes(copy) + SegmentFooter.BYTES);
-      writer.write(copy);
+      writer.writeCopy(found.block().block(), copy);
     } else {
       writer.advanceCommitHint(found.block().block().commit());
     }

@@ -279,6 +279,27 @@ class CompactionTest {
     assertLogRange(again, 41, 115);
   }
 
+  /** No later write proves that the overwrite is durable, so recovery has to copy it. */
+  @Test
+  void recoversFinalOverwriteOfCompactedSegmentAfterCrash() throws Exception {
+    CrashDisk disk = new CrashDisk();
+    RaftStorage storage = StorageFixture.bootstrap(disk, SMALL);
+    saveBallot(storage, 3);
+    append(storage, Entries.batch(1, 1, 50, 1_000));
+    append(storage, Entries.batch(41, 3, 15, 1_000));
+    Snapshots.publish(snapshots(storage), 55, 20, 30);
+    storage.compact(54);
+    assertThat(disk.files()).doesNotContain(segment(1));
+
+    for (int start = 0; start < 3; start++) {
+      disk = disk.afterProcessCrash();
+      RaftStorage again = resume(disk, SMALL);
+
+      assertThat(again.log().before()).isEqualTo(new EntryId(40, 1));
+      assertLogRange(again, 41, 55);
+    }
+  }
+
   @Test
   void missingSegmentIsToleratedOnlyIfSnapshotCoversIt() throws Exception {
     CrashDisk disk = filled();
