@@ -19,6 +19,13 @@ import org.jspecify.annotations.Nullable;
  * Identifies the replica that owns a storage, and records how far it has got in creating or joining
  * its group (durability.md rule F0). Immutable.
  *
+ * <p>A custom storage chooses its own encoding, and replaces the stored identity atomically. It can
+ * store the names by their {@code value()}, an incarnation by {@link Incarnation#toString}, a
+ * membership by {@link Membership#encode}, and {@code founding} as its state's name and its record.
+ * It must keep every component, including all the nonces of {@code starts}, with two exceptions:
+ * {@code before} and {@link Past#recoveries} are always empty, because only the built-in storage's
+ * offline commands and rebuilds add to them.
+ *
  * @param incarnation random ID assigned when the replica was created
  * @param before the IDs of earlier replicas in this directory whose log files may remain, oldest
  *     first
@@ -193,7 +200,7 @@ public record Identity(
     }
   }
 
-  /** Throws if this identity belongs to another cluster, group or node (identity.md rule 6). */
+  /** Throws if this identity belongs to another cluster, group or node (durability.md rule F0). */
   public void requireOwner(String where, ClusterId ofCluster, GroupId ofGroup, NodeId ofNode)
       throws StorageException {
     requireSame(where, "cluster", cluster.value(), ofCluster.value());

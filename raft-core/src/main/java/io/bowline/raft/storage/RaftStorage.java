@@ -27,6 +27,11 @@ import org.jspecify.annotations.Nullable;
  * complete only when it would survive a power cut. After a write fails, every later write must fail
  * too (durability.md rule D-e).
  *
+ * <p>A crash inside a write must leave a valid log: its indexes are contiguous, its terms and times
+ * never decrease, and its recorded start is the entry just before its first one. The simplest way
+ * is to make each call one transaction. {@link #append}, {@link #compact} and {@link #beginBehind}
+ * each state which partial results are allowed.
+ *
  * <p>To support snapshots, override {@link #snapshots} and {@link #beginBehind}, and follow the
  * rules of {@link StorageProvider#resume}. To free the log's space, also override {@link #compact}
  * and {@link #beginsBehind}. {@link StorageProvider} lists the limits of a custom storage.
@@ -154,31 +159,42 @@ public interface RaftStorage extends AutoCloseable {
     return 0;
   }
 
-  /** Returns the findings of crash recovery, for the operator. */
+  /**
+   * Returns the findings of crash recovery, for the operator. A storage with nothing to report
+   * returns {@link RecoveryReport#FRESH}.
+   */
   RecoveryReport report();
 
   /**
-   * Makes the term and vote durable. The storage keeps them twice to survive corruption, and calls
-   * {@code done} after both copies are written (durability.md rule F5).
+   * Makes the term and vote durable. A crash must leave either the old pair or the new one, never
+   * the term of one with the vote of the other. The built-in storage also keeps a second copy, to
+   * survive corruption (durability.md rule F5).
    *
    * @throws IllegalStateException if bootstrap is not complete (durability.md rule O2)
    */
   void saveBallot(Ballot ballot, Completion done);
 
   /**
-   * Writes the batches as one group commit. Each batch either extends the log or replaces the
-   * suffix from its first index (durability.md rule F6). No entry's term may exceed the durable
-   * term (durability.md rule O2).
+   * Makes the batches durable, in order. Each batch either extends the log or replaces the whole
+   * suffix from its first index, even if that suffix is longer than the batch or belongs to an
+   * earlier batch of this call. A batch may span several terms. No entry's term may exceed the
+   * durable term (durability.md rule O2).
    *
-   * @param commitIndex the current commit index, stored as a recovery hint
+   * <p>A crash may leave the old log, or the result of appending any prefix of the new entries. It
+   * must never leave an old entry after a new one, so delete the old suffix in the same transaction
+   * that writes the first entry that replaces it.
+   *
+   * @param commitIndex the current commit index, which the storage may keep for {@link
+   *     #storedCommitIndex}
    * @throws IllegalArgumentException if the indexes leave a gap, or a term or time decreases
    * @throws IllegalStateException if bootstrap is not complete (durability.md rule O2)
    */
   void append(List<EntryBatch> batches, long commitIndex, Completion done);
 
   /**
-   * Signals that the group is idle. The storage records that its last write was durable, so that
-   * recovery can distinguish later corruption from a torn write (durability.md rule D-c).
+   * Signals that the group is idle. The storage only has to complete the call. The built-in storage
+   * also records that its last write was durable, so that recovery can distinguish later corruption
+   * from a torn write (durability.md rule D-c).
    */
   void idle(Completion done);
 
@@ -245,7 +261,8 @@ public interface RaftStorage extends AutoCloseable {
    * not completed.
    *
    * <p>The result must also be empty if {@link #compact} or {@link #beginBehind} has discarded the
-   * entry at {@code firstIndex}. Such reads are normal, because they race with both methods. An
+   * entry at {@code firstIndex}. Such reads are normal, because they race with both methods. If
+   * either overtakes a read in progress, the read returns the old entries or an empty batch. An
    * exception would halt the node, and a batch must never start at another index.
    *
    * @throws StorageException if the entries are unreadable or corrupt
@@ -264,6 +281,10 @@ public interface RaftStorage extends AutoCloseable {
    * Allows the storage to discard entries up to {@code upTo}, inclusive. It may discard fewer, or
    * none, and the index may already be compacted. It must keep the index, term and time of the last
    * discarded entry for {@link #log}.
+   *
+   * <p>A crash may undo all or part of a compaction, even after this call has returned, but the
+   * log's recorded start must match its first entry. Delete entries and record the new start in one
+   * transaction. A large compaction may take several such transactions, oldest entries first.
    *
    * <p>The node calls this between log writes, or during one while the storage {@linkplain #onRoom
    * lacks space}. It may block. An exception halts the node, so log a failure instead, and retry on
@@ -323,15 +344,18 @@ public interface RaftStorage extends AutoCloseable {
    * Entries after the snapshot's index go too, because they may conflict with it. The snapshot's
    * last entry and time become {@link LogShape#before} and {@link LogShape#lastTime}. Called by the
    * log stage under the same rules as {@link #append}.
+   *
+   * <p>A crash must leave either the old log, which {@link StorageProvider#resume} then discards,
+   * or the empty new one. It must never leave an old entry after the new start.
    */
   default void beginBehind(SnapshotMeta snapshot, Completion done) {
     throw new IllegalStateException("this storage does not support snapshots");
   }
 
   /**
-   * Closes the files and releases the directory lock. Unless a write has failed, the storage first
-   * records how far the log is durable, so that the next start can detect lost data (durability.md
-   * rule F5).
+   * Releases the storage's files and its lock, so that it can be opened again. Completed writes are
+   * already durable, so nothing has to be written. The built-in storage also records how far the
+   * log is durable, so that the next start can detect lost data (durability.md rule F5).
    */
   @Override
   void close();

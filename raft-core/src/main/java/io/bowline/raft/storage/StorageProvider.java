@@ -24,6 +24,11 @@ import java.util.random.RandomGenerator;
  *       read it. No tool can therefore recover a group that has lost its majority.
  * </ul>
  *
+ * <p>An open storage holds a lock, so that a second attempt to open it fails, in this process or
+ * another. A crash inside {@link #bootstrap} or {@link #join} must leave either a whole storage or
+ * one that does not {@linkplain #exists exist}. {@link Identity} describes how to store the
+ * replica's identity.
+ *
  * <p>The node's messages name the storage by the provider's {@code toString()}.
  */
 public interface StorageProvider {
@@ -66,7 +71,7 @@ public interface StorageProvider {
 
   /**
    * Opens an existing storage: runs crash recovery, makes the result durable and assigns a new boot
-   * ID.
+   * ID with {@link Identity#nextStart}. That ID must be durable before this call returns.
    *
    * <p>A process can die after it has published the leader's snapshot, but before {@link
    * RaftStorage#beginBehind}. A storage with snapshots must therefore also do the following
@@ -82,7 +87,7 @@ public interface StorageProvider {
    * </ol>
    *
    * @throws StorageException if the storage is missing, locked, corrupt or fenced, or belongs to
-   *     another cluster, group or node (identity.md rules 6, 12)
+   *     another cluster, group or node (durability.md rule F0, identity.md rule 12)
    */
   RaftStorage resume(ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
       throws StorageException;
