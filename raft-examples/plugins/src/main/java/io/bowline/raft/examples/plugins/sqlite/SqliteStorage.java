@@ -24,14 +24,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The open storage of one replica. Each write is one SQLite transaction, and completes after its
- * commit.
+ * The open storage of one replica. Each write, except a compaction, is one SQLite transaction, and
+ * completes after its commit.
  *
  * <p>Thread-safe. This object's monitor guards the database, so a read waits for a running write.
  * Methods that must not block use only the volatile and final fields.
  */
 final class SqliteStorage implements RaftStorage {
   private static final Logger LOG = LoggerFactory.getLogger(SqliteStorage.class);
+
+  /**
+   * Bounds the disk space of a compaction. SQLite copies each page that a transaction changes to
+   * its write-ahead log, which is about 40 MiB for this many entries that each fill a page.
+   */
+  private static final int MAX_DELETED_PER_TRANSACTION = 10_000;
 
   private final Database database;
   private final MetadataTables metadata;
@@ -170,14 +176,26 @@ final class SqliteStorage implements RaftStorage {
     return snapshots;
   }
 
+  /**
+   * Deletes the oldest entries in several transactions, each of which leaves a valid log. Appends
+   * wait until all have committed, so a smaller {@code everyLogBytes} shortens that pause.
+   */
   @Override
   public void compact(long upTo) {
     try {
-      write(() -> log.compact(upTo));
+      long end;
+      do {
+        end = Math.min(upTo, indexBeforeLog + MAX_DELETED_PER_TRANSACTION);
+        compactInOneTransaction(end);
+      } while (end < upTo && indexBeforeLog == end); // the log may end before upTo
     } catch (StorageException e) {
       // This method must not throw. The next write fails with the same error and halts the node.
       LOG.warn("cannot compact the log up to index {}", upTo, e);
     }
+  }
+
+  private void compactInOneTransaction(long upTo) throws StorageException {
+    write(() -> log.compact(upTo));
   }
 
   @Override

@@ -14,10 +14,14 @@ import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.TermRun;
 import io.bowline.raft.storage.RaftStorage;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -65,6 +69,40 @@ class SqliteStorageTest {
   }
 
   @Test
+  void largeCompactionNeedsBoundedWriteAheadLog() throws IOException {
+    try (RaftStorage storage = bootstrap(directory)) {
+      appendEntries(storage, 60_000);
+
+      storage.compact(59_999);
+
+      assertThat(storage.beginsBehind()).isEqualTo(59_999);
+      // SQLite reuses this file without shrinking it, so its size is the most that it has held.
+      assertThat(Files.size(directory.resolve("raft.db-wal"))).isLessThan(8 << 20);
+    }
+  }
+
+  @Test
+  void interruptedCompactionLeavesValidLog() throws StorageException {
+    bootstrap(directory).close();
+    try (Database database = openDatabase()) {
+      String failSecondStep =
+          "CREATE TRIGGER fail BEFORE UPDATE ON log WHEN old.idx = 11000"
+              + " BEGIN SELECT RAISE(ABORT, 'injected'); END";
+      database.write(() -> database.execute(failSecondStep));
+    }
+
+    try (RaftStorage storage = resume()) {
+      appendEntries(storage, 12_000);
+      storage.compact(11_000);
+    }
+
+    try (RaftStorage storage = resume()) {
+      assertThat(storage.log().before()).isEqualTo(new EntryId(10_000, 1));
+      assertThat(storage.log().runs()).containsExactly(new TermRun(1, 10_001, 12_000));
+    }
+  }
+
+  @Test
   void resumeRefusesCorruptEntry() throws StorageException {
     assertResumeFailsAfter("UPDATE log SET frame = zeroblob(length(frame)) WHERE idx = 2", "frame");
   }
@@ -82,8 +120,7 @@ class SqliteStorageTest {
       database.write(() -> database.execute(damage));
     }
 
-    assertThatThrownBy(
-            () -> new SqliteStorageProvider(directory).resume(CLUSTER, GROUP, NODE, new Random(2)))
+    assertThatThrownBy(this::resume)
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("raft.db")
         .hasMessageContaining(error);
@@ -104,6 +141,10 @@ class SqliteStorageTest {
 
     assertThat(new SqliteStorageProvider(directory).exists()).isFalse();
     bootstrap(directory).close();
+  }
+
+  private RaftStorage resume() throws StorageException {
+    return new SqliteStorageProvider(directory).resume(CLUSTER, GROUP, NODE, new Random(2));
   }
 
   private Database openDatabase() throws StorageException {
@@ -128,9 +169,17 @@ class SqliteStorageTest {
     storage.append(List.of(batches), 0, failure -> assertThat(failure).isNull());
   }
 
+  /** Appends in small transactions, which keep the write-ahead log small. */
+  private static void appendEntries(RaftStorage storage, int count) {
+    for (long first = 1; first <= count; first += 2_000) {
+      LongStream indexes = LongStream.range(first, first + 2_000);
+      append(storage, EntryBatch.join(indexes.mapToObj(SqliteStorageTest::entry).toList()));
+    }
+  }
+
   private static EntryBatch entry(long index) {
-    return EntryBatch.builder(new EntryId(index, 1), 1, 1, index)
-        .add(EntryType.COMMAND, new byte[1])
+    return EntryBatch.builder(new EntryId(index, 1), 1, 150, index)
+        .add(EntryType.COMMAND, new byte[150])
         .build();
   }
 }
