@@ -28,11 +28,15 @@ import org.junit.jupiter.api.Test;
  * <p>For a storage built on {@link io.bowline.raft.disk.Disk}, the tests also inject a crash or I/O
  * error at every disk mutation. For any other storage, implement {@link StorageMedium} and declare
  * whether it survives process kills and power cuts; tests that do not apply are skipped with a
- * reason. All random choices use fixed seeds, so failures are reproducible.
+ * reason. All random choices use fixed seeds, so only failures of concurrent reads depend on
+ * timing.
  *
- * <p>If the storage supports snapshots, the tests also compact the log, read below its start,
- * install a snapshot, and stop between publishing a snapshot and installing it. They accept a
+ * <p>If the storage supports snapshots, the tests also compact the log and install snapshots while
+ * another thread reads, and stop between publishing a snapshot and installing it. They accept a
  * storage that discards fewer entries than {@code compact} allows, or none.
+ *
+ * <p>Without {@code Disk}, the tests stop a storage only between calls. They then cannot detect a
+ * write that takes two steps, and leaves an invalid log if the process dies between them.
  */
 public abstract class StorageConformance extends StorageSnapshotContract {
   private static final int MAX_DISK_OPERATIONS = 2_000;

@@ -32,7 +32,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the contract of each storage method in the absence of crashes. */
 abstract class StorageContract {
-  private static final int LARGE_ENTRY_BYTES = 300_000;
+  /** The default limit on the size of a command. */
+  private static final int LARGE_ENTRY_BYTES = 4 << 20;
+
   private static final int CONCURRENT_APPENDS = 150;
 
   private final List<StorageMedium> media = new ArrayList<>();

@@ -6,10 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.testkit.simulation.Prng;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +16,6 @@ import org.junit.jupiter.api.Test;
  */
 abstract class StorageCrashContract extends StorageIdentityContract {
   private static final int RANDOM_RUNS = 4;
-  private static final int STEPS = 120;
 
   @Test
   final void completedWritesSurviveProcessKill() throws StorageException {
@@ -148,65 +144,11 @@ abstract class StorageCrashContract extends StorageIdentityContract {
     return triggered;
   }
 
-  /**
-   * Runs random operations, crashes and restarts, and compares the storage with an in-memory model
-   * of its expected contents.
-   */
+  /** Runs random histories of writes, snapshots, concurrent reads, crashes and restarts. */
   @Test
   final void randomOperationsAndRestartsMatchModel() throws StorageException {
     for (int seed = 1; seed <= RANDOM_RUNS; seed++) {
-      StorageFixture fixture = newFixture();
-      Prng random = new Prng(seed);
-      List<StopMode> ends = supportedStopModes(fixture.medium());
-      StorageDriver storage = bootstrapInTermOne(fixture);
-      for (int step = 0; step < STEPS; step++) {
-        int choice = random.nextInt(20);
-        if (choice < 10) {
-          storage.append(randomBatches(fixture, storage, random));
-        } else if (choice < 12) {
-          storage.saveNextTerm(random.nextBoolean() ? StorageFixture.SELF : null);
-        } else if (choice < 13) {
-          storage.idle();
-        } else if (choice < 18) {
-          checkRandomRead(fixture, storage, random);
-        } else {
-          StopMode how = ends.get(random.nextInt(ends.size()));
-          stop(fixture, storage, how);
-          storage = fixture.recover("seed " + seed + ", step " + step + ", " + how);
-        }
-      }
-      storage.assertMatchesModel();
-    }
-  }
-
-  private static EntryBatch[] randomBatches(
-      StorageFixture fixture, StorageDriver storage, Prng random) {
-    long last = fixture.model().lastIndex();
-    long first = last + 1;
-    if (last > 0 && random.nextInt(4) == 0) {
-      // Advance the term first, because only a leader of a later term overwrites entries.
-      storage.saveNextTerm(null);
-      first = Math.max(1, last - random.nextInt(6));
-    }
-    EntryBatch[] batches = new EntryBatch[1 + random.nextInt(3)];
-    for (int i = 0; i < batches.length; i++) {
-      int bytes = random.nextInt(15) == 0 ? random.nextInt(40_000) : random.nextInt(300);
-      long term = fixture.model().ballot().term();
-      batches[i] = TestEntries.commands(first, term, 1 + random.nextInt(4), bytes);
-      first = batches[i].lastIndex() + 1;
-    }
-    return batches;
-  }
-
-  private static void checkRandomRead(StorageFixture fixture, StorageDriver storage, Prng random)
-      throws StorageException {
-    long last = fixture.model().lastIndex();
-    if (last > 0) {
-      long first = 1 + random.nextLong(last);
-      EntryBatch batch = storage.storage().read(first, random.logUniform(1, 50_000));
-      assertEquals(
-          fixture.model().log().subList((int) first - 1, (int) first - 1 + batch.count()),
-          TestEntries.of(batch));
+      new StorageHistory(newFixture(), seed, patience()).run(seed == RANDOM_RUNS);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.junit.conformance;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -9,13 +10,23 @@ import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.SnapshotId;
+import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.SnapshotPace;
+import io.bowline.raft.storage.snapshot.SnapshotReader;
+import io.bowline.raft.storage.snapshot.SnapshotWriter;
 import io.bowline.raft.testkit.junit.conformance.TestEntries.EncodedEntry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -174,6 +185,34 @@ final class StorageDriver {
         List.of(),
         TestEntries.of(storage.read(model.lastIndex() + 1, READ_BYTES)),
         "entries after the last index");
+  }
+
+  SnapshotFiles snapshots() {
+    return Objects.requireNonNull(storage.snapshots(), "snapshots() became null");
+  }
+
+  /** Publishes a snapshot whose state is derived from its last entry. */
+  SnapshotMeta publishSnapshot(EntryId last, long time) throws IOException {
+    Membership initial = StorageFixture.bootstrapMembership(storage);
+    SnapshotId id = new SnapshotId(last.term(), last.index());
+    SnapshotMeta meta =
+        new SnapshotMeta(id, last, time, initial, new MembershipAt(EntryId.ZERO, initial));
+    try (SnapshotWriter writer = snapshots().create(meta, SnapshotPace.FREE)) {
+      writer.state(0).write(stateAt(last));
+      writer.publish();
+    }
+    return meta;
+  }
+
+  void assertNewestSnapshotIs(SnapshotMeta expected) throws IOException {
+    assertEquals(expected, snapshots().newest(), "the newest snapshot");
+    try (SnapshotReader reader = snapshots().open(expected.last(), SnapshotPace.FREE)) {
+      assertArrayEquals(stateAt(expected.last()), reader.state().readAllBytes(), "its state");
+    }
+  }
+
+  private static byte[] stateAt(EntryId last) {
+    return TestEntries.payload(last.index(), last.term(), 100);
   }
 
   void close() {

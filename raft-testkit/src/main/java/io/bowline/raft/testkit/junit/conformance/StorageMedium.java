@@ -7,6 +7,11 @@ import java.util.function.Function;
 /**
  * The device or service that holds the data of the storage under test. The conformance tests use it
  * to simulate process starts, process kills and power cuts. Called from one thread.
+ *
+ * <p>The tests leave many storages open, at a simulated crash and when a test ends. A medium whose
+ * storages hold real files, locks or threads must therefore record each storage that its providers
+ * open, and close them in {@link #killProcess}, {@link #powerCut} and {@link #close}. Some of them
+ * are already closed by then.
  */
 public interface StorageMedium extends AutoCloseable {
   /**
@@ -34,6 +39,10 @@ public interface StorageMedium extends AutoCloseable {
   /**
    * Simulates a process kill. The tests make no further calls, not even {@code close}, on any
    * storage that the process opened.
+   *
+   * <p>For real files, copy them while the storage is still open, close the storage, and let {@link
+   * #process} use the copy. Closing alone is no kill, because it flushes what a kill would lose. If
+   * the storage changes files in the background, pause that work during the copy.
    */
   default void killProcess() {
     throw new UnsupportedOperationException(
@@ -46,7 +55,7 @@ public interface StorageMedium extends AutoCloseable {
         "override powerCut() if survivesPowerCut() returns true");
   }
 
-  /** Releases the medium's resources after the test. */
+  /** Releases the medium's resources after the test, including storages that are still open. */
   @Override
   default void close() {}
 

@@ -7,20 +7,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
-import io.bowline.raft.storage.snapshot.SnapshotPace;
-import io.bowline.raft.storage.snapshot.SnapshotWriter;
 import java.io.IOException;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -43,14 +36,15 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
               TestEntries.one(10, 2, EntryType.MEMBERSHIP, StorageFixture.INITIAL.encode()),
               TestEntries.commands(11, 2, 2, ENTRY_BYTES)));
 
-  /** Snapshots that {@link #LOG} lacks: one is beyond its end, and one has another term. */
+  /** Snapshots that {@link #LOG} lacks: beyond its end, with a higher term, with a lower one. */
   private static final List<EntryId> LEADER_SNAPSHOTS =
-      List.of(new EntryId(1L << 33, LEADER_TERM), new EntryId(8, LEADER_TERM));
+      List.of(new EntryId(1L << 33, LEADER_TERM), new EntryId(8, LEADER_TERM), new EntryId(8, 1));
 
+  /** The log must start with the term of the last discarded entry, whichever term follows it. */
   @Test
   final void compactionKeepsLaterEntries() throws IOException {
     for (StopMode how : supportedStopModes(medium())) {
-      for (long upTo : new long[] {7, LOG.lastIndex()}) {
+      for (long upTo : new long[] {4, 5, 7, LOG.lastIndex()}) {
         StorageFixture fixture = newFixture();
         StorageDriver driver = withLog(fixture);
         publishOwnSnapshot(driver, upTo);
@@ -156,7 +150,7 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
     StorageDriver reopened = fixture.resume();
     String scenario = how + " after an append to the snapshot at " + last;
     assertEquals(shapeOf(last, appended, appended.lastTime()), reopened.storage().log(), scenario);
-    assertEquals(snapshot, snapshots(reopened).newest(), scenario);
+    assertEquals(snapshot, reopened.snapshots().newest(), scenario);
     assertEquals(fixture.model().ballot(), reopened.storage().ballot(), scenario);
     assertHolds(reopened, appended);
   }
@@ -173,29 +167,12 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
   }
 
   private static void publishOwnSnapshot(StorageDriver driver, long index) throws IOException {
-    publish(driver, new EntryId(index, LOG.termAt(index)), LOG.timeAt(index));
+    driver.publishSnapshot(new EntryId(index, LOG.termAt(index)), LOG.timeAt(index));
   }
 
   private static SnapshotMeta publishLeaderSnapshot(StorageDriver driver, EntryId last)
       throws IOException {
-    return publish(driver, last, TestEntries.time(last.index(), last.term()));
-  }
-
-  private static SnapshotMeta publish(StorageDriver driver, EntryId last, long time)
-      throws IOException {
-    Membership initial = StorageFixture.bootstrapMembership(driver.storage());
-    SnapshotId id = new SnapshotId(last.term(), last.index());
-    SnapshotMeta meta =
-        new SnapshotMeta(id, last, time, initial, new MembershipAt(EntryId.ZERO, initial));
-    try (SnapshotWriter writer = snapshots(driver).create(meta, SnapshotPace.FREE)) {
-      writer.state(0).write(new byte[100]);
-      writer.publish();
-    }
-    return meta;
-  }
-
-  private static SnapshotFiles snapshots(StorageDriver driver) {
-    return Objects.requireNonNull(driver.storage().snapshots(), "snapshots() became null");
+    return driver.publishSnapshot(last, TestEntries.time(last.index(), last.term()));
   }
 
   /** Appends two entries without updating the model, whose log always starts at index 1. */

@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.junit.conformance;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.testkit.simulation.Prng;
@@ -23,6 +24,8 @@ final class TestEntries {
     }
   }
 
+  private static final List<EntryType> TYPES = List.of(EntryType.values());
+
   private TestEntries() {}
 
   /** Returns {@code count} commands of one term, each with a payload of length {@code bytes}. */
@@ -41,6 +44,32 @@ final class TestEntries {
     return EntryBatch.builder(new EntryId(index, term), 1, payload.length, time(index, term))
         .add(type, payload)
         .build();
+  }
+
+  /** Returns entries of one term and time, with random types and sizes. */
+  static EntryBatch random(EntryId first, int count, int maxBytes, long time, Prng random) {
+    EntryType[] types = new EntryType[count];
+    byte[][] payloads = new byte[count][];
+    long bytes = 0;
+    for (int i = 0; i < count; i++) {
+      long index = first.index() + i;
+      types[i] = random.chance(0.7) ? EntryType.COMMAND : TYPES.get(random.nextInt(TYPES.size()));
+      payloads[i] =
+          switch (types[i]) {
+            case COMMAND -> payload(index, first.term(), (int) random.logUniform(1, maxBytes) - 1);
+            case MEMBERSHIP ->
+                StorageFixture.INITIAL
+                    .naming(StorageFixture.OTHER, Incarnation.draw(random))
+                    .encode();
+            default -> payloadOf(types[i], index, first.term());
+          };
+      bytes += payloads[i].length;
+    }
+    EntryBatch.Builder builder = EntryBatch.builder(first, count, bytes, time);
+    for (int i = 0; i < count; i++) {
+      builder.add(types[i], payloads[i]);
+    }
+    return builder.build();
   }
 
   /** Returns the timestamp to store in a test entry. It increases with the term and index. */

@@ -34,15 +34,18 @@ final class CrashUnsafeStorages {
           FaultyStorage.of(
               "restores overwritten entries after a process kill",
               RestoresOverwrittenEntries::new,
-              "overwrittenEntriesNeverReappear"),
+              "overwrittenEntriesNeverReappear",
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "makes votes durable only with a new term",
               ForgetsVotes::new,
-              "termAndVoteNeverRegress"),
+              "termAndVoteNeverRegress",
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "does not fsync the data that it recovers",
               SkipsFsyncOnRecovery::new,
-              "recoveredDataSurvivesPowerCut"));
+              "recoveredDataSurvivesPowerCut",
+              RANDOM_MODEL_TEST));
 
   private CrashUnsafeStorages() {}
 

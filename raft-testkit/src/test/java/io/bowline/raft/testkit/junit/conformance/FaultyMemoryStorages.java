@@ -54,7 +54,8 @@ final class FaultyMemoryStorages {
               "never increases its restart counter",
               ConstantRestartCounter::new,
               "restartKeepsIncarnationAndIncreasesCounter",
-              "eachBootRecordsUniqueNonce"),
+              "eachBootRecordsUniqueNonce",
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "accepts a vote before bootstrap is complete",
               VotesTooEarly::new,
@@ -67,7 +68,8 @@ final class FaultyMemoryStorages {
               "forgets the boot IDs of peers",
               ForgetsPeerBootIds::new,
               "peerBootIdsSurviveRestart",
-              "fullPeerTableEvictsLeastRecentNonMember"),
+              "fullPeerTableEvictsLeastRecentNonMember",
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "evicts the boot ID of a member",
               EvictsMembers::new,
@@ -85,7 +87,8 @@ final class FaultyMemoryStorages {
           FaultyStorage.of(
               "reads twice the bytes that it was asked for",
               ReadsTooMuch::new,
-              "readRespectsByteLimitButReturnsAtLeastOneEntry"),
+              "readRespectsByteLimitButReturnsAtLeastOneEntry",
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "keeps the old log suffix after an overwrite",
               () -> new KeepsOldSuffix(1),
@@ -101,17 +104,23 @@ final class FaultyMemoryStorages {
           FaultyStorage.of(
               "reports no membership entries",
               ForgetsMemberships::new,
-              "reopenedLogReportsTermsAndMemberships"),
+              "reopenedLogReportsTermsAndMemberships",
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
-              "keeps terms in 32 bits", ShortTerms::new, "termAndVoteSurviveReopening"),
+              "keeps terms in 32 bits",
+              ShortTerms::new,
+              "termAndVoteSurviveReopening",
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "changes the last entry at the fourth start",
               ChangesAtStart::new,
-              "repeatedRestartsRecoverSameState"),
+              "repeatedRestartsRecoverSameState",
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "cannot read while it writes",
               FailsConcurrentReads::new,
-              "readsSucceedDuringConcurrentWrites"));
+              "readsSucceedDuringConcurrentWrites",
+              RANDOM_MODEL_TEST));
 
   private FaultyMemoryStorages() {}
 

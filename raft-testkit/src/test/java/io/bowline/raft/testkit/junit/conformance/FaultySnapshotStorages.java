@@ -5,6 +5,8 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
@@ -22,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class FaultySnapshotStorages {
   private static final String COMPACTION = "compactionKeepsLaterEntries";
   private static final String READ_BELOW_START = "readBelowLogStartIsEmpty";
+  private static final String RANDOM_MODEL_TEST = "randomOperationsAndRestartsMatchModel";
+  private static final String RESUME = "resumeDiscardsLogThatLacksNewestSnapshot";
   private static final String INSTALL = "installedSnapshotReplacesWholeLog";
 
   static final List<FaultyStorage> ALL =
@@ -30,21 +34,35 @@ final class FaultySnapshotStorages {
               "throws at every compaction",
               () -> medium(ThrowsAtCompaction::new),
               COMPACTION,
-              READ_BELOW_START),
+              READ_BELOW_START,
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
-              "compacts up to the newest snapshot", () -> medium(CompactsTooFar::new), COMPACTION),
+              "compacts up to the newest snapshot",
+              () -> medium(CompactsTooFar::new),
+              COMPACTION,
+              RANDOM_MODEL_TEST),
+          FaultyStorage.of(
+              "gives the log's start the term of its last entry",
+              () -> medium(StartsWithLastTerm::new),
+              COMPACTION,
+              INSTALL,
+              RESUME,
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "throws for an index below the log's start",
               () -> medium(ThrowsBelowStart::new),
-              READ_BELOW_START),
+              READ_BELOW_START,
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "keeps its log when it installs a snapshot within it",
               () -> medium(KeepsConflictingLog::new),
-              INSTALL),
+              INSTALL,
+              RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "does not compare its log with the newest snapshot when it resumes",
               FaultySnapshotStorages::ignoresUninstalledSnapshots,
-              "resumeDiscardsLogThatLacksNewestSnapshot"));
+              RESUME,
+              RANDOM_MODEL_TEST));
 
   private FaultySnapshotStorages() {}
 
@@ -157,6 +175,20 @@ final class FaultySnapshotStorages {
     @Override
     public void compact(long upTo) {
       super.compact(snapshots().namedIndex());
+    }
+  }
+
+  private static final class StartsWithLastTerm extends WithSnapshots {
+    StartsWithLastTerm(RaftStorage storage) {
+      super(storage);
+    }
+
+    @Override
+    public LogShape log() {
+      LogShape log = super.log();
+      long index = log.before().index();
+      EntryId before = index == 0 ? EntryId.ZERO : new EntryId(index, log.last().term());
+      return new LogShape(before, log.runs(), log.memberships(), log.lastTime());
     }
   }
 
