@@ -35,7 +35,7 @@ final class SqliteStorage implements RaftStorage {
 
   /**
    * Bounds the disk space of a compaction. SQLite copies each page that a transaction changes to
-   * its write-ahead log, which is about 40 MiB for this many entries that each fill a page.
+   * its write-ahead log, and deleting an entry changes at most about one page of 4 KiB.
    */
   private static final int MAX_DELETED_PER_TRANSACTION = 10_000;
 
