@@ -32,29 +32,37 @@ import java.util.stream.Stream;
  * <pre>{@code
  * abstract class Store implements Snapshottable {
  *   final Path live = Path.of("store", "live");
- *   final Path checkpoints = Path.of("store", "checkpoints");
+ *   final Path scratch = Path.of("store", "scratch");
  *
  *   Store() throws IOException {
- *     DirectorySnapshot.delete(checkpoints); // A crash may have left some.
+ *     DirectorySnapshot.delete(scratch); // The remains of a crash.
  *     DirectorySnapshot.delete(live); // Unless this is a DurableState.
- *     Files.createDirectories(checkpoints);
+ *     Files.createDirectories(scratch);
  *     openDatabase(live);
  *   }
  *
  *   public StateSnapshot snapshot() throws IOException {
- *     Path checkpoint = checkpoints.resolve(UUID.randomUUID().toString());
+ *     Path checkpoint = scratch.resolve(UUID.randomUUID().toString());
  *     createCheckpoint(checkpoint); // Deletes its files if it fails.
  *     return DirectorySnapshot.ofTemporary(checkpoint);
  *   }
  *
  *   public void restore(InputStream in) throws IOException {
- *     closeDatabase();
- *     DirectorySnapshot.delete(live); // The old state, or a part of an interrupted restore.
- *     DirectorySnapshot.read(in, live);
- *     openDatabase(live);
+ *     // A partial database may not open after a crash, so swap whole directories.
+ *     Path work = Files.createTempDirectory(scratch, "restore");
+ *     try {
+ *       DirectorySnapshot.read(in, work.resolve("new"));
+ *       closeDatabase();
+ *       Files.move(live, work.resolve("old"));
+ *       Files.move(work.resolve("new"), live);
+ *       new FileDisk().syncDirectory(live.getParent());
+ *       openDatabase(live);
+ *     } finally {
+ *       DirectorySnapshot.delete(work);
+ *     }
  *   }
  *
- *   abstract void openDatabase(Path directory) throws IOException;
+ *   abstract void openDatabase(Path directory) throws IOException; // Creates it if missing.
  *   abstract void createCheckpoint(Path directory) throws IOException;
  *   abstract void closeDatabase() throws IOException;
  * }
@@ -67,7 +75,7 @@ import java.util.stream.Stream;
  *   <tr><td>Of {@link #ofTemporary}, whether written or abandoned<td>{@link #close}, which the node
  *       calls
  *   <tr><td>Of {@link #ofTemporary}, after a crash<td>You, when the process starts
- *   <tr><td>Of {@link #read}, also after an error or a crash<td>You, before the next {@code read}
+ *   <tr><td>Of {@link #read}, also after an error or a crash<td>You
  * </table>
  *
  * <p>Make sure that no other process uses those directories before you delete them at startup, for
