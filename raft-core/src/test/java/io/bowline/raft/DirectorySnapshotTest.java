@@ -179,10 +179,10 @@ class DirectorySnapshotTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {0, 999_999, 1_000_001})
+  @ValueSource(longs = {0, (1 << 20) - 1, (1 << 20) + 1})
   void writeFailsIfAFileChangesItsSize(long newSize) throws IOException {
     try (var file = new RandomAccessFile(source.resolve("f").toFile(), "rw")) {
-      file.setLength(1_000_000);
+      file.setLength(1 << 20); // Whole buffers, so that growth shows only in a further read.
       OutputStream resizing =
           new OutputStream() {
             @Override
