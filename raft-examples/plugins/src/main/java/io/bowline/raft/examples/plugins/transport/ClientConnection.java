@@ -28,7 +28,7 @@ final class ClientConnection implements ClientTransport.Connection {
     String reason;
     try {
       reason = runner.run(network.connect(address), this::serve);
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
       reason = "cannot connect to " + address + ": " + e;
     }
     listener.closed(reason);

@@ -12,6 +12,8 @@ import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +53,7 @@ final class Connection {
 
   private final Network.Stream stream;
   private final WarningLog warnings;
+  private final Executor closer;
   private final DataInputStream in;
   private final AtomicInteger silentTicks = new AtomicInteger();
   private volatile Runnable onWritable = () -> {};
@@ -63,9 +66,10 @@ final class Connection {
   private String closeReason = "";
   private int closingTicks;
 
-  Connection(Network.Stream stream, WarningLog warnings) {
+  Connection(Network.Stream stream, WarningLog warnings, Executor closer) {
     this.stream = stream;
     this.warnings = warnings;
+    this.closer = closer;
     this.in = new DataInputStream(new BufferedInputStream(new StreamInput(), BUFFER_BYTES));
   }
 
@@ -223,8 +227,11 @@ final class Connection {
     }
   }
 
-  /** Closes the stream at once, and discards the queued frames. */
+  /** Discards the queued frames, and starts closing the stream. */
   synchronized void abort(String reason) {
+    if (state == State.CLOSED) {
+      return;
+    }
     if (state == State.OPEN) {
       closeReason = reason;
     }
@@ -232,6 +239,15 @@ final class Connection {
     queue.clear();
     queuedBytes = 0;
     notifyAll();
+    try {
+      // Closing an SSLSocket waits for a blocked write, which must not stop the timer or a sender.
+      closer.execute(this::closeStream);
+    } catch (RejectedExecutionException | OutOfMemoryError noThread) {
+      closeStream();
+    }
+  }
+
+  private void closeStream() {
     try {
       stream.close();
     } catch (IOException e) {

@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,40 +24,68 @@ final class ConnectionRunner {
     void run(Connection connection) throws IOException;
   }
 
-  private final ExecutorService threads = Executors.newCachedThreadPool(ConnectionRunner::daemon);
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(ConnectionRunner::daemon);
+  private final ExecutorService threads;
+  private final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(1, ConnectionRunner::daemon);
   private final WarningLog warnings;
 
   // Guarded by this.
   private final Set<Connection> connections = new HashSet<>();
   private boolean closed;
 
-  ConnectionRunner(WarningLog warnings) {
+  ConnectionRunner(WarningLog warnings, ThreadFactory threadFactory) {
     this.warnings = warnings;
+    this.threads = Executors.newCachedThreadPool(threadFactory);
   }
 
-  private static Thread daemon(Runnable task) {
+  static Thread daemon(Runnable task) {
     Thread thread = new Thread(task, "stream-transport");
     thread.setDaemon(true);
     return thread;
   }
 
-  /** Runs the task on a thread that {@link #close} interrupts. Returns false if it is closed. */
-  synchronized boolean execute(Runnable task) {
-    if (!closed) {
-      threads.execute(task);
+  /**
+   * Runs the task on a thread that {@link #close} interrupts.
+   *
+   * @throws IOException if the runner is closed, or the process cannot start another thread
+   */
+  synchronized void execute(Runnable task) throws IOException {
+    if (closed) {
+      throw new IOException(CLOSED);
     }
-    return !closed;
+    try {
+      threads.execute(task);
+    } catch (OutOfMemoryError e) {
+      warnings.warn("cannot start a thread", "local", e.toString());
+      throw new IOException("cannot start a thread: " + e.getMessage(), e);
+    }
+  }
+
+  /** Like {@link #execute}, but retries each second until the task starts or the runner closes. */
+  synchronized void executeWithRetry(Runnable task) {
+    try {
+      execute(task);
+    } catch (IOException e) {
+      if (!closed) {
+        Future<?> unused = timer.schedule(() -> executeWithRetry(task), 1, TimeUnit.SECONDS);
+      }
+    }
+  }
+
+  /** Starts the timer's thread, which a retry needs when no further thread can be started. */
+  void startTimer() {
+    timer.prestartCoreThread();
   }
 
   /** Runs the protocol on the calling thread, closes the stream, and returns why it closed. */
   String run(Network.Stream stream, Protocol protocol) {
-    Connection connection = new Connection(stream, warnings);
-    Future<?> ticks = register(connection);
-    if (ticks == null) {
-      connection.abort(CLOSED);
-      return CLOSED;
+    Connection connection = new Connection(stream, warnings, threads);
+    Future<?> ticks;
+    try {
+      ticks = register(connection);
+    } catch (IOException | OutOfMemoryError e) {
+      connection.abort(String.valueOf(e.getMessage()));
+      return connection.closeReason();
     }
     try {
       protocol.run(connection);
@@ -75,10 +103,9 @@ final class ConnectionRunner {
     return connection.closeReason();
   }
 
-  private synchronized @Nullable Future<?> register(Connection connection) {
-    if (!execute(connection::writeQueuedFrames)) {
-      return null;
-    }
+  private synchronized Future<?> register(Connection connection) throws IOException {
+    startTimer();
+    execute(connection::writeQueuedFrames);
     connections.add(connection);
     return timer.scheduleWithFixedDelay(connection::tick, 1, 1, TimeUnit.SECONDS);
   }

@@ -42,7 +42,11 @@ public interface Network {
     /** Describes the other end, for log messages. */
     String remote();
 
-    /** Makes a waiting {@link #read} or {@link #write} throw. Idempotent, and must not block. */
+    /**
+     * Makes a waiting {@link #read} or {@link #write} throw. Idempotent, and should not block,
+     * because the peer is not dialled again until the read has ended. With TLS, close the plain
+     * socket: {@code SSLSocket.close} waits for a blocked write.
+     */
     @Override
     void close() throws IOException;
   }

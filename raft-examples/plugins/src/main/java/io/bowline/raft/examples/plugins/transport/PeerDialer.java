@@ -90,7 +90,7 @@ final class PeerDialer implements Runnable {
               opened.serve(handler);
             }
           });
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
       LOG.debug("cannot connect to {} at {}: {}", hello.to(), target, e.toString());
     }
   }

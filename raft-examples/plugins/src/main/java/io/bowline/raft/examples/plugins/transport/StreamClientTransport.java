@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.plugins.transport;
 
 import io.bowline.raft.client.ClientTransport;
+import java.io.IOException;
 
 /**
  * Connects a {@code RaftClient} to hosts that use {@link StreamTransport}. Clients may share an
@@ -8,7 +9,8 @@ import io.bowline.raft.client.ClientTransport;
  */
 public final class StreamClientTransport implements ClientTransport {
   private final Network network;
-  private final ConnectionRunner runner = new ConnectionRunner(new WarningLog());
+  private final ConnectionRunner runner =
+      new ConnectionRunner(new WarningLog(), ConnectionRunner::daemon);
 
   /** Creates a transport that opens its streams on the network. */
   public StreamClientTransport(Network network) {
@@ -18,8 +20,10 @@ public final class StreamClientTransport implements ClientTransport {
   @Override
   public ClientTransport.Connection connect(String address, Listener listener) {
     ClientConnection connection = new ClientConnection(address, listener);
-    if (!runner.execute(() -> connection.run(network, runner))) {
-      listener.closed("the transport is closed");
+    try {
+      runner.execute(() -> connection.run(network, runner));
+    } catch (IOException e) {
+      listener.closed(String.valueOf(e.getMessage()));
     }
     return connection;
   }

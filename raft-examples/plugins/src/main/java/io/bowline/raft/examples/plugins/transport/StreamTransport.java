@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>For each group, the host opens two connections to each peer: one for votes and heartbeats, and
  * one for entries and snapshots. Each connection has two threads, so the design suits a host with
  * few groups. It omits the host messages that many groups need, and the hint that a peer has died.
+ * It accepts 512 connections at a time, from peers and clients together.
  *
  * <p>There is no TLS and no authentication, and the CLI cannot connect. Thread-safe.
  */
@@ -42,7 +44,7 @@ public final class StreamTransport implements Transport, ClientTransportProvider
   private final Network network;
   private final String listenAddress;
   private final WarningLog warnings = new WarningLog();
-  private final ConnectionRunner runner = new ConnectionRunner(warnings);
+  private final ConnectionRunner runner;
   private final RouteTable routes = new RouteTable();
   private final StreamClientTransport clients;
   private volatile @Nullable Started started;
@@ -58,6 +60,11 @@ public final class StreamTransport implements Transport, ClientTransportProvider
    * @param listenAddress the {@code host:port} at which peers and clients reach this host
    */
   public StreamTransport(Network network, String listenAddress) {
+    this(network, listenAddress, ConnectionRunner::daemon);
+  }
+
+  StreamTransport(Network network, String listenAddress, ThreadFactory threadFactory) {
+    this.runner = new ConnectionRunner(warnings, threadFactory);
     this.network = network;
     this.listenAddress = listenAddress;
     this.clients = new StreamClientTransport(network);
@@ -67,7 +74,8 @@ public final class StreamTransport implements Transport, ClientTransportProvider
   public void start(LocalNode local, TransportHandler handler) throws IOException {
     Network.Listener listener = network.listen(listenAddress);
     started = new Started(local, handler, listener);
-    runner.execute(() -> acceptStreams(listener));
+    runner.startTimer();
+    runner.executeWithRetry(() -> acceptStreams(listener));
   }
 
   private Started requireStarted() {
@@ -84,14 +92,11 @@ public final class StreamTransport implements Transport, ClientTransportProvider
       while (!closed) {
         slots.acquire();
         try {
-          Network.Stream stream = listener.accept();
-          if (!runner.execute(() -> serve(stream, slots))) {
-            stream.close();
-          }
-        } catch (IOException e) {
+          startServing(listener.accept(), slots);
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
           slots.release();
           if (!closed) {
-            // The cause may pass, as a lack of file descriptors does.
+            // The cause may pass, as a lack of file descriptors or threads does.
             warnings.warn("cannot accept a connection", listener.address(), e.toString());
             Thread.sleep(ACCEPT_RETRY_MILLIS);
           }
@@ -99,6 +104,15 @@ public final class StreamTransport implements Transport, ClientTransportProvider
       }
     } catch (InterruptedException transportClosed) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  private void startServing(Network.Stream stream, Semaphore slots) throws IOException {
+    try {
+      runner.execute(() -> serve(stream, slots));
+    } catch (IOException e) {
+      stream.close();
+      throw e;
     }
   }
 
@@ -167,7 +181,7 @@ public final class StreamTransport implements Transport, ClientTransportProvider
     if (!addresses.isEmpty() && !dialers.containsKey(hello)) {
       PeerDialer dialer = new PeerDialer(hello, addresses, network, runner, routes, host.handler());
       dialers.put(hello, dialer);
-      runner.execute(dialer);
+      runner.executeWithRetry(dialer);
     }
   }
 

@@ -25,12 +25,19 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the limits and errors that the conformance tests leave to each transport. */
 class StreamTransportTest {
@@ -73,7 +80,10 @@ class StreamTransportTest {
       stream.write(request, 0, request.length);
 
       assertThatIOException()
-          .isThrownBy(() -> new Connection(stream, new WarningLog()).read(Frame.MAX_TEXT_BYTES))
+          .isThrownBy(
+              () ->
+                  new Connection(stream, new WarningLog(), Runnable::run)
+                      .read(Frame.MAX_TEXT_BYTES))
           .withMessageContaining("check that both ends use this transport");
     }
   }
@@ -81,7 +91,7 @@ class StreamTransportTest {
   @Test
   void silentConnectionIsClosed() throws IOException {
     try (Network.Stream stream = network.connect(transport.address())) {
-      Connection connection = new Connection(stream, new WarningLog());
+      Connection connection = new Connection(stream, new WarningLog(), Runnable::run);
       for (int i = 0; i < Connection.MAX_SILENT_TICKS; i++) {
         connection.tick();
       }
@@ -97,7 +107,7 @@ class StreamTransportTest {
   @Test
   void connectionIsClosedInsteadOfDroppingAReply() throws IOException {
     try (Network.Stream stream = network.connect(transport.address())) {
-      Connection unwritten = new Connection(stream, new WarningLog());
+      Connection unwritten = new Connection(stream, new WarningLog(), Runnable::run);
       Frame frame = new Frame(Frame.Type.REPLIES, new byte[1 << 20]);
       for (int i = 0; i < 16; i++) {
         unwritten.add(frame);
@@ -168,6 +178,68 @@ class StreamTransportTest {
     assertThat(sink.checkReplySize(WireCodec.MAX_BYTES)).isInstanceOf(Refusal.Invalid.class);
   }
 
+  /** Closing an {@code SSLSocket} blocks in this way while a write to it is blocked. */
+  @Test
+  void blockedCloseStopsNeitherTimerNorSender() throws Exception {
+    ConnectionRunner runner = new ConnectionRunner(new WarningLog(), ConnectionRunner::daemon);
+    FrozenStream frozen = new FrozenStream();
+    FrozenStream other = new FrozenStream();
+    try {
+      Connection connection = run(runner, frozen);
+      connection.close();
+      frozen.closing.get(30, SECONDS);
+
+      CompletableFuture<Boolean> offered =
+          CompletableFuture.supplyAsync(() -> connection.offer(List.of()));
+      run(runner, other);
+
+      assertThat(other.writing).as("a ping on another stream").succeedsWithin(30, SECONDS);
+      assertThat(offered).succeedsWithin(30, SECONDS).isEqualTo(false);
+    } finally {
+      frozen.thawed.complete(null);
+      other.thawed.complete(null);
+      runner.close();
+    }
+  }
+
+  private static Connection run(ConnectionRunner runner, Network.Stream stream) throws Exception {
+    CompletableFuture<Connection> opened = new CompletableFuture<>();
+    ConnectionRunner.Protocol protocol =
+        connection -> {
+          opened.complete(connection);
+          connection.read(0);
+        };
+    runner.execute(() -> runner.run(stream, protocol));
+    return opened.get(30, SECONDS);
+  }
+
+  /** Each host has an accepting thread, and two threads for each of the two connections. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
+  void peersConnectAfterOneThreadFailsToStart(int failingThread) throws IOException {
+    AtomicInteger created = new AtomicInteger();
+    ThreadFactory threads =
+        task -> {
+          if (created.incrementAndGet() == failingThread) {
+            throw new OutOfMemoryError("unable to create native thread");
+          }
+          return ConnectionRunner.daemon(task);
+        };
+    try (StreamTransport from = new StreamTransport(network, "127.0.0.1:0", threads);
+        StreamTransport to = new StreamTransport(network, "127.0.0.1:0", threads)) {
+      from.start(new LocalNode(CLUSTER, NodeId.of("n2"), 1, 1 << 20), new SilentHost());
+      to.start(new LocalNode(CLUSTER, NodeId.of("n3"), 1, 1 << 20), host);
+      from.openGroup(QUERY.group());
+      to.openGroup(QUERY.group());
+
+      from.peers(QUERY.group(), Map.of(NodeId.of("n3"), List.of(to.address())));
+
+      // Shorter than the timeout of a silent connection, so the failed stream must be closed.
+      await().atMost(9, SECONDS).until(() -> host.greetedLinks.size() == 2);
+      assertThat(created).hasValueGreaterThanOrEqualTo(failingThread);
+    }
+  }
+
   private ClientTransport.Connection open(Client client) throws InterruptedException {
     ClientTransport.Connection connection =
         transport.clientTransport().connect(transport.address(), client);
@@ -175,9 +247,40 @@ class StreamTransportTest {
     return connection;
   }
 
-  /** A host without groups, which answers no request. */
+  /** A stream on which every call blocks, until it thaws. */
+  private static final class FrozenStream implements Network.Stream {
+    final CompletableFuture<?> writing = new CompletableFuture<>();
+    final CompletableFuture<?> closing = new CompletableFuture<>();
+    final CompletableFuture<?> thawed = new CompletableFuture<>();
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) {
+      thawed.join();
+      return -1;
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) {
+      writing.complete(null);
+      thawed.join();
+    }
+
+    @Override
+    public String remote() {
+      return "frozen";
+    }
+
+    @Override
+    public void close() {
+      closing.complete(null);
+      thawed.join();
+    }
+  }
+
+  /** A host that sends one message on each link that it dials, and answers nothing. */
   private static final class SilentHost implements TransportHandler {
     final CompletableFuture<ReplySink> sink = new CompletableFuture<>();
+    final Set<GroupLink> greetedLinks = ConcurrentHashMap.newKeySet();
 
     /** The host reads no further request until this completes. */
     volatile CompletableFuture<?> resume = CompletableFuture.completedFuture(null);
@@ -189,10 +292,14 @@ class StreamTransportTest {
     }
 
     @Override
-    public void opened(GroupLink link) {}
+    public void opened(GroupLink link) {
+      link.say(new GroupWord.Confirmed(link.group(), 1));
+    }
 
     @Override
-    public void said(GroupLink link, GroupWord message) {}
+    public void said(GroupLink link, GroupWord message) {
+      greetedLinks.add(link);
+    }
 
     @Override
     public void refused(GroupLink link, String reason) {}
