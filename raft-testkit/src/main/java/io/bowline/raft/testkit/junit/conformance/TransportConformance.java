@@ -52,8 +52,13 @@ import org.junit.jupiter.api.Test;
  * stricter: they tolerate such faults only when a connection breaks or a queue is full, and require
  * the transport to report the drops that it knows about. They simulate slow peers and broken
  * connections with a {@link Cable} proxy.
+ *
+ * <p>One test runs three real hosts on the transport for about 30 seconds, with faults in a random
+ * order. If it fails, repeat that order with the system property {@code bowline.seed}. That test
+ * and the one that waits for a dial to time out have the tag {@code slow}. The tests need a heap of
+ * 768 MiB.
  */
-public abstract class TransportConformance extends TransportHostMessageContract {
+public abstract class TransportConformance extends TransportClusterContract {
   private static final int CHUNK_BYTES = 16 << 10;
   private static final int LARGE_REPLIES = 96;
   private static final int MAX_UNANSWERED_REQUESTS = 1 << 16;
@@ -140,10 +145,16 @@ public abstract class TransportConformance extends TransportHostMessageContract 
     GroupId third = GroupId.of("third");
     TransportTestHost n1 = start("n1").openGroup().openGroup(second, 2).openGroup(third, 3);
     TransportTestHost n2 = start("n2").openGroup().openGroup(second, 5);
+    TransportTestHost n3 = start("n3").openGroup(third, 6);
     Map<NodeId, List<String>> addresses = Map.of(n2.id, List.of(n2.transport.address()));
-    for (GroupId group : List.of(TransportTestHost.GROUP, second, third)) {
-      n1.transport.peers(group, addresses);
-    }
+    n1.transport.peers(TransportTestHost.GROUP, addresses);
+    n1.transport.peers(second, addresses);
+    // The last call names other peers, which must not replace those of the other groups.
+    n1.transport.peers(third, Map.of(n3.id, List.of(n3.transport.address())));
+    awaitUntil(
+        "the third group's message arrives",
+        () ->
+            n1.transport.send(third, n3.peer(third), n1.heartbeat(3)) && n3.rounds().contains(3L));
     awaitConnected(n1, n2);
 
     awaitUntil(
@@ -157,8 +168,9 @@ public abstract class TransportConformance extends TransportHostMessageContract 
       assertEquals(group, one.group(), "group of the message");
       assertEquals(n1.peer(group), one.from(), "sender of the message");
     }
+    n1.transport.peers(third, addresses);
     assertFalse(
-        n1.transport.send(third, n2.peer(third), n1.heartbeat(33)),
+        await(() -> n1.transport.send(third, n2.peer(third), n1.heartbeat(33)), aWhile()),
         "a send succeeded for a group that the peer has not opened");
   }
 
@@ -293,17 +305,41 @@ public abstract class TransportConformance extends TransportHostMessageContract 
   }
 
   @Test
+  final void fullQueueRecoversAfterStalledStreamBreaks() throws IOException {
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    Cable cable = connectThroughProxy(n1, n2);
+    awaitConnected(n1, n2);
+    cable.holdAfter(0);
+    fillQueueAndNetwork(n1, n2);
+
+    cable.cut();
+    cable.holdAfter(Long.MAX_VALUE);
+
+    EntryBatch later = TestEntries.commands(2, 1, 1, 2 * CHUNK_BYTES);
+    awaitUntil("the replication stream reconnects", () -> n1.connected().size() >= 2);
+    awaitUntil("the queue accepts entries again", () -> n1.send(n2, append(n1, later)));
+    awaitUntil(
+        "the entries arrive",
+        () -> n2.appends().stream().anyMatch(one -> one.entries().firstIndex() == 2));
+  }
+
+  /** Sends on a stalled stream. The queue drains until the network's buffers are full too. */
+  private void fillQueueAndNetwork(TransportTestHost from, TransportTestHost to) {
+    Message chunk = append(from, TestEntries.commands(1, 1, 1, CHUNK_BYTES));
+    for (long bytes = 0; await(() -> from.send(to, chunk), aWhile()); bytes += CHUNK_BYTES) {
+      assumeTrue(bytes < mostBytesThatWait(), "the send queue never fills");
+    }
+  }
+
+  @Test
   final void handshakeMessageIsNotDroppedByFullQueue() throws IOException {
     TransportTestHost n1 = start("n1").openGroup();
     TransportTestHost n2 = start("n2").openGroup();
     Cable cable = connectThroughProxy(n1, n2);
     awaitConnected(n1, n2);
     cable.holdAfter(0);
-    // The queue drains until the network's buffers are full too.
-    Message chunk = append(n1, TestEntries.commands(1, 1, 1, CHUNK_BYTES));
-    for (long bytes = 0; await(() -> n1.send(n2, chunk), aWhile()); bytes += CHUNK_BYTES) {
-      assumeTrue(bytes < mostBytesThatWait(), "the send queue never fills");
-    }
+    fillQueueAndNetwork(n1, n2);
     n2.runsHandshakes = false;
     GroupWord hello =
         new GroupWord.Hello(TransportTestHost.GROUP, 99, TransportTestHost.replicaState(n1.id, 1));

@@ -130,6 +130,13 @@ abstract class TransportDeliveryContract extends TransportEncodingContract {
     awaitUntil("all entries arrive", () -> firstIndexes(n2).size() >= appends.size());
     assertEquals(beats, roundsAfterSetup(n2), "heartbeats must arrive once and in order");
     assertEquals(appends, firstIndexes(n2), "entries must arrive once and in order");
+    // The host keeps a message after the callback returns, so later ones must not overwrite it.
+    for (EntryBatch batch : batches(n2)) {
+      assertEquals(
+          TestEntries.bytes(TestEntries.commands(batch.firstIndex(), 1, 1, 100)),
+          TestEntries.bytes(batch),
+          () -> "the bytes of " + batch + " have changed: do not reuse a message's buffer");
+    }
   }
 
   /**

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -275,15 +276,23 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
   final void followsPeerToNewAddress() throws IOException {
     assumeReal();
     TransportTestHost n1 = start("n1").openGroup();
-    TransportTestHost before = start("n2");
+    TransportTestHost before = start("n2").openGroup();
     TransportTestHost after = start("n2").openGroup();
-    String oldAddress = before.transport.address();
+    n1.setPeers(before);
+    awaitConnected(n1, before);
     before.close();
-    n1.transport.peers(TransportTestHost.GROUP, Map.of(before.id, List.of(oldAddress)));
+    awaitUntil("sends to the old address fail", () -> !n1.send(before, n1.heartbeat(1)));
 
     n1.setPeers(after);
 
-    awaitConnected(n1, after);
+    // The old stream for entries may still accept a message, so send until one arrives.
+    awaitUntil(
+        "a heartbeat and entries arrive at the new address",
+        () ->
+            n1.send(after, n1.heartbeat(2))
+                && n1.send(after, append(n1, TestEntries.commands(1, 1, 1, 10)))
+                && after.rounds().contains(2L)
+                && !after.appends().isEmpty());
   }
 
   @Test
@@ -298,6 +307,26 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     n1.transport.peers(
         TransportTestHost.GROUP, Map.of(n2.id, List.of(staleAddress, n2.transport.address())));
 
+    awaitConnected(n1, n2);
+  }
+
+  @Test
+  @Tag("slow")
+  final void triesNextAddressWhenFirstNeverAnswers() throws IOException {
+    assumeReal();
+    TransportTestHost n1 = start("n1").openGroup();
+    TransportTestHost n2 = start("n2").openGroup();
+    Cable stalled = proxyTo(n2);
+    stalled.holdAfter(0);
+
+    n1.transport.peers(
+        TransportTestHost.GROUP, Map.of(n2.id, List.of(stalled.address(), n2.transport.address())));
+
+    assertTrue(
+        await(
+            () -> n1.send(n2, n1.heartbeat(0)) && n1.send(n2, append(n1, EntryBatch.EMPTY)),
+            recoveryTimeout()),
+        () -> "a dial that got no answer did not time out within " + recoveryTimeout());
     awaitConnected(n1, n2);
   }
 }

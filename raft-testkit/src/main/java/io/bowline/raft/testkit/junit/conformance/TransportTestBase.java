@@ -75,9 +75,17 @@ abstract class TransportTestBase {
     return 64L << 20;
   }
 
-  /** Returns the timeout for an expected event. The default is 10 seconds. */
+  /**
+   * Returns the timeout for an expected event, such as a reconnect. The default is 10 seconds. A
+   * dial that gets no answer may take three times as long to time out.
+   */
   protected Duration patience() {
     return Duration.ofSeconds(10);
+  }
+
+  /** Returns the timeout for an event that may first need a timeout of the transport to expire. */
+  final Duration recoveryTimeout() {
+    return patience().multipliedBy(3);
   }
 
   /**
@@ -179,13 +187,24 @@ abstract class TransportTestBase {
 
   /** Starts a proxy to the host. Skips the test if no proxy is available. */
   final Cable proxyTo(TransportTestHost to) throws IOException {
-    Cable cable = cable(to.transport.address());
+    return proxyTo(to.transport.address());
+  }
+
+  /** Starts a proxy to the address. Skips the test if no proxy is available. */
+  final Cable proxyTo(String address) throws IOException {
+    Cable cable = cable(address);
     assumeTrue(cable != null, "cable() provides no proxy for this transport");
     if (cable == null) {
       throw new AssertionError("unreachable: the assumption above aborts the test");
     }
     cables.add(cable);
     return cable;
+  }
+
+  /** Closes a proxy before the test ends. */
+  final void close(Cable cable) throws IOException {
+    cables.remove(cable);
+    cable.close();
   }
 
   /**

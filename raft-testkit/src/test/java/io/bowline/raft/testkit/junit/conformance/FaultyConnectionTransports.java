@@ -8,6 +8,7 @@ import io.bowline.raft.transport.LocalNode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -245,6 +246,31 @@ final class FaultyConnectionTransports {
     boolean deliversHello(LoopbackConnection connection) {
       List<LoopbackConnection> lost = forgotten;
       return lost == null || !lost.contains(connection);
+    }
+  }
+
+  static final class NeverTimesOutDial extends LoopbackTransport {
+    NeverTimesOutDial(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    boolean timesOutDials() {
+      return false;
+    }
+  }
+
+  static final class SharesPeersBetweenGroups extends LoopbackTransport {
+    private final Set<GroupId> known = ConcurrentHashMap.newKeySet();
+
+    SharesPeersBetweenGroups(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    public void peers(GroupId group, Map<NodeId, List<String>> addresses) {
+      known.add(group);
+      known.forEach(each -> super.peers(each, addresses));
     }
   }
 

@@ -11,8 +11,8 @@ import io.bowline.raft.transport.LocalNode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /** Faulty transports that each violate a rule about message delivery, ordering or queueing. */
@@ -198,21 +198,23 @@ final class FaultyDeliveryTransports {
     }
   }
 
+  /** Delivers on the sender's thread, so that the defect shows however threads are scheduled. */
   static final class DeliversAfterClose extends LoopbackTransport {
+    private final Set<LoopbackTransport> reached = ConcurrentHashMap.newKeySet();
+
     DeliversAfterClose(LoopbackNet net, @Nullable String address) {
       super(net, address);
     }
 
     @Override
-    public void close() {
-      super.close();
-      net.pool.execute(
-          () -> {
-            LockSupport.parkNanos(5_000_000);
-            Peer peer = new Peer(NodeId.of("n1"), new Incarnation(1, 1));
-            Message late = new Message.PreVoteReply(peer.id(), 1, true);
-            handler().received(TransportTestHost.GROUP, peer, late);
-          });
+    public boolean send(GroupId group, Peer to, Message message) {
+      dialed.forEach(one -> reached.add(one.acceptor));
+      for (LoopbackTransport peer : reached) {
+        if (net.resolve(peer.address()) == null) {
+          peer.handler().received(group, new Peer(node(), new Incarnation(1, 1)), message);
+        }
+      }
+      return super.send(group, to, message);
     }
   }
 
@@ -235,6 +237,27 @@ final class FaultyDeliveryTransports {
     @Override
     long maxQueuedBytes() {
       return Long.MAX_VALUE;
+    }
+  }
+
+  static final class StaysFullAfterCut extends LoopbackTransport {
+    private volatile @Nullable LoopbackConnection full;
+
+    StaysFullAfterCut(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    public boolean send(GroupId group, Peer to, Message message) {
+      LoopbackConnection last = full;
+      if (last != null && last.wasCut()) {
+        return false;
+      }
+      boolean sent = super.send(group, to, message);
+      if (!sent && message instanceof Message.AppendEntries append && !append.entries().isEmpty()) {
+        full = dialed.stream().filter(one -> one.forEntries).findFirst().orElse(null);
+      }
+      return sent;
     }
   }
 

@@ -109,7 +109,20 @@ final class FaultyTransports {
           faulty(
               "dials only the first address",
               FaultyConnectionTransports.DialsFirstAddressOnly::new,
-              "triesNextAddressWhenFirstIsUnreachable"),
+              "triesNextAddressWhenFirstIsUnreachable",
+              "triesNextAddressWhenFirstNeverAnswers"),
+          faulty(
+              "never times out a dial",
+              FaultyConnectionTransports.NeverTimesOutDial::new,
+              "triesNextAddressWhenFirstNeverAnswers"),
+          faulty(
+              "gives all groups the peers of the last one",
+              FaultyConnectionTransports.SharesPeersBetweenGroups::new,
+              "messagesAreDeliveredOnlyToTheirGroup"),
+          faulty(
+              "still counts the queued bytes of a broken connection",
+              FaultyDeliveryTransports.StaysFullAfterCut::new,
+              "fullQueueRecoversAfterStalledStreamBreaks"),
           faulty(
               "keeps a peer's old address",
               FaultyConnectionTransports.KeepsOldAddress::new,
@@ -158,13 +171,15 @@ final class FaultyTransports {
               "does not reconnect after the peer closes the connection",
               (net, address) -> new FaultyConnectionTransports.DialsOnce(net, address, false),
               "reconnectsAfterPeerRestart",
+              "followsPeerToNewAddress",
               "admitOnClosedStreamKeepsItsSuccessor",
               "newStreamFromSameReplicaClosesOldStream",
               "resetClosesAndReconnectsOnlyTargetReplica"),
           faulty(
               "does not reconnect after the connection breaks",
               (net, address) -> new FaultyConnectionTransports.DialsOnce(net, address, true),
-              "reconnectsAfterConnectionBreaks"),
+              "reconnectsAfterConnectionBreaks",
+              "fullQueueRecoversAfterStalledStreamBreaks"),
           faulty(
               "calls the handler after close()",
               FaultyDeliveryTransports.DeliversAfterClose::new,

@@ -75,6 +75,11 @@ class LoopbackTransport implements Transport {
     return message.isBulk();
   }
 
+  /** Returns whether a dial through a stalled proxy fails, instead of waiting for ever. */
+  boolean timesOutDials() {
+    return true;
+  }
+
   /** Returns whether to reconnect after the given connection has closed. */
   boolean redials(LoopbackConnection ended) {
     return true;
@@ -228,13 +233,16 @@ class LoopbackTransport implements Transport {
     if (other == null || other.closed) {
       return null;
     }
+    LoopbackNet.LoopbackCable cable = net.cable(where);
+    if (cable != null && cable.isStalledAt(1) && timesOutDials()) {
+      return null;
+    }
     String refusal = refusal(peer, local(), other.local());
     if (refusal != null) {
       net.logRefusal(this, other, refusal);
       return null;
     }
-    LoopbackConnection made =
-        new LoopbackConnection(net, this, other, forEntries, net.cable(where));
+    LoopbackConnection made = new LoopbackConnection(net, this, other, forEntries, cable);
     other.accepted.add(made);
     dialed.add(made);
     return made;

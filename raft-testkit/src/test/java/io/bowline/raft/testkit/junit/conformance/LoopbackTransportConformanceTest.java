@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit.junit.conformance;
 
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
@@ -7,6 +9,8 @@ import io.bowline.raft.transport.Transport;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.TestInfo;
 
 /**
  * Checks that the loopback transport conforms without the defects that {@link FaultyTransports}
@@ -14,6 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 class LoopbackTransportConformanceTest extends TransportConformance {
   private final LoopbackNet net = new LoopbackNet();
+
+  @BeforeEach
+  void skipCluster(TestInfo test) {
+    assumeFalse(
+        test.getDisplayName().startsWith(FaultyTransportsTest.CLUSTER_TEST),
+        "gRPC and the example run it");
+  }
 
   @Override
   protected Transport create(@Nullable String address) {
