@@ -52,6 +52,9 @@ public interface GroupLink {
    * Refuses the group on this stream, and sends the reason to the peer after the handshake messages
    * that are already queued. The initiator later gets {@link TransportHandler#opened} again, to
    * retry on this stream or a new one.
+   *
+   * <p>The transport may keep the stream open or close it. {@link TransportHandler#closed} follows
+   * at both ends only if it closes the stream or stops carrying the group.
    */
   void refuse(String reason);
 }

@@ -26,7 +26,14 @@ import java.util.Map;
  *       omission. Safety depends on fields such as {@link GroupWord.Answer#remembered}.
  *   <li>A stream is refused if its ends belong to different clusters, or if it reached another node
  *       than the intended one.
- *   <li>A stream that breaks is reopened by the host that opened it.
+ *   <li>A stream that breaks is reopened by the host that opened it. Messages that were dropped
+ *       with it no longer count towards any limit.
+ *   <li>A dial must time out, also if the connection opens and the peer then never answers. The
+ *       next attempt uses the next of the addresses that were last passed to {@link #peers}.
+ *   <li>Dialling never ends while the node is a peer, and its backoff stays within a few seconds.
+ *       The host does not ask for another attempt.
+ *   <li>The host keeps a received message after the handler returns. Never reuse a buffer that a
+ *       message refers to.
  * </ul>
  *
  * <p>A later release may add messages and fields, and the host assumes that its transport carries
@@ -50,13 +57,16 @@ public interface Transport extends AutoCloseable {
    */
   void openGroup(GroupId group);
 
-  /** Stops serving a group. Closes its links and refuses later handshakes for it. */
+  /**
+   * Stops serving a group. Closes its links and refuses later handshakes for it. The transport may
+   * forget the group's peers, because a host that reopens the group calls {@link #peers} again.
+   */
   void closeGroup(GroupId group);
 
   /**
-   * Replaces the group's set of peers, to which this host opens streams. May be called before
-   * {@link #openGroup}. Accept streams from other nodes too, because a joining replica knows no
-   * peers.
+   * Replaces the group's set of peers, to which this host opens streams. Other groups keep their
+   * peers. May be called before {@link #openGroup}. Accept streams from other nodes too, because a
+   * joining replica knows no peers.
    *
    * @param addresses for each peer, its stored address followed by fallback addresses to try while
    *     that one is unreachable
