@@ -361,7 +361,10 @@ class LoopbackTransport implements Transport {
   }
 
   private boolean isDue(LoopbackLink link) {
-    return !closed && !link.handlerNotified && deliversHello(link.connection);
+    return !closed
+        && groups.contains(link.group())
+        && !link.handlerNotified
+        && deliversHello(link.connection);
   }
 
   @Override
