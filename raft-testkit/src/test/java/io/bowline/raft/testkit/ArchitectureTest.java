@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest {
   /**
    * The classes that may use platform APIs directly: the zlib wrapper, the settings file reader,
-   * the real environments and disk that the simulator replaces, and the threads that it refuses.
+   * the snapshot of an application's files, the real environments and disk that the simulator
+   * replaces, and the threads that it refuses.
    */
   private static final List<String> PLATFORM_ADAPTERS =
       List.of(
@@ -50,6 +51,7 @@ class ArchitectureTest {
           "io.bowline.raft.runtime.exec.StageExecutor",
           "io.bowline.raft.threads.DaemonThreadFactory",
           "io.bowline.raft.threads.HeapReserve",
+          "io.bowline.raft.DirectorySnapshot",
           "io.bowline.raft.ThreadLeaderTask",
           "io.bowline.raft.client.ThreadClientEnvironment");
 
