@@ -33,8 +33,10 @@ import java.util.stream.Stream;
  * abstract class Store implements Snapshottable {
  *   final Path live = Path.of("store", "live");
  *   final Path scratch = Path.of("store", "scratch");
+ *   final Closeable lock; // Close it after the node.
  *
  *   Store() throws IOException {
+ *     lock = new FileDisk().lock(Files.createDirectories(live.getParent()).resolve("LOCK"), "me");
  *     DirectorySnapshot.delete(scratch); // The remains of a crash.
  *     DirectorySnapshot.delete(live); // Unless this is a DurableState.
  *     Files.createDirectories(scratch);
@@ -78,8 +80,9 @@ import java.util.stream.Stream;
  *   <tr><td>Of {@link #read}, also after an error or a crash<td>You
  * </table>
  *
- * <p>Make sure that no other process uses those directories before you delete them at startup, for
- * example by opening the host, and thereby its port, first.
+ * <p><b>Take a lock before you delete anything at startup.</b> The node locks its own directory
+ * only later, so a second process that was started by mistake would delete a running member's
+ * files.
  *
  * <p>All I/O blocks, and uses the local file system. The heap that it needs does not depend on the
  * sizes of the files. Instances are immutable.

@@ -57,6 +57,7 @@ class DocSamplesTest {
       import io.bowline.raft.testkit.ServiceUnderTest;
       import io.bowline.raft.testkit.SimulatedCluster;
       import io.bowline.raft.testkit.linearizability.*;
+      import java.io.Closeable;
       import java.io.IOException;
       import java.io.InputStream;
       import java.nio.file.*;

@@ -11,24 +11,32 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.directory.Restoration;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.List;
 
 /**
  * The state machine and the import of docs/guide/import.md. A command stores a note in a file that
  * is named after its log index, and a query returns the note of an index.
  */
-final class NoteFiles implements StateMachine<String, String>, Snapshottable {
+final class NoteFiles implements StateMachine<String, String>, Snapshottable, Closeable {
+  private final Closeable lock;
   private final Path live;
   private final Path copies;
 
   NoteFiles(Path scratch) throws IOException {
-    DirectorySnapshot.delete(scratch); // Every start restores a snapshot, and replays the log.
-    live = Files.createDirectories(scratch.resolve("live"));
-    copies = Files.createDirectories(scratch.resolve("copies"));
+    // Without the lock, a second start by mistake would delete a running member's files.
+    lock = new FileDisk().lock(Files.createDirectories(scratch).resolve("LOCK"), "notes");
+    live = scratch.resolve("live");
+    copies = scratch.resolve("copies");
+    for (Path directory : List.of(live, copies)) {
+      DirectorySnapshot.delete(directory); // Every start restores a snapshot, and replays the log.
+      Files.createDirectory(directory);
+    }
   }
 
   @Override
@@ -61,6 +69,12 @@ final class NoteFiles implements StateMachine<String, String>, Snapshottable {
   public String query(String id) throws IOException {
     Path file = live.resolve(Long.toString(Long.parseLong(id))); // Admits no other path.
     return Files.exists(file) ? Files.readString(file) : "";
+  }
+
+  /** Call after the node has closed. */
+  @Override
+  public void close() throws IOException {
+    lock.close();
   }
 
   /** Runs once, on n1 only, before its node first starts. */

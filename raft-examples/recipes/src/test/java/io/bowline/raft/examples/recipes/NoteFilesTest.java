@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.GroupBuilder;
@@ -15,8 +16,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,6 +29,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class NoteFilesTest {
   @TempDir Path root;
+  private final List<NoteFiles> machines = new ArrayList<>();
+
+  @AfterEach
+  void closeMachines() throws IOException {
+    for (NoteFiles machine : machines) {
+      machine.close();
+    }
+  }
 
   @Test
   void addedMemberHasOldAndNewNotesAndTheOldSnapshotStays() throws Exception {
@@ -87,8 +98,20 @@ class NoteFilesTest {
     }
   }
 
+  @Test
+  void secondStartLeavesTheFilesOfTheRunningMember() throws Exception {
+    machines.add(new NoteFiles(root));
+    Path note = Files.writeString(root.resolve("live/1"), "kept");
+
+    assertThatIOException().isThrownBy(() -> new NoteFiles(root));
+
+    assertThat(note).hasContent("kept");
+  }
+
   private GroupBuilder<String, String> group(RaftHost host) throws IOException {
-    return host.group(GroupId.of("notes"), new NoteFiles(root.resolve(host.node() + "-files")))
+    NoteFiles machine = new NoteFiles(root.resolve(host.node() + "-files"));
+    machines.add(machine);
+    return host.group(GroupId.of("notes"), machine)
         .commands(Codec.utf8())
         .replies(Codec.utf8())
         .directory(root.resolve(host.node().value()));
