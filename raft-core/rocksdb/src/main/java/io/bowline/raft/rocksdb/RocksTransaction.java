@@ -149,6 +149,11 @@ public final class RocksTransaction extends RocksView {
     }
   }
 
+  @Override
+  boolean isOwnWrite(byte[] key) {
+    return overwritten.containsKey(key);
+  }
+
   private static int length(Optional<byte[]> value) {
     return value.isPresent() ? value.get().length : 0;
   }

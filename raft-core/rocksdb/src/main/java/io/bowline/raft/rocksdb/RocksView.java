@@ -105,13 +105,20 @@ public sealed class RocksView permits RocksTransaction {
       return Optional.empty();
     }
     onRowRead(encoded, stored);
-    return Optional.of(decodeValue(table, encoded, stored));
+    return Optional.ofNullable(decodeValue(table, encoded, stored));
   }
 
-  private <V> V decodeValue(Table<?, V> table, byte[] key, byte[] value) {
+  private <V> @Nullable V decodeValue(Table<?, V> table, byte[] key, byte[] value) {
     countReturnedRow(key.length, value.length);
-    // Outside decode(), because members of an earlier release reject this command, and do not halt.
-    return requireNonNull(decode(table, table::decodeValue, value), Table.DECODED_NULL);
+    V decoded = decode(table, table::decodeValue, value);
+    // A faulty codec's null must have the same effect in every batch, and in earlier releases. They
+    // take a handler's own row for absent, and throw for a stored row without halting.
+    return decoded == null && isOwnWrite(key) ? null : requireNonNull(decoded, Table.DECODED_NULL);
+  }
+
+  /** Returns whether the running handler has written the key. */
+  boolean isOwnWrite(byte[] key) {
+    return false;
   }
 
   /** Returns all entries in ascending key order. See {@link #scan(Table.Range)}. */

@@ -106,6 +106,24 @@ class UnreadableValueTest {
     }
   }
 
+  @Test
+  void ownWriteThatDecodesAsNullIsAbsentAsInEarlierReleases(@TempDir Path directory)
+      throws Exception {
+    RocksService service =
+        RocksService.of(NULLS)
+            .command(
+                STORE,
+                (value, tx) -> {
+                  tx.put(NULLS, 0L, value);
+                  return tx.get(NULLS, 0L).orElse("absent");
+                });
+    try (var machine = service.open(directory)) {
+      var reply = Scripts.applyTyped(machine, 0, List.of(STORE.command("a")), List.of()).get(0);
+
+      assertThat(reply.value(STORE)).isEqualTo("absent");
+    }
+  }
+
   private static String replace(String value, RocksTransaction tx) {
     String before = tx.get(NULLS, 0L).orElse("absent");
     tx.put(NULLS, 0L, value);
