@@ -116,8 +116,10 @@ final class LoopbackNet {
 
     @Override
     public void cut() {
-      connections.forEach(LoopbackConnection::cut);
-      connections.clear();
+      // A peer may redial meanwhile, and holdAfter must still find that connection.
+      List<LoopbackConnection> current = List.copyOf(connections);
+      connections.removeAll(current);
+      current.forEach(LoopbackConnection::cut);
     }
 
     @Override
