@@ -53,7 +53,8 @@ import org.junit.jupiter.params.provider.CsvSource;
   "fd01f100, 3",
   "bf041975, 3",
   "8074054a, 3",
-  "848ca5ec, 3"
+  "848ca5ec, 3",
+  "4eb4bbc8, 3"
 })
 class GoldenDataTest {
   private static final NodeId N1 = NodeId.of("n1");

@@ -33,6 +33,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +56,15 @@ final class GoldenDataWriter {
   static final long LOG_SESSION = 40;
   static final long CLOSED_SESSION = 50;
 
+  static final long IMPORTED_INDEX = 81_250;
+  static final long IMPORTED_TERM = 40;
+
+  /** The text of each imported file, by its relative path. */
+  static final Map<String, String> IMPORTED_FILES =
+      Map.of("journal", "ab", "empty", "", "tables/old/large", "0123456789".repeat(20_000));
+
+  static final String IMPORTED_EMPTY_DIRECTORY = "tables/new";
+
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final Path output;
   private final Path scratch;
@@ -70,6 +80,7 @@ final class GoldenDataWriter {
     new GoldenDataWriter(Path.of(args[0])).writeHostDirectory();
     new GoldenDataWriter(Path.of(args[0])).writeInterruptedRebuilds();
     new GoldenDataWriter(Path.of(args[0])).writeInterruptedDestroy();
+    new GoldenDataWriter(Path.of(args[0])).writeImports();
   }
 
   static SessionHeader header(long session, long sequence) {
@@ -143,6 +154,34 @@ final class GoldenDataWriter {
     try (GoldenDataHost n1 = new GoldenDataHost(network, "n1")) {
       n1.hostDirectory(host);
     }
+  }
+
+  /** Imports the same files into a group directory and a host directory, and starts no node. */
+  private void writeImports() throws IOException {
+    Files.createDirectories(scratch.resolve(IMPORTED_EMPTY_DIRECTORY));
+    for (Map.Entry<String, String> file : IMPORTED_FILES.entrySet()) {
+      Path path = scratch.resolve(file.getKey());
+      Files.createDirectories(path.getParent());
+      Files.writeString(path, file.getValue());
+    }
+    Restoration.Wish options =
+        new Restoration.Wish(
+                GoldenDataHost.CLUSTER, GROUP, NodeId.of("n1"), "n1:1", SETTINGS.withLevels(3, 2))
+            .withMinTerm(IMPORTED_TERM);
+    Restoration.importState(
+        DirectorySnapshot.of(scratch),
+        IMPORTED_INDEX,
+        new FileDisk(),
+        output.resolve("imported-group"),
+        options,
+        new SplittableRandom(1));
+    Restoration.importStateIntoHost(
+        DirectorySnapshot.ofTemporary(scratch),
+        IMPORTED_INDEX,
+        new FileDisk(),
+        output.resolve("imported-host"),
+        options,
+        new SplittableRandom(2));
   }
 
   private LostReplica lostReplica(GroupId group, String listing) throws IOException {

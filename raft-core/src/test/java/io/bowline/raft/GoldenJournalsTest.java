@@ -27,7 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * released build. As with {@link GoldenDataTest}, never regenerate the data.
  */
 @ParameterizedClass
-@ValueSource(strings = {"459a0d35", "33adec5a", "fd01f100", "bf041975", "8074054a", "848ca5ec"})
+@ValueSource(
+    strings = {"459a0d35", "33adec5a", "fd01f100", "bf041975", "8074054a", "848ca5ec", "4eb4bbc8"})
 class GoldenJournalsTest {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final GoldenDataHost n1;

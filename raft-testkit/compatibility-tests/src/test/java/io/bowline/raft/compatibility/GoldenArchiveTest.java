@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("slow")
 @ParameterizedClass
-@ValueSource(strings = "848ca5ec")
+@ValueSource(strings = "4eb4bbc8")
 class GoldenArchiveTest {
   private final String release;
   @TempDir Path data;

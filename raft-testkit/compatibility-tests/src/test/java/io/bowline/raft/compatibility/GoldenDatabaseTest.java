@@ -34,7 +34,7 @@ import org.rocksdb.RocksDB;
  */
 @Tag("slow")
 @ParameterizedClass
-@ValueSource(strings = "848ca5ec")
+@ValueSource(strings = "4eb4bbc8")
 class GoldenDatabaseTest {
   /** A table file ends with a checksum type, 40 bytes, the format version and a magic number. */
   private static final int FOOTER_BYTES = 53;

@@ -19,14 +19,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class GoldenShardsTest {
   @ParameterizedTest
-  @ValueSource(strings = "848ca5ec")
+  @ValueSource(strings = "4eb4bbc8")
   void placedGroupsContinueWithTheirTypedCommandsAndTimers(String release, @TempDir Path data)
       throws Exception {
     assertContinues(release, data);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"fd01f100", "bf041975", "8074054a"})
+  @ValueSource(strings = {"fd01f100", "bf041975", "8074054a", "848ca5ec"})
   @Tag("long")
   void placedGroupsOfAnOlderReleaseContinue(String release, @TempDir Path data) throws Exception {
     assertContinues(release, data);

@@ -7,7 +7,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Opens the archives of the releases before the latest one. */
 @Tag("long")
 @ParameterizedClass
-@ValueSource(strings = {"bf041975", "8074054a"})
+@ValueSource(strings = {"bf041975", "8074054a", "848ca5ec"})
 class OlderGoldenArchiveTest extends GoldenArchiveTest {
   OlderGoldenArchiveTest(String release) {
     super(release);

@@ -7,7 +7,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Opens the databases of the releases before the latest one. */
 @Tag("long")
 @ParameterizedClass
-@ValueSource(strings = {"33adec5a", "fd01f100", "bf041975", "8074054a"})
+@ValueSource(strings = {"33adec5a", "fd01f100", "bf041975", "8074054a", "848ca5ec"})
 class OlderGoldenDatabaseTest extends GoldenDatabaseTest {
   OlderGoldenDatabaseTest(String release) {
     super(release);

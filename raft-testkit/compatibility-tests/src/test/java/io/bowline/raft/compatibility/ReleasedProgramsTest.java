@@ -29,13 +29,15 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"Readings", "WireBytes"})
+  @ValueSource(strings = {"Attachments", "ImportedHost"})
   void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
     assertWorksWithoutRecompilation(ReleasedBuild.LATEST, program);
   }
 
   @ParameterizedTest
   @CsvSource({
+    "848ca5ec, Readings",
+    "848ca5ec, WireBytes",
     "8074054a, Agenda",
     "8074054a, TimeBytes",
     "bf041975, Lending",
