@@ -6,12 +6,24 @@
   <artifactId>raft-grpc-transport-shaded</artifactId>
   <name>Bowline :: shaded gRPC transport</name>
   <description>The gRPC transport with its own relocated gRPC, Netty, protobuf and Guava.</description>
+  <properties>
+    <!-- These only label the jar's contents, because gRPC chooses both versions. InstallTest checks them. -->
+    <netty.version>4.2.17.Final</netty.version>
+    <perfmark.version>0.27.0</perfmark.version>
+  </properties>
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId></dependency>
     <!-- Optional, so that users do not get it, while the jar and its SBOM do. -->
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId><optional>true</optional></dependency>
   </dependencies>
   <build><plugins>
+    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId>
+      <!-- A vulnerability scanner recognizes a bundled library by its pom.properties. These libraries ship without that file. -->
+      <executions><execution><id>libraries</id><phase>prepare-package</phase><goals><goal>copy-resources</goal></goals><configuration>
+        <outputDirectory>${project.build.outputDirectory}/META-INF/bowline/maven</outputDirectory>
+        <propertiesEncoding>ISO-8859-1</propertiesEncoding>
+        <resources><resource><directory>src/libraries</directory><filtering>true</filtering></resource></resources>
+      </configuration></execution></executions></plugin>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId>
       <!-- Otherwise a second build would shade the result of the first, and keep its old classes. -->
       <configuration><forceCreation>true</forceCreation><archive><addMavenDescriptor>false</addMavenDescriptor></archive></configuration></plugin>
@@ -27,7 +39,9 @@
             <include>com.google.protobuf</include>
             <include>com.google.guava</include>
             <include>com.google.code.gson</include>
-          </includes></artifactSet>
+          </includes>
+          <!-- This jar is empty, so a scanner should not list it. -->
+          <excludes><exclude>com.google.guava:listenablefuture</exclude></excludes></artifactSet>
           <relocations>
             <relocation><pattern>io.grpc</pattern><shadedPattern>io.bowline.shaded.io.grpc</shadedPattern></relocation>
             <relocation><pattern>io.perfmark</pattern><shadedPattern>io.bowline.shaded.io.perfmark</shadedPattern></relocation>
@@ -37,6 +51,8 @@
             <!-- The application's grpc-netty-shaded has files with these names. -->
             <relocation><pattern>^META-INF/(LICENSE|NOTICE)\.txt$</pattern><shadedPattern>META-INF/bowline/netty-$1.txt</shadedPattern><rawString>true</rawString></relocation>
             <relocation><pattern>^META-INF/license/</pattern><shadedPattern>META-INF/bowline/license/</shadedPattern><rawString>true</rawString></relocation>
+            <!-- The application's Guava and Gson have files with these names. -->
+            <relocation><pattern>^META-INF/maven/</pattern><shadedPattern>META-INF/bowline/maven/</shadedPattern><rawString>true</rawString></relocation>
           </relocations>
           <transformers>
             <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
@@ -57,7 +73,7 @@
               <include>META-INF/license/*</include>
             </includes></filter>
             <filter><artifact>io.perfmark</artifact><includes><include>io/perfmark/**/*.class</include></includes></filter>
-            <filter><artifact>com.google.*</artifact><includes><include>com/google/**/*.class</include></includes></filter>
+            <filter><artifact>com.google.*</artifact><includes><include>com/google/**/*.class</include><include>META-INF/maven/**/pom.properties</include></includes></filter>
           </filters>
         </configuration>
       </execution></executions>

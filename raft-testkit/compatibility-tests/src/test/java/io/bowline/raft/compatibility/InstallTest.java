@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Properties;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
@@ -154,6 +155,35 @@ class InstallTest {
     assertThat(shadedTransport().getParent()).isDirectoryNotContaining("glob:**-all.jar");
   }
 
+  /** Vulnerability scanners read these files, because they do not recognize relocated classes. */
+  @Test
+  void shadedTransportNamesEachBundledLibraryAndItsVersion() throws Exception {
+    List<String> bundled = new ArrayList<>();
+    List<String> named = new ArrayList<>();
+    try (ZipFile shaded = new ZipFile(shadedTransport().toFile())) {
+      for (Path library : resolveShadedTransport()) {
+        try (ZipFile jar = new ZipFile(library.toFile())) {
+          if (jar.stream().anyMatch(entry -> hasRelocatedClass(shaded, entry.getName()))) {
+            bundled.add(coordinatesOf(library));
+            bundled.addAll(nettyModulesIn(jar));
+          }
+        }
+      }
+      for (ZipEntry entry : shaded.stream().toList()) {
+        if (entry.getName().endsWith("/pom.properties")) {
+          Properties pom = readProperties(shaded, entry);
+          named.add(
+              "%s:%s:%s".formatted(pom.get("groupId"), pom.get("artifactId"), pom.get("version")));
+        }
+      }
+    }
+
+    assertThat(bundled).anyMatch(library -> library.startsWith("io.netty:"));
+    assertThat(named)
+        .as("the libraries that pom.xml and src/libraries name in raft-grpc-transport/shaded")
+        .containsExactlyInAnyOrderElementsOf(bundled);
+  }
+
   @Test
   void serviceWithOldLibrariesRunsAMemberOnTheShadedTransport(@TempDir Path directory)
       throws Exception {
@@ -218,6 +248,53 @@ class InstallTest {
         .containsExactlyInAnyOrder(
             "raft-core-" + VERSION + ".jar", shadedTransport().getFileName().toString());
     return Path.of("target/test-classes").toAbsolutePath() + File.pathSeparator + libraries + "/*";
+  }
+
+  /** Returns the jars from which Maven built the shaded transport. */
+  private static List<Path> resolveShadedTransport() throws Exception {
+    Path classPath = work.resolve("shaded-class-path.txt");
+    commands.runOrFail(
+        work.resolve("clone/raft-grpc-transport/shaded"),
+        List.of(
+            BuildCommands.maven(),
+            "-B",
+            "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath",
+            "-DincludeScope=runtime",
+            "-Dmdep.outputFile=" + classPath,
+            "-Dmaven.repo.local=" + repository));
+    return Stream.of(Files.readString(classPath).split(File.pathSeparator)).map(Path::of).toList();
+  }
+
+  private static boolean hasRelocatedClass(ZipFile shaded, String name) {
+    return name.endsWith(".class") && shaded.getEntry("io/bowline/shaded/" + name) != null;
+  }
+
+  /** Derives {@code GROUP:ARTIFACT:VERSION} from a jar's place in the repository. */
+  private static String coordinatesOf(Path jar) {
+    Path version = repository.relativize(jar).getParent();
+    Path artifact = version.getParent();
+    String group = artifact.getParent().toString().replace(File.separatorChar, '.');
+    return group + ":" + artifact.getFileName() + ":" + version.getFileName();
+  }
+
+  /** No POM names the Netty inside grpc-netty-shaded. Its modules all have the same version. */
+  private static List<String> nettyModulesIn(ZipFile jar) throws IOException {
+    ZipEntry versions = jar.getEntry("META-INF/io.grpc.netty.shaded.io.netty.versions.properties");
+    if (versions == null) {
+      return List.of();
+    }
+    String version = readProperties(jar, versions).getProperty("netty-common.version");
+    return Stream.of("netty-common", "netty-handler", "netty-codec-http2")
+        .map(module -> "io.netty:" + module + ":" + version)
+        .toList();
+  }
+
+  private static Properties readProperties(ZipFile jar, ZipEntry entry) throws IOException {
+    Properties properties = new Properties();
+    try (InputStream in = jar.getInputStream(entry)) {
+      properties.load(in);
+    }
+    return properties;
   }
 
   private static Path shadedTransport() {
