@@ -516,8 +516,9 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Closes all groups, then the transport and the threads. Waits at most 10 s in total, and logs
-   * the groups that have not closed by then. Idempotent.
+   * Closes all groups, then the transport and the threads. Waits at most 10 s for all groups
+   * together, and logs those that have not closed by then. Closing the transport takes further
+   * time, up to 5 s for the gRPC transport. Idempotent.
    */
   @Override
   public void close() {
@@ -528,8 +529,10 @@ public final class RaftHost implements AutoCloseable {
    * Closes all groups concurrently, then the transport and the threads. Leaders first try to
    * transfer their leadership.
    *
-   * @param timeout the total time to wait for all groups
-   * @return true if every group closed in time, as defined by {@link RaftNode#close(Duration)}
+   * @param timeout the total time to wait for all groups and host directories; it does not cover
+   *     the transport
+   * @return true if every group closed in time, as defined by {@link RaftNode#close(Duration)}, and
+   *     every host directory closed in time
    */
   public boolean close(Duration timeout) {
     scrubber.stop();

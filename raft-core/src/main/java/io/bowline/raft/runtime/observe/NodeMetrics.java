@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * sink. Stages report once per batch, never per entry. If the sink throws, that value is lost and
  * the stage continues.
  *
- * <p>Has no mutable state; every stage calls it.
+ * <p>Thread-safe; every stage calls it. Its only mutable state is {@code commandCounts}, which is
+ * synchronized.
  */
 public final class NodeMetrics {
   /** The runtime's view of the user's metrics sink. */
