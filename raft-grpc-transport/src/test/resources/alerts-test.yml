@@ -104,6 +104,83 @@ tests:
     promql_expr_test:
       - {expr: *fired, eval_time: 10m, exp_samples: []}
 
+  - name: BowlineSeveralLeaders fires after a minute when two nodes lead and serve
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{node="n1"}', values: 1x10}
+      - {series: 'bowline_leading{node="n2"}', values: 1x10}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="BowlineSeveralLeaders"}', value: 1}
+
+  - name: BowlineSeveralLeaders stays silent when a transfer falls between the scrapes of two nodes
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x3 0x6}
+      - {series: 'bowline_serving{node="n1"}', values: 1x10}
+      - {series: 'bowline_leading{node="n2"}', values: 0x2 1x7}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+    promql_expr_test:
+      - {expr: *fired, eval_time: 10m, exp_samples: []}
+
+  - name: BowlineSeveralLeaders stays silent when a killed leader can no longer be scraped
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x3 stale}
+      - {series: 'bowline_serving{node="n1"}', values: 1x3 stale}
+      - {series: 'bowline_leading{node="n2"}', values: 0x2 1x7}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+    promql_expr_test:
+      - {expr: *fired, eval_time: 10m, exp_samples: []}
+
+  - name: BowlineSeveralLeaders stays silent when a killed leader's series is not marked as stale
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x3}
+      - {series: 'bowline_serving{node="n1"}', values: 1x3}
+      - {series: 'bowline_leading{node="n2"}', values: 0x2 1x7}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+    promql_expr_test:
+      - {expr: *fired, eval_time: 10m, exp_samples: []}
+
+  - name: BowlineSeveralLeaders stays silent when a stalled leader has not noticed its successor
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{node="n1"}', values: 1x2 0x7}
+      - {series: 'bowline_leading{node="n2"}', values: 0x2 1x7}
+      - {series: 'bowline_serving{node="n2"}', values: 1x10}
+      - {series: 'bowline_leading{node="n3"}', values: 0x10}
+      - {series: 'bowline_serving{node="n3"}', values: 1x10}
+    promql_expr_test:
+      - {expr: *fired, eval_time: 10m, exp_samples: []}
+
+  - name: BowlineSeveralLeaders stays silent when the leader is scraped twice
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{node="n1", instance="pod"}', values: 1x10}
+      - {series: 'bowline_serving{node="n1", instance="pod"}', values: 1x10}
+      - {series: 'bowline_leading{node="n1", instance="service"}', values: 1x10}
+      - {series: 'bowline_serving{node="n1", instance="service"}', values: 1x10}
+    promql_expr_test:
+      - {expr: *fired, eval_time: 10m, exp_samples: []}
+
+  - name: BowlineSeveralLeaders stays silent for another group, and for a copy under another job
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{job="shop", group="a", node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{job="shop", group="a", node="n1"}', values: 1x10}
+      - {series: 'bowline_leading{job="shop", group="b", node="n2"}', values: 1x10}
+      - {series: 'bowline_serving{job="shop", group="b", node="n2"}', values: 1x10}
+      - {series: 'bowline_leading{job="copy", group="a", node="n3"}', values: 1x10}
+      - {series: 'bowline_serving{job="copy", group="a", node="n3"}', values: 1x10}
+    promql_expr_test:
+      - {expr: *fired, eval_time: 10m, exp_samples: []}
+
   - name: BowlineNoGroupOpen fires when all hosts keep restarting and open no group
     interval: 1m
     input_series:

@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>sends a {@link HostReport} to the hosts that are listed, report themselves, or are members
  *       of a root group, and lets {@link PlacementReporter} report on the placed groups;
  *   <li>lets each {@link GroupController} take a step in a group that this host leads;
+ *   <li>lets {@link SeparateGroupDetector} look for a second group with a root group's name;
  *   <li>lets {@link PlacedReplicas} create and destroy this host's replicas of placed groups.
  * </ol>
  *
@@ -227,6 +228,7 @@ public final class Autopilot extends Actor {
     moves.clear();
     groups.values().stream().filter(GroupController::isMoving).forEach(g -> moves.add(g.group));
     groups.values().forEach(GroupController::check);
+    roots().forEach(root -> root.separateGroups.check(root));
   }
 
   private void readList() {

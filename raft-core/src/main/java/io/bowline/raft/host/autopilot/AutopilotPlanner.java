@@ -146,7 +146,8 @@ final class AutopilotPlanner {
     if (applicant.bootstrapId() != null && !applicant.bootstrapId().equals(view.bootstrapId())) {
       obstacle =
           id
-              + " has a replica from another bootstrap of this group: in a host directory, destroy that replica with bowline admin destroy --confirm; otherwise stop the host, and move only this group's directory aside. Then restart the host";
+              + " has a replica from another bootstrap of this group, which may hold writes that this group lacks: see "
+              + SeparateGroupDetector.RUNBOOK;
     }
     // A replica that has joined is added even where it is not wanted, because its host destroys it
     // only after a removal.

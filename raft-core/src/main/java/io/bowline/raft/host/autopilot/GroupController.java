@@ -75,6 +75,9 @@ final class GroupController {
   /** Whether the replica had yet to bootstrap or join when it was opened. */
   final boolean startedEmpty;
 
+  /** Checks only a root group. */
+  final SeparateGroupDetector separateGroups;
+
   private final Autopilot host;
   private final GuardedLogger log;
   private final Map<String, Attempt> attempts = new LinkedHashMap<>();
@@ -100,6 +103,7 @@ final class GroupController {
     this.isRoot = isRoot;
     this.startedEmpty = runtime.bootstrapId() == null;
     this.log = LOG.withContext(host.self, group);
+    this.separateGroups = new SeparateGroupDetector(host, log);
     this.invitedUntilNanos = host.now();
     if (isRoot) {
       // An alert cannot see the first increase of a counter that did not exist before.
@@ -108,7 +112,8 @@ final class GroupController {
   }
 
   AutopilotStatus status() {
-    Progress now = progress;
+    String warning = separateGroups.warning();
+    Progress now = warning == null ? progress : new Progress("add the listed hosts", warning);
     return new AutopilotStatus(
         List.copyOf(host.list().votersOf(group)),
         host.isPaused(),

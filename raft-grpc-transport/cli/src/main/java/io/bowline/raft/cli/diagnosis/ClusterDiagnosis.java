@@ -365,7 +365,8 @@ public final class ClusterDiagnosis {
         node,
         seen -> seen.group().getFounding(),
         "the nodes were bootstrapped separately, and these are two groups that can "
-            + "never merge, so stop one of them, or destroy the leftovers of a destroyed group");
+            + "never merge. Both may hold writes, so follow "
+            + "docs/operations/founding.md#nodes-have-different-bootstrap-ids");
     reportIfDifferent(
         Kind.APPLICATION_LEVELS_DIFFER,
         "the supported application levels of group " + id,
