@@ -473,6 +473,9 @@ final class NodeOpener<C, R> {
       Autopilot autopilot = host.services.autopilot();
       if (autopilot != null && (isRoot || settings.isPlaced)) {
         autopilot.manage(group, node.runtime(), isRoot);
+      } else if (list == null && node.runtime().bootstrapId() != null) {
+        ConfiguredMembers.warnIfSoleAddressDiffers(
+            host.node(), host.address(), node.runtime().membership(), log);
       }
       if (list != null) {
         list.logDifferences(node.runtime().membership(), node.runtime().bootstrapId() != null, log);

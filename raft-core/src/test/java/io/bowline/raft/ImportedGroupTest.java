@@ -3,12 +3,15 @@ package io.bowline.raft;
 import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.SingleNodeFixture.committed;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.StorageOptions;
@@ -27,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that real nodes serve an imported state, and pass it on to new members. */
+/** Tests that real nodes serve an imported state, pass it on, and name a slip in the import. */
 @Timeout(120)
 class ImportedGroupTest {
   private static final ClusterId CLUSTER = ClusterId.of("test");
@@ -89,6 +92,72 @@ class ImportedGroupTest {
     assertThat(opened).extracting(machine -> machine.restored).containsExactly(1, 0);
   }
 
+  @Test
+  void soleMemberWarnsOfAWrongStoredAddressUntilItIsMoved() throws Exception {
+    importText(root.resolve("n1"));
+    RaftHost n1 = open(1, "local:9");
+
+    try (LogCapture log = new LogCapture()) {
+      try (var node = notes(n1).resume()) {
+        await().until(() -> node.propose("b").get().hasReply());
+        assertThat(node.admin().move(n1.node(), "local:9").get())
+            .isInstanceOf(MembershipOutcome.Done.class);
+      }
+      notes(n1).resume().close();
+
+      assertThat(log.lines("n1 advertises"))
+          .singleElement()
+          .asString()
+          .startsWith("WARN")
+          .contains("stored address is local:1", "bowline admin move n1 local:9");
+    }
+  }
+
+  @Test
+  void memberListOverridesTheHostsAddress() throws Exception {
+    importText(root.resolve("n1"));
+    RaftHost n1 = open(1, "local:9");
+
+    try (LogCapture log = new LogCapture()) {
+      notes(n1).resume(Membership.of(Member.voter(n1.node(), "local:1"))).close();
+
+      assertThat(log.lines("n1 advertises")).isEmpty();
+    }
+  }
+
+  @Test
+  void hostDirectoryThatIsOpenedAsAGroupsIsNotCalledCorrupt() throws Exception {
+    Restoration.importStateIntoHost(
+        out -> out.write('a'), 1, new FileDisk(), root.resolve("n1"), OPTIONS, new SecureRandom());
+
+    assertThatThrownBy(notes(open(1))::resume)
+        .isInstanceOf(RaftException.class)
+        .hasMessageContaining("belongs to a host directory")
+        .hasMessageNotContaining("damaged-log.md");
+  }
+
+  @Test
+  void groupDirectoryThatIsOpenedAsAHostsIsNotCalledCorrupt() throws Exception {
+    importText(root.resolve("n1"));
+    RaftHost n1 = open(1);
+
+    assertThatThrownBy(
+            () ->
+                n1.directory(root.resolve("n1"), StorageOptions.defaults(), (on, id) -> notes(on)))
+        .isInstanceOf(RaftException.class)
+        .hasMessageContaining("belongs to the directory of one group")
+        .hasMessageNotContaining("damaged-log.md");
+  }
+
+  private static void importText(Path directory) throws IOException {
+    Restoration.importState(
+        out -> out.write('a'), 1, new FileDisk(), directory, OPTIONS, new SecureRandom());
+  }
+
+  private GroupBuilder<String, String> notes(RaftHost host) {
+    return inMemory(host, new ConcatenatingStateMachine()).directory(root.resolve("n1"));
+  }
+
   private void importCount(long count) throws IOException {
     StateSnapshot state =
         out -> {
@@ -100,8 +169,12 @@ class ImportedGroupTest {
   }
 
   private RaftHost open(int id) throws RaftException {
+    return open(id, "local:" + id);
+  }
+
+  private RaftHost open(int id, String address) throws RaftException {
     var builder = RaftHost.builder().cluster(CLUSTER).node(NodeId.of("n" + id));
-    RaftHost host = builder.transport(network.transport("local:" + id)).open();
+    RaftHost host = builder.transport(network.transport(address)).open();
     hosts.add(host);
     return host;
   }

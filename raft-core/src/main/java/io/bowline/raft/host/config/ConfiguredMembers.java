@@ -67,6 +67,24 @@ public record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
     }
   }
 
+  /**
+   * Warns if a group's only member has stored another address than its host advertises. An import,
+   * a restore and a recovery store the address unchecked, and a wrong one shows only after the
+   * group has grown and another member leads.
+   */
+  public static void warnIfSoleAddressDiffers(
+      NodeId self, String advertised, Membership current, GuardedLogger log) {
+    Member stored = current.member(self);
+    if (current.members().size() == 1 && stored != null && !stored.address().equals(advertised)) {
+      log.warn(
+          null,
+          ("%s advertises the address %s, but its stored address is %s, which peers and clients"
+                  + " will use. If they cannot reach it, run bowline admin move %1$s %2$s."
+                  + " Otherwise set the advertised address to %3$s")
+              .formatted(self, advertised, stored.address()));
+    }
+  }
+
   private List<String> differences(Membership current) {
     List<String> differences = new ArrayList<>();
     for (Member given : list.members()) {

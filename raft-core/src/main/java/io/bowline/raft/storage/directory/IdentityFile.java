@@ -16,6 +16,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.Identity.Past;
 import io.bowline.raft.storage.Identity.Recovered;
 import io.bowline.raft.storage.Identity.Starts;
+import io.bowline.raft.storage.common.IdentityMagic;
 import io.bowline.raft.storage.common.TrailingChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -40,8 +41,7 @@ final class IdentityFile {
   static final String BOOTSTRAP_NAME = "identity.bootstrap";
   static final int MAX_BYTES = 1 << 20;
 
-  // The magic number is ASCII "BOWGIDT1", read as little-endian.
-  static final long MAGIC = 0x3154444947574f42L;
+  static final long MAGIC = IdentityMagic.GROUP;
   private static final int VERSION = 3;
 
   /**
@@ -117,6 +117,12 @@ final class IdentityFile {
               + " has format version 1, which must be converted. Stop all members, then run"
               + " `bowline migrate NEW OLD...` once with the directories of a majority."
               + " See docs/operations/upgrade-from-preview-1.md");
+    }
+    if (bytes.length >= Long.BYTES && in.getLong(0) == IdentityMagic.HOST) {
+      throw new StorageException(
+          file
+              + " belongs to a host directory, but was opened as the directory of one group."
+              + " Open it with RaftHost.directory, or correct the path");
     }
     if (bytes.length < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
       throw unreadable(

@@ -8,6 +8,7 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.common.IdentityMagic;
 import io.bowline.raft.storage.common.TrailingChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -35,8 +36,7 @@ public record SharedLogManifest(
     long durableBlock) {
   public static final String NAME = "identity";
   private static final String TEMP_NAME = "identity.tmp";
-  // The magic number is ASCII "BOWHOST1", read as little-endian.
-  private static final long MAGIC = 0x3154534f48574f42L;
+  private static final long MAGIC = IdentityMagic.HOST;
   private static final int VERSION = 1;
 
   /**
@@ -108,11 +108,13 @@ public record SharedLogManifest(
       throws StorageException {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     int end = in.limit() - 4;
-    if (end < NONCES_OFFSET || in.getLong(0) != MAGIC) {
-      throw SegmentFiles.corruption(
-          file,
-          "not the identity file of a host directory; open a single-group directory"
-              + " with GroupBuilder.directory");
+    if (bytes.length >= Long.BYTES && in.getLong(0) == IdentityMagic.GROUP) {
+      throw new StorageException(
+          file
+              + " belongs to the directory of one group, but was opened as a host directory."
+              + " Open it with GroupBuilder.directory, or correct the path");
+    } else if (end < NONCES_OFFSET || in.getLong(0) != MAGIC) {
+      throw SegmentFiles.corruption(file, "not the identity file of a host directory");
     } else if (in.getInt(end) != Fields.checksum(in, 0, end, new CRC32C())) {
       throw SegmentFiles.corruption(file, "checksum mismatch");
     } else if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
