@@ -148,7 +148,7 @@ public record RecoveryWish(
      * @throws IllegalArgumentException if the text has another form
      */
     public static Range parse(String text) {
-      if (!text.matches("\\d{1,18}-\\d{1,18}")) {
+      if (!text.matches("[1-8]?\\d{1,18}-[1-8]?\\d{1,18}")) {
         throw new IllegalArgumentException("'" + text + "' is not a valid range: give FIRST-LAST");
       }
       int dash = text.indexOf('-');

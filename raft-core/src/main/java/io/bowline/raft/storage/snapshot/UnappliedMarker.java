@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record UnappliedMarker(long fromIndex, StartPair boot) {
   private static final Pattern NAME =
-      Pattern.compile("unapplied-([0-9]{1,18})-([0-9]{1,18})-([0-9a-f]{16})");
+      Pattern.compile("unapplied-([1-8]?[0-9]{1,18})-([0-9]{1,18})-([0-9a-f]{16})");
 
   /** Returns null for the name of any other file. */
   static @Nullable UnappliedMarker ofFileName(String name) {

@@ -195,7 +195,7 @@ public final class RecoverCommand implements Callable<Integer> {
   }
 
   static EntryId parseEntry(String option, String text) {
-    if (!text.matches("\\d{1,18}@\\d{1,18}")) {
+    if (!text.matches("[1-8]?\\d{1,18}@[1-8]?\\d{1,18}")) {
       throw new IllegalArgumentException(
           option
               + " '"

@@ -10,7 +10,8 @@ let groups = new Map();
 let events = [];
 
 const $ = id => document.getElementById(id);
-const number = value => Number(value).toLocaleString('en', {maximumFractionDigits: value < 100 ? 1 : 0});
+// A 64-bit integer arrives as a string. An imported index can be too large for a Number.
+const number = value => (typeof value === 'string' ? BigInt(value) : Number(value)).toLocaleString('en', {maximumFractionDigits: value < 100 ? 1 : 0});
 
 function bytes(count) {
   const unit = Math.min(4, Math.floor(Math.log2(Math.max(1, count)) / 10));
@@ -71,7 +72,7 @@ function sample(id, leader) {
   const timed = follows && leader.timedCommits - before.timedCommits;
   history.last = leader;
   history.samples = [...history.samples.slice(1 - KEPT_SAMPLES), {
-    rate: follows ? 1000 * (leader.commitIndex - before.commitIndex) / (leader.millis - before.millis) : null,
+    rate: follows ? 1000 * Number(BigInt(leader.commitIndex) - BigInt(before.commitIndex)) / (leader.millis - before.millis) : null,
     latency: timed ? (leader.commitNanos - before.commitNanos) / timed / 1e6 : null,
     lag: leader ? Math.max(...leader.members.map(member => Number(member.replication.lagEntries))) : null,
   }];
@@ -151,7 +152,7 @@ function drawDetail(id) {
   const group = groups.get(id);
   const {best} = group;
   const refused = group.views.flatMap(view => view.refused).reduce((sum, one) => sum + Number(one.count), 0);
-  const newest = Math.max(...group.views.map(view => Number(view.snapshotIndex)));
+  const newest = group.views.map(view => view.snapshotIndex).reduce((a, b) => BigInt(a) > BigInt(b) ? a : b);
   const facts = {
     'Leader': group.leader?.node ?? '–', 'Term': number(best.term), 'May fail': best.mayFail ?? '–', 'Sessions': number(best.sessions),
     'Newest snapshot': newest > 0 ? number(newest) : '–', 'Refused calls': number(refused),
