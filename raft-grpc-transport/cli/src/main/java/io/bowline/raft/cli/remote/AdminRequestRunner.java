@@ -213,9 +213,10 @@ public final class AdminRequestRunner {
 
   private AdminOutcome send(Survey.Seen target, AdminRequest request, GrpcAdmin.Receiver parts) {
     ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
+    BackgroundProgress output = new BackgroundProgress(remote);
     Future<?> unused =
         ticks.scheduleWithFixedDelay(
-            () -> remote.printProgress(progress(target, request)), 1, 1, TimeUnit.SECONDS);
+            () -> output.print(progress(target, request)), 1, 1, TimeUnit.SECONDS);
     try {
       return admin
           .ask(
@@ -252,6 +253,7 @@ public final class AdminRequestRunner {
           .setMessage(e.getMessage() + ": " + remedy)
           .build();
     } finally {
+      output.stop();
       ticks.shutdownNow();
     }
   }

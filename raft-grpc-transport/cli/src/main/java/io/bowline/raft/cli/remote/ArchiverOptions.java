@@ -63,6 +63,7 @@ final class ArchiverOptions {
     }
     ArchivePolicy policy = new ArchivePolicy(backupEvery, backupAfterBytes, keep, confirmed);
     String surveyed = groups.size() == 1 ? groups.get(0).value() : "";
+    BackgroundProgress progress = new BackgroundProgress(remote);
     try (GrpcAdmin admin = remote.connect();
         ArchiveRunner runner =
             new ArchiveRunner(
@@ -72,8 +73,12 @@ final class ArchiverOptions {
                 groups,
                 admin,
                 known -> remote.survey(admin, surveyed, known),
-                remote::printProgress)) {
-      runner.run(startTimeout, !isTimeoutGiven);
+                progress::print)) {
+      try {
+        runner.run(startTimeout, !isTimeoutGiven);
+      } finally {
+        progress.stop();
+      }
     }
     return remote.printOutcome(
         AdminRequestRunner.refused(
