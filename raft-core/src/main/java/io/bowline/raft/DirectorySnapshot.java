@@ -205,6 +205,9 @@ public final class DirectorySnapshot implements StateSnapshot {
    * Recreates a directory that {@link #writeTo} wrote. Its files and subdirectories are durable
    * when this returns, and only their owner can access them.
    *
+   * <p><b>Each file costs an fsync,</b> so this suits hundreds of files, and not a file for each
+   * row. A state of many small files that is rebuilt at every start should write its own stream.
+   *
    * @param in is left open, at the first byte after the snapshot
    * @param directory must be empty, and is created if it is missing
    * @throws IOException if the directory is not empty, the bytes are truncated, malformed or of a

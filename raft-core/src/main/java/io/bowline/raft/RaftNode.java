@@ -654,6 +654,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
   /**
    * Returns whether this node believes that it is the leader.
    *
+   * <p><b>A leader's state can still be empty,</b> because {@link GroupBuilder#resume()} returns
+   * before {@link Snapshottable#restore} has run, and an election does not wait for it either. Use
+   * {@link GroupBuilder#whileLeader} for work that needs the state.
+   *
    * @return true from its election until it learns of a newer leader, loses its quorum, closes or
    *     halts
    */
