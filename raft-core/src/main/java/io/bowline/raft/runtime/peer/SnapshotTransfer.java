@@ -310,6 +310,9 @@ public final class SnapshotTransfer {
   // ---- failures
 
   private void onFailure(Work work, String message, Throwable cause) {
+    if (cause instanceof IOException && throttle.isStopped()) {
+      return; // A stopping node aborts its snapshot I/O and closes the files.
+    }
     recordFailure(work, message + ": " + FailureTracker.describe(cause));
     guard.reportFailure(message, cause);
   }

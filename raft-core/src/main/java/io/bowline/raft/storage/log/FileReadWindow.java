@@ -91,28 +91,4 @@ final class FileReadWindow {
   int positionOf(long offset) {
     return (int) (offset - start);
   }
-
-  /** Returns the offset after the last non-zero byte, or {@code offset} if only zeros follow it. */
-  long endOfContent(long offset) throws IOException {
-    long end = offset;
-    long at = offset;
-    while (at < size && load(at, 1)) {
-      int last = lastNonZero(positionOf(at), length);
-      end = last < 0 ? end : start + last + 1;
-      at = start + length;
-    }
-    return end;
-  }
-
-  /** Returns the position of the last non-zero byte in this range of the window, or -1. */
-  private int lastNonZero(int from, int to) {
-    int at = to;
-    while (at - Long.BYTES >= from && view.getLong(at - Long.BYTES) == 0) {
-      at -= Long.BYTES;
-    }
-    while (at > from && view.get(at - 1) == 0) {
-      at--;
-    }
-    return at > from ? at - 1 : -1;
-  }
 }

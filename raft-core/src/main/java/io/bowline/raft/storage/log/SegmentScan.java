@@ -34,11 +34,8 @@ final class SegmentScan {
   private long blocks;
   private long entries;
 
-  /**
-   * Whether the scan found data from an earlier use of this file. In such a reused file, non-zero
-   * bytes after the end of the log do not imply an interrupted write.
-   */
-  private boolean isRecycled;
+  /** The highest end offset that a valid block header of this segment states. */
+  private long writtenEnd;
 
   /** Receives the intact blocks in order. */
   interface Sink {
@@ -137,7 +134,6 @@ final class SegmentScan {
     SegmentFooter found =
         SegmentFooter.decode(window.view(), window.positionOf(offset), offset, crc);
     if (found == null || found.epoch() != header.epoch() || found.segment() != header.number()) {
-      isRecycled |= found != null;
       return null;
     }
     provenBlock = Math.max(provenBlock, found.lastBlock());
@@ -151,7 +147,6 @@ final class SegmentScan {
     }
     BlockHeader block = decode(offset);
     if (block == null || block.epoch() != epoch) {
-      isRecycled |= block != null;
       return null;
     }
     recordHeader(block);
@@ -172,6 +167,7 @@ final class SegmentScan {
    */
   private void recordHeader(BlockHeader block) {
     seen.add(block);
+    writtenEnd = Math.max(writtenEnd, block.end());
     highestNumber = Math.max(highestNumber, block.number());
     provenBlock = Math.max(provenBlock, block.durableBlock());
     highestTerm = Math.max(highestTerm, block.last().term());
@@ -260,13 +256,10 @@ final class SegmentScan {
   }
 
   /**
-   * Returns how many bytes an interrupted write left after {@link #end}. Preallocated zeros and
-   * data from an earlier use of the file do not count.
+   * Returns how many bytes an interrupted write left after {@link #end}. Only blocks whose header
+   * survives count, because any other bytes may be left from an earlier use of the file.
    */
-  long tornBytes() throws IOException {
-    if (isRecycled) {
-      return lastHeader == null ? 0 : Math.max(0, lastHeader.end() - end);
-    }
-    return window.endOfContent(end) - end;
+  long tornBytes() {
+    return Math.max(0, Math.min(writtenEnd, window.size()) - end);
   }
 }

@@ -163,7 +163,9 @@ final class SnapshotReceiver {
       fsyncAndClose();
       published = files.publish(TEMP, pace, /* verifies= */ true);
     } catch (IOException e) {
-      files.warn("cannot verify or publish the leader's snapshot; requesting it again", e);
+      if (!isAborted(pace)) {
+        files.warn("cannot verify or publish the leader's snapshot; requesting it again", e);
+      }
     } finally {
       synchronized (this) {
         publishing = false;
@@ -173,6 +175,16 @@ final class SnapshotReceiver {
       }
     }
     return published;
+  }
+
+  /** Whether the caller wants the I/O to end, as a stopping node does. That is not a failure. */
+  private static boolean isAborted(SnapshotPace pace) {
+    try {
+      pace.moved(0);
+      return false;
+    } catch (IOException e) {
+      return true;
+    }
   }
 
   /**

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.ManuallySteppedNode;
@@ -21,6 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests resource use and progress reporting of {@link SnapshotTransfer} on the sender and the
@@ -41,6 +44,7 @@ class SnapshotChunkTransferTest {
     final List<ReplicationIoResult> results = new ArrayList<>();
     final SnapshotFiles files;
     final SnapshotProgress progress;
+    final SnapshotThrottle throttle;
     final SnapshotTransfer transfer;
     private final int baselineOpenFiles;
 
@@ -48,16 +52,16 @@ class SnapshotChunkTransferTest {
       ManuallySteppedNode node = new ManuallySteppedNode(environment);
       files = Objects.requireNonNull(node.setup.storage().snapshots());
       progress = node.runtime.snapshots();
+      throttle =
+          new SnapshotThrottle(
+              node.setup.environment(), ManuallySteppedNode.SNAPSHOT_BYTES_PER_SECOND, () -> true);
       transfer =
           new SnapshotTransfer(
               StorageFixture.NODE,
               files,
               node.setup.environment(),
               ManuallySteppedNode.CONFIG,
-              new SnapshotThrottle(
-                  node.setup.environment(),
-                  ManuallySteppedNode.SNAPSHOT_BYTES_PER_SECOND,
-                  () -> true),
+              throttle,
               progress,
               () -> {},
               () -> {},
@@ -119,6 +123,32 @@ class SnapshotChunkTransferTest {
                 new Input.SnapshotReceived(StorageFixture.SELF, 3, 1, Snapshots.meta(5))));
     assertThat(follower.progress.inProgress()).isEmpty();
     assertThat(follower.openSnapshots()).isZero();
+  }
+
+  /** The first stage stores a chunk, and the second verifies the whole file. */
+  @ParameterizedTest
+  @EnumSource(names = {"BACKGROUND", "RESTORE"})
+  void stopDuringTheLastChunkLogsNoWarning(Stage stage) {
+    long offset = transferChunk(5, transferChunk(5, transferChunk(5, 0)));
+    follower.environment.paused.add(stage);
+    follower.transfer.store(FROM, readChunk(5, offset));
+    follower.environment.run();
+    assertThat(follower.environment.queuedTasks(stage)).isNotEmpty();
+    List<String> lines = new ArrayList<>();
+    var previous = GuardedLogger.divert((level, text) -> lines.add(level + " " + text.get()));
+    try {
+      follower.throttle.stop();
+      if (stage == Stage.BACKGROUND) {
+        follower.files.close();
+      }
+      follower.environment.paused.clear();
+      follower.environment.run();
+    } finally {
+      GuardedLogger.divert(previous);
+    }
+
+    assertThat(follower.files.kept()).isEmpty();
+    assertThat(lines).noneMatch(line -> line.startsWith("WARN"));
   }
 
   @Test

@@ -177,6 +177,25 @@ class CompactionTest {
     assertLogRange(again, 101, 381);
   }
 
+  /** The file that the install frees has no footer, and its only block outlasts the new log. */
+  @Test
+  void cleanCloseInsideAnOldBlockOfARecycledFileIsNoTornTail() throws Exception {
+    CrashDisk disk = new CrashDisk();
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
+      saveBallot(storage, 3);
+      append(storage, Entries.batch(1, 3, 1, 50_000));
+      Snapshots.publish(snapshots(storage), 100, 0, 30);
+      storage.beginBehind(Snapshots.meta(100), failure -> assertThat(failure).isNull());
+      append(storage, Entries.batch(101, 3, 1, 40_000));
+      append(storage, Entries.batch(102, 3, 1, 30_000));
+    }
+
+    RaftStorage again = resume(disk, SMALL);
+
+    assertThat(again.report().findings()).isEmpty();
+    assertLogRange(again, 101, 102);
+  }
+
   @Test
   void crashNeverRevivesStaleBlocksOfRecycledSegment() throws Exception {
     CrashDisk start = filled();

@@ -81,19 +81,4 @@ class FileReadWindowTest {
     assertThat(window.bytes().length).isLessThan(MIB / 4);
     assertThat(window.load(MIB, 11)).isFalse();
   }
-
-  @Test
-  void findsLastNonZeroByteAtAnyOffset() throws IOException {
-    for (int last = 0; last < 40; last++) {
-      byte[] content = new byte[40];
-      content[last] = 1;
-      FileReadWindow window = windowOver(content);
-      for (int from = 0; from <= content.length; from++) {
-        assertThat(window.endOfContent(from)).isEqualTo(Math.max(from, last + 1));
-      }
-    }
-    byte[] large = new byte[3 * MIB];
-    large[MIB + 77] = 1;
-    assertThat(windowOver(large).endOfContent(3)).isEqualTo(MIB + 78);
-  }
 }

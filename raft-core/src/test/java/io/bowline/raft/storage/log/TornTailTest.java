@@ -72,9 +72,10 @@ class TornTailTest {
     LogBlockCorruptor.zero(disk, segment(1), last.offset() + 2048, last.end());
 
     RecoveryReport report = resume(disk.copy()).report();
-    assertThat(report.tornBytes()).isEqualTo(2048);
+    long blockBytes = last.end() - last.offset();
+    assertThat(report.tornBytes()).isEqualTo(blockBytes);
     assertThat(report.findings().get(0))
-        .contains("torn tail of 2048 bytes from byte " + last.offset());
+        .contains("torn tail of " + blockBytes + " bytes from byte " + last.offset());
     assertTheTailWasDropped(disk);
   }
 
