@@ -103,6 +103,19 @@ public final class DiskReserve {
     }
   }
 
+  /**
+   * Returns whether a write of this many bytes fits without the reserve; false if the free space is
+   * unknown. For writes that can be postponed.
+   */
+  public boolean hasFreeSpace(long writeBytes) {
+    long margin = copyOnWrite ? COPY_ON_WRITE_MARGIN_BYTES : 0;
+    try {
+      return disk.usableBytes(directory) >= writeBytes + margin;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /** Creates the reserve when a directory opens, unless space or file descriptors are short. */
   public void createIfPossible() throws IOException {
     try {

@@ -85,6 +85,7 @@ public final class ReplicaDirectory {
   private final Path path;
   private final double ampleFreeBytes;
   private final SharedLog log;
+  private final SharedLogEndSaver logEndSaver;
   private final DestroyJournal journal;
   private final ScrubTarget scrubTarget;
   private final Application application;
@@ -134,6 +135,7 @@ public final class ReplicaDirectory {
     this.ampleFreeBytes = (double) AMPLE_FREE_SEGMENTS * options.segmentBytes();
     this.journal = new DestroyJournal(environment.disk(), path);
     this.scrubTarget = new SharedLogScrubTarget(log, openGroups);
+    this.logEndSaver = new SharedLogEndSaver(log, environment);
   }
 
   public ScrubTarget scrubTarget() {
@@ -697,6 +699,7 @@ public final class ReplicaDirectory {
   }
 
   public void close() {
+    logEndSaver.stop();
     log.close();
     closed = true;
     openers.forEach(PacedGroupOpener::stop);

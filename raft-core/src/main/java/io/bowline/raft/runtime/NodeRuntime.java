@@ -516,7 +516,7 @@ public final class NodeRuntime {
   /** Starts the handshakes with peers. The core starts as soon as the group is bootstrapped. */
   public void start() {
     metrics.initialize();
-    writer.watchDiskSpace();
+    writer.start();
     Founding stored = storage.identity().founding();
     Membership bootstrapped = stored.record();
     if (stored.isComplete() && bootstrapped != null) {

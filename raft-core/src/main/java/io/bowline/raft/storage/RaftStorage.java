@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * The open durable state of one replica: identity, term and vote, log and snapshots.
  *
  * <p>The node's log stage, the serial task that performs its disk writes, calls {@link
- * #saveBallot}, {@link #append}, {@link #beginBehind} and {@link #idle} one at a time, each after
- * the previous one has completed. Other threads may call {@link #read} concurrently. A write may
- * complete only when it would survive a power cut. After a write fails, every later write must fail
- * too (durability.md rule D-e).
+ * #saveBallot}, {@link #append}, {@link #beginBehind}, {@link #idle} and {@link #saveLogEnd} one at
+ * a time, each after the previous one has completed. Other threads may call {@link #read}
+ * concurrently. A write may complete only when it would survive a power cut. After a write fails,
+ * every later write must fail too (durability.md rule D-e).
  *
  * <p>A crash inside a write must leave a valid log: its indexes are contiguous, its terms and times
  * never decrease, and its recorded start is the entry just before its first one. The simplest way
@@ -206,6 +206,27 @@ public interface RaftStorage extends AutoCloseable {
     idle(done);
   }
 
+  /**
+   * Returns whether the log is durable beyond the point that {@link #saveLogEnd} has recorded. The
+   * node asks at its start and after each completed write. Must not block. A wrapper should forward
+   * this method and {@link #saveLogEnd}.
+   *
+   * @return false by default, so that {@link #saveLogEnd} is never called
+   */
+  default boolean hasUnsavedLogEnd() {
+    return false;
+  }
+
+  /**
+   * Records, apart from the log, how far the log is durable. A start after a crash can then detect
+   * that the end of the log is missing (durability.md rule D-c). While {@link #hasUnsavedLogEnd} is
+   * true, the node calls this once every five seconds. A storage that lacks space should complete
+   * the call without saving, because a failure halts the node.
+   */
+  default void saveLogEnd(Completion done) {
+    done.completed(null);
+  }
+
   /** Notified when the storage runs out of disk space and when space is available again. */
   @FunctionalInterface
   interface RoomListener {
@@ -264,6 +285,9 @@ public interface RaftStorage extends AutoCloseable {
    * entry at {@code firstIndex}. Such reads are normal, because they race with both methods. If
    * either overtakes a read in progress, the read returns the old entries or an empty batch. An
    * exception would halt the node, and a batch must never start at another index.
+   *
+   * <p>The node keeps the result and passes it to other threads, so a later read must not reuse its
+   * bytes.
    *
    * @throws StorageException if the entries are unreadable or corrupt
    */

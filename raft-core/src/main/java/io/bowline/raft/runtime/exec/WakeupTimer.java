@@ -4,11 +4,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A reusable one-shot timer that wakes an actor within a fixed delay. It fires at a multiple of
- * that delay, so that the timers of all groups on a host fire together. Thread-safe.
+ * that delay, so that the timers of all groups on a host fire together unless their phases differ.
+ * Thread-safe.
  */
 public final class WakeupTimer {
   private final NodeEnvironment environment;
   private final long delayNanos;
+  private final long phaseNanos;
   private final Runnable wake;
   private volatile boolean due;
   private @Nullable Runnable cancel; // null while unarmed
@@ -18,8 +20,16 @@ public final class WakeupTimer {
    * {@code wake}.
    */
   public WakeupTimer(NodeEnvironment environment, long delayNanos, Runnable wake) {
+    this(environment, delayNanos, 0, wake);
+  }
+
+  /**
+   * Creates a timer that fires at multiples of the delay plus {@code phase}, which is any number.
+   */
+  public WakeupTimer(NodeEnvironment environment, long delayNanos, long phase, Runnable wake) {
     this.environment = environment;
     this.delayNanos = delayNanos;
+    this.phaseNanos = Math.floorMod(phase, delayNanos);
     this.wake = wake;
   }
 
@@ -27,7 +37,8 @@ public final class WakeupTimer {
   public synchronized void arm() {
     if (cancel == null) {
       long now = environment.nanoTime();
-      cancel = environment.schedule(now + delayNanos - Math.floorMod(now, delayNanos), this::fire);
+      long sinceLastTick = Math.floorMod(now - phaseNanos, delayNanos);
+      cancel = environment.schedule(now + delayNanos - sinceLastTick, this::fire);
     }
   }
 

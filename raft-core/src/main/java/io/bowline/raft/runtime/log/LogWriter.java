@@ -29,9 +29,15 @@ import org.jspecify.annotations.Nullable;
  * vote are durable before any later entry is written (durability.md rules O1, O2). Each iteration
  * issues only one batch, so that other writers on the same executor are not starved.
  *
+ * <p>While the log grows, the writer also lets the storage record its durable end once in each
+ * period (durability.md rule D-c).
+ *
  * <p>The Raft stage queues writes. The log stage owns the write in progress.
  */
 public final class LogWriter extends Actor {
+  /** The longest time for which the end of a log stays unrecorded, if the disk keeps up. */
+  public static final long LOG_END_PERIOD_NANOS = 5_000_000_000L;
+
   private static final long MAX_GROUP_BYTES = 8 << 20;
   private static final long DISK_SPACE_POLL_NANOS = 200_000_000L;
 
@@ -80,6 +86,7 @@ public final class LogWriter extends Actor {
   private final NodeMetrics metrics;
   private final WakeupTimer idleTimer;
   private final WakeupTimer diskSpaceTimer;
+  private final WakeupTimer logEndTimer;
   private final ConcurrentLinkedQueue<Write> waiting = new ConcurrentLinkedQueue<>();
   private volatile long commitIndex;
   private volatile boolean diskFull;
@@ -120,6 +127,9 @@ public final class LogWriter extends Actor {
     this.environment = environment;
     this.idleTimer = new WakeupTimer(environment, idleNanos, this::startQueuedWrites);
     this.diskSpaceTimer = new WakeupTimer(environment, DISK_SPACE_POLL_NANOS, this::wake);
+    // The incarnation is random, so the groups of a host and the replicas of a group take turns.
+    long phase = storage.identity().incarnation().low();
+    this.logEndTimer = new WakeupTimer(environment, LOG_END_PERIOD_NANOS, phase, this::wake);
     this.metrics = metrics;
     this.listener = listener;
     this.node = node;
@@ -129,8 +139,15 @@ public final class LogWriter extends Actor {
    * Subscribes to notifications that the disk is full or has space again. Call it before the first
    * write. The first notification may arrive during this call.
    */
-  public void watchDiskSpace() {
+  public void start() {
+    scheduleLogEndSave(); // recovery may have copied blocks
     storage.onRoom(this::onDiskSpaceChanged);
+  }
+
+  private void scheduleLogEndSave() {
+    if (closeState == CloseState.OPEN && storage.hasUnsavedLogEnd()) {
+      logEndTimer.arm();
+    }
   }
 
   /**
@@ -277,6 +294,7 @@ public final class LogWriter extends Actor {
           !waiting.isEmpty()
               || diskSpaceTimer.isDue()
               || idleTimer.isDue()
+              || logEndTimer.isDue()
               || idleCallRequested
               || compactTo.get() > 0
               || closeState != CloseState.OPEN;
@@ -313,6 +331,11 @@ public final class LogWriter extends Actor {
         issue(done -> storage.idle(commitIndex, done), () -> {});
         return;
       }
+    }
+    // The save overtakes queued writes, because the queue of a busy log is never empty.
+    if (logEndTimer.resetIfDue() && state == State.IDLE && closeState == CloseState.OPEN) {
+      issue(storage::saveLogEnd, () -> {});
+      return;
     }
     Write first = waiting.poll();
     if (first != null) {
@@ -353,6 +376,7 @@ public final class LogWriter extends Actor {
     state = State.CLOSED;
     idleTimer.cancel();
     diskSpaceTimer.cancel();
+    logEndTimer.cancel();
     try {
       storage.close();
     } finally {
@@ -432,6 +456,7 @@ public final class LogWriter extends Actor {
           }
           if (failure == null) {
             durable.run();
+            scheduleLogEndSave();
           } else {
             listener.onWriteFailed(lastNumber, failure);
           }

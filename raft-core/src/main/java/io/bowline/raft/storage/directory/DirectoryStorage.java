@@ -123,6 +123,32 @@ final class DirectoryStorage implements RaftStorage {
   }
 
   @Override
+  public boolean hasUnsavedLogEnd() {
+    return log.durableBlock() > termVoteFile.hints().durableBlock();
+  }
+
+  /** Saves the unchanged term and vote with new hints. A shortage only postpones the save. */
+  @Override
+  public void saveLogEnd(Completion done) {
+    if (poison.refuses(done)) {
+      return;
+    }
+    if (!hasUnsavedLogEnd() || !log.reserve().hasFreeSpace(2 * TermVoteSlot.BLOCK_BYTES)) {
+      done.completed(null);
+      return;
+    }
+    termVoteFile.save(
+        termVoteFile.ballot(),
+        hints(),
+        (write, written) -> written.after(write),
+        failure ->
+            done.completed(
+                failure == null || StorageException.isRetryable(failure)
+                    ? null
+                    : poison.by(failure)));
+  }
+
+  @Override
   public long storedCommitIndex() {
     return log.commitIndex();
   }

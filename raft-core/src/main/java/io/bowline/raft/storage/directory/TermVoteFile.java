@@ -240,10 +240,22 @@ final class TermVoteFile implements AutoCloseable {
 
   /**
    * Saves the term and vote over the older of the two stored records. Writes and fsyncs the main
-   * file first, then its mirror.
+   * file first, then its mirror. Known corrupt slots are repaired before that, because the save may
+   * overwrite the only intact copy of one. A save that failed for lack of space can be repeated.
    */
   void save(Ballot ballot, LogRecoveryHints hints, WriteRunner runner, Completion done) {
-    TermVoteSlot next = next(ballot, hints);
+    runner.run(
+        this::repairCorruptSlots,
+        failure -> {
+          if (failure == null) {
+            writeBothFiles(next(ballot, hints), runner, done);
+          } else {
+            done.completed(failure);
+          }
+        });
+  }
+
+  private void writeBothFiles(TermVoteSlot next, WriteRunner runner, Completion done) {
     ByteBuffer bytes = next.encode();
     write(
         runner,
@@ -265,6 +277,8 @@ final class TermVoteFile implements AutoCloseable {
               copyFailure -> {
                 if (copyFailure == null) {
                   newest = next;
+                } else {
+                  checks.get(1).slotToRepair = next.slotIndex(); // the write may have torn it
                 }
                 done.completed(copyFailure);
               });
@@ -292,6 +306,7 @@ final class TermVoteFile implements AutoCloseable {
 
   /** Blocking version of {@link #save}. */
   void saveBlocking(Ballot ballot, LogRecoveryHints hints) throws IOException {
+    repairCorruptSlots();
     TermVoteSlot next = next(ballot, hints);
     ByteBuffer bytes = next.encode();
     for (DiskFile to : List.of(file, copy)) {
@@ -326,12 +341,12 @@ final class TermVoteFile implements AutoCloseable {
     for (FileCheck check : checks) {
       int slotIndex = check.slotToRepair;
       if (slotIndex != FileCheck.NONE) {
-        check.slotToRepair = FileCheck.NONE;
         long sequence = newest.sequence() - (slotIndex == newest.slotIndex() ? 0 : 1);
         TermVoteSlot slot =
             new TermVoteSlot(sequence, newest.cluster(), newest.incarnation(), ballot(), hints());
         writeSlot(check.open, slot.encode(), slotIndex);
         check.open.force();
+        check.slotToRepair = FileCheck.NONE; // only now, because a write may have to be repeated
       }
     }
   }

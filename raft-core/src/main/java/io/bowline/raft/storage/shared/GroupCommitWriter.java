@@ -48,6 +48,9 @@ public final class GroupCommitWriter {
 
     void failed(IOException cause);
 
+    /** A block has been fsynced. */
+    void onDurable();
+
     /** The log has grown. */
     void written();
   }
@@ -76,6 +79,9 @@ public final class GroupCommitWriter {
   /** The approximate space that writes of replicas have taken. Written only under the lock. */
   private volatile long replicaBytes;
 
+  /** The highest block whose fsync has returned. Written only under the lock. */
+  private volatile long durableBlock;
+
   private volatile long provenBlock;
   private volatile @Nullable IOException spaceShortage;
   private volatile @Nullable IOException failure;
@@ -83,7 +89,6 @@ public final class GroupCommitWriter {
   // Guarded by the lock.
   private final List<PendingWrite> written = new ArrayList<>();
   private final List<PendingWrite> batch = new ArrayList<>();
-  private long durableBlock;
   private boolean fsyncInFlight;
 
   GroupCommitWriter(
@@ -96,6 +101,10 @@ public final class GroupCommitWriter {
     // Normally a later block must record that a block was fsynced. At startup, the manifest file
     // already records that for all existing blocks.
     this.provenBlock = durableBlock;
+  }
+
+  long durableBlock() {
+    return durableBlock;
   }
 
   boolean isProven(long block) {
@@ -459,6 +468,7 @@ public final class GroupCommitWriter {
             write.block <= (write.requiresProof ? provenBlock : durableBlock)
                 && complete(write, null));
     needsProofBlock = !written.isEmpty();
+    listener.onDurable();
   }
 
   private void fail(IOException cause) {

@@ -319,7 +319,7 @@ final class SegmentCleaner {
         oldest > corruptSegment
             && segments.sealedBytes(oldest) <= segmentBytes + BlockHeader.PAGE
             && writer.spaceShortage() == null;
-    segments.reserve.run(() -> segments.dropOldest(oldest, reusable));
+    segments.reserve.run(() -> segments.dropOldest(oldest, writer.durableBlock(), reusable));
     retries.set(0);
     results.accept(null);
     running.set(false);

@@ -93,6 +93,7 @@ public final class SharedLog implements AutoCloseable {
   final ReadWriteLock fenceLock = new ReentrantReadWriteLock();
 
   volatile Runnable appendListener = () -> {};
+  private volatile Runnable durableListener = () -> {};
 
   private final ActiveSegment active;
   private final SegmentCleaner cleaner;
@@ -355,6 +356,32 @@ public final class SharedLog implements AutoCloseable {
     appendListener = listener;
   }
 
+  /** Sets the listener for each block that becomes durable. It must not block. */
+  public void onDurable(Runnable listener) {
+    durableListener = listener;
+  }
+
+  /** Returns whether the log is open, and durable beyond the block that its manifest records. */
+  public boolean hasUnsavedLogEnd() {
+    return isWritable() && commitWriter.durableBlock() > segments.manifest().durableBlock();
+  }
+
+  /**
+   * Records in the manifest how far the log is durable (durability.md rule D-c). The writer's lock
+   * is not held, so only a segment roll waits for this. A shortage postpones the save.
+   */
+  public void saveLogEnd() {
+    try {
+      if (hasUnsavedLogEnd()) {
+        segments.tryPublishDurable(commitWriter.durableBlock());
+      }
+    } catch (IOException e) {
+      if (!StorageException.isRetryable(e)) {
+        commitWriter.poison(e);
+      }
+    }
+  }
+
   /** Returns the heap that each stored group takes in the log's index, in bytes. */
   public Map<GroupId, Long> indexBytes() {
     Map<GroupId, Long> bytes = new TreeMap<>();
@@ -526,6 +553,11 @@ public final class SharedLog implements AutoCloseable {
     @Override
     public void failed(IOException cause) {
       opened().forEach(storage -> storage.failed(cause));
+    }
+
+    @Override
+    public void onDurable() {
+      durableListener.run();
     }
 
     @Override

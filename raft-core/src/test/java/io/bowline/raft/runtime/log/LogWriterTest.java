@@ -3,13 +3,16 @@ package io.bowline.raft.runtime.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.runtime.exec.ForwardingEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.RealEnvironment;
 import io.bowline.raft.runtime.observe.RecordedMetrics;
+import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
@@ -23,6 +26,8 @@ import org.junit.jupiter.api.Test;
 class LogWriterTest {
   private static final long IDLE = 100;
 
+  private static final Identity IDENTITY = anyIdentity();
+
   private final RealEnvironment real = new RealEnvironment("n1", null);
   private final ArrayDeque<Runnable> executor = new ArrayDeque<>();
   private final List<Runnable> timers = new ArrayList<>();
@@ -34,9 +39,18 @@ class LogWriterTest {
   private boolean nonBlocking;
   private boolean expectsCompaction;
   private boolean hasIntactSnapshot = true;
+  private boolean hasUnsavedLogEnd;
   private RaftStorage.RoomListener diskSpaceListener = lack -> {};
 
   private LogWriter writer = writer();
+
+  private static Identity anyIdentity() {
+    try (RaftStorage storage = StorageFixture.bootstrap(new CrashDisk())) {
+      return storage.identity();
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+  }
 
   private LogWriter writer() {
     LogWriter created =
@@ -49,7 +63,7 @@ class LogWriterTest {
             RecordedMetrics.reportingTo(new RecordedMetrics()),
             new Recorder(),
             (reason, cause) -> events.add("crashed " + cause));
-    created.watchDiskSpace();
+    created.start();
     return created;
   }
 
@@ -81,6 +95,10 @@ class LogWriterTest {
                 return 0L;
               } else if (method.getName().equals("onlyHandsOver")) {
                 return nonBlocking;
+              } else if (method.getName().equals("identity")) {
+                return IDENTITY;
+              } else if (method.getName().equals("hasUnsavedLogEnd")) {
+                return hasUnsavedLogEnd;
               }
               calls.add(method.getName());
               if (method.getName().equals("onRoom")) {
@@ -154,6 +172,50 @@ class LogWriterTest {
     runAll();
     assertThat(calls).containsOnlyOnce("compact");
     assertThat(events).containsExactly("durable 1", "compacted");
+  }
+
+  /** Starts a writer whose storage has copied blocks, and fires its only timer. */
+  private void makeLogEndSaveDue() {
+    hasUnsavedLogEnd = true;
+    writer = writer();
+    assertThat(timers).hasSize(1);
+    calls.clear();
+    timers.remove(0).run();
+  }
+
+  @Test
+  void dueLogEndSaveOvertakesQueuedWrites() {
+    makeLogEndSaveDue();
+    write(1);
+    assertThat(calls).containsExactly("saveLogEnd");
+
+    pendingWrites.remove().completed(null);
+    runAll();
+    assertThat(calls).containsExactly("saveLogEnd", "saveBallot");
+  }
+
+  @Test
+  void closeCancelsALogEndSaveThatHasNotBegun() {
+    makeLogEndSaveDue();
+    writer.close(() -> {});
+    runAll();
+
+    assertThat(calls).containsExactly("waitNoLonger", "close");
+  }
+
+  @Test
+  void closeAwaitsALogEndSaveThatHasBegun() {
+    makeLogEndSaveDue();
+    runAll();
+    Completion save = pendingWrites.remove();
+    writer.close(() -> {});
+    runAll();
+    assertThat(calls).containsExactly("saveLogEnd", "waitNoLonger");
+
+    save.completed(null);
+    runAll();
+    assertThat(calls).endsWith("close");
+    assertThat(timers).isEmpty();
   }
 
   @Test

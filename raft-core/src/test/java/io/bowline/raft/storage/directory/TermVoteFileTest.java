@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.InterceptingDisk;
+import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
@@ -20,7 +22,11 @@ import io.bowline.raft.storage.StoredFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -108,6 +114,82 @@ class TermVoteFileTest {
       file.repairCorruptSlots();
       assertThat(disk.operations()).as("writes of a second repair").isEqualTo(operations);
     }
+  }
+
+  /** Opens the storage, votes, and appends a block that no slot records yet. */
+  private RaftStorage withUnsavedLogEnd(InterceptingDisk on) throws StorageException {
+    RaftStorage storage =
+        StorageFixture.on(on)
+            .resume(identity.cluster(), identity.group(), identity.node(), new SplittableRandom(1));
+    assertThat(StorageFixture.trySaveBallot(storage, VOTE)).isNull();
+    StorageFixture.append(storage, Entries.batch(1, 1, 1, 10));
+    return storage;
+  }
+
+  private static void saveLogEnd(RaftStorage storage) {
+    List<IOException> results = new ArrayList<>();
+    storage.saveLogEnd(results::add);
+    assertThat(results).containsExactly((IOException) null);
+  }
+
+  /** Saves, and checks that the vote would survive if any one of the writes were torn. */
+  private void assertSaveSurvivesTears(RaftStorage storage, InterceptingDisk on)
+      throws IOException {
+    List<CrashDisk> crashes = new ArrayList<>();
+    on.before(
+        Operation.WRITE,
+        call -> {
+          CrashDisk torn = disk.afterPowerCut(true);
+          byte[] bytes = torn.content(call.path()).clone();
+          int end = (int) call.end();
+          Arrays.fill(bytes, end - TermVoteSlot.BLOCK_BYTES, end, (byte) 0);
+          torn.overwrite(call.path(), bytes);
+          crashes.add(torn);
+        });
+    saveLogEnd(storage);
+
+    for (CrashDisk crashed : crashes) {
+      assertThat(slots(crashed).newest().ballot()).isEqualTo(VOTE);
+    }
+    assertThat(crashes).as("one repair and two slots").hasSize(3);
+    assertThat(storage.hasUnsavedLogEnd()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 0", "0, 1", "1, 0", "1, 1"})
+  void tornSaveKeepsTheVoteWhileASlotIsReportedCorrupt(int corruptFile, int slotIndex)
+      throws IOException {
+    InterceptingDisk on = new InterceptingDisk(disk);
+    RaftStorage storage = withUnsavedLogEnd(on);
+    corruptSlot(FILES.get(corruptFile), slotIndex);
+    for (StoredFile check : storage.storedFiles()) {
+      if (check.path().equals(FILES.get(corruptFile))) {
+        check.repair();
+      }
+    }
+
+    assertSaveSurvivesTears(storage, on);
+  }
+
+  @Test
+  void tornSaveKeepsTheVoteAfterTheMirrorLackedSpace() throws IOException {
+    InterceptingDisk on = new InterceptingDisk(disk);
+    RaftStorage storage = withUnsavedLogEnd(on);
+    AtomicBoolean isFull = new AtomicBoolean(true);
+    on.before(
+        Operation.WRITE,
+        call -> {
+          if (isFull.get() && call.path().equals(BALLOT_COPY)) {
+            corruptSlot(BALLOT_COPY, (int) call.end() / TermVoteSlot.BLOCK_BYTES - 1);
+            throw StorageException.full("no space");
+          }
+        });
+    saveLogEnd(storage);
+    saveLogEnd(storage); // The repair lacks space too.
+    assertThat(storage.hasUnsavedLogEnd()).isTrue();
+    isFull.set(false);
+
+    assertSaveSurvivesTears(storage, on);
   }
 
   @ParameterizedTest

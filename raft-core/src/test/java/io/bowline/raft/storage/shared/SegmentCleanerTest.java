@@ -122,6 +122,26 @@ class SegmentCleanerTest extends SharedLogTestBase {
     assertThat(log.bytes()).isLessThanOrEqualTo(2 * log.liveBytes() + 3 * SEGMENT);
   }
 
+  /** The copies may be old writes, which a damaged end of the log must not drop silently. */
+  @Test
+  void manifestThatDropsASegmentRecordsItsCopiesAsDurable() {
+    for (int i = 0; i < 30; i++) {
+      appendEntry(29_000);
+    }
+    storage.compact(last - 1);
+
+    int drops = 0;
+    while (!background.isEmpty()) {
+      long first = log.segments.manifest().firstSegment();
+      background.remove().run();
+      if (log.segments.manifest().firstSegment() > first) {
+        drops++;
+        assertThat(log.hasUnsavedLogEnd()).isFalse();
+      }
+    }
+    assertThat(drops).isPositive();
+  }
+
   /** Every write restarts the cleaner, so a failed attempt that writes would repeat endlessly. */
   @Test
   void writesNothingWithoutAFileDescriptorAndResumesAtTheNextWrite() {

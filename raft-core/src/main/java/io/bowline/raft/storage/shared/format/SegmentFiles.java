@@ -125,6 +125,27 @@ public final class SegmentFiles {
     publish(manifest.withNewest(segment, durableBlock));
   }
 
+  /**
+   * Records in the manifest that the log is durable up to this block, unless it says so already or
+   * the new manifest cannot be written now (durability.md rule D-c).
+   *
+   * @throws IOException if the rename or the directory's fsync failed
+   */
+  public synchronized void tryPublishDurable(long block) throws IOException {
+    if (closed || block <= manifest.durableBlock() || !reserve.hasFreeSpace(BlockHeader.PAGE)) {
+      return;
+    }
+    SharedLogManifest next = manifest.withNewest(manifest.newestSegment(), block);
+    Path written;
+    try {
+      written = next.writeTemporary(disk, directory);
+    } catch (IOException e) {
+      return; // Even a failed fsync is harmless here, because the next attempt creates a new file.
+    }
+    WholeFile.publish(disk, written, directory.resolve(SharedLogManifest.NAME));
+    manifest = next;
+  }
+
   /** Replaces a corrupt manifest file. */
   public synchronized void rewriteManifest() throws IOException {
     publish(manifest);
@@ -141,10 +162,12 @@ public final class SegmentFiles {
   /**
    * Deletes the oldest segment or keeps it as the spare. Its records must no longer be needed. It
    * is removed from the manifest (the stored list of segments) first, so that a crash cannot leave
-   * a listed file missing (durability.md, host-directory rule O4).
+   * a listed file missing (durability.md, host-directory rule O4). That manifest also records the
+   * durable block, because the only copies of the segment's records are now at the end of the log.
    */
-  public synchronized void dropOldest(long oldest, boolean reusable) throws IOException {
-    publish(manifest.withFirst(oldest + 1));
+  public synchronized void dropOldest(long oldest, long durableBlock, boolean reusable)
+      throws IOException {
+    publish(manifest.withFirst(oldest + 1, Math.max(durableBlock, manifest.durableBlock())));
     Long bytes = sizes.remove(oldest);
     sealedBytes -= bytes == null ? 0 : bytes;
     if (!reusable || !spare.tryKeep(path(oldest))) {

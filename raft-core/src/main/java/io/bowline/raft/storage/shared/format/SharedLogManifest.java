@@ -49,8 +49,8 @@ public record SharedLogManifest(
   private static final int NAMES_OFFSET = 56;
   private static final int NONCES_OFFSET = NAMES_OFFSET + 2 * Fields.NAME_BYTES;
 
-  SharedLogManifest withFirst(long segment) {
-    return new SharedLogManifest(cluster, node, id, starts, segment, newestSegment, durableBlock);
+  SharedLogManifest withFirst(long segment, long block) {
+    return new SharedLogManifest(cluster, node, id, starts, segment, newestSegment, block);
   }
 
   SharedLogManifest withNewest(long segment, long block) {
@@ -64,6 +64,11 @@ public record SharedLogManifest(
 
   /** Atomically replaces the stored manifest (durability.md rule F7). */
   public void publish(Disk disk, Path directory) throws IOException {
+    WholeFile.publish(disk, writeTemporary(disk, directory), directory.resolve(NAME));
+  }
+
+  /** Writes and fsyncs this manifest under a temporary name, and returns that file. */
+  Path writeTemporary(Disk disk, Path directory) throws IOException {
     byte[] bytes = new byte[NONCES_OFFSET + Long.BYTES * starts.nonces().size() + 4];
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     out.putLong(MAGIC).putInt(VERSION).putInt(starts.nonces().size()).putLong(id);
@@ -77,7 +82,7 @@ public record SharedLogManifest(
     starts.nonces().forEach(out::putLong);
     out.putInt(Fields.checksum(out, 0, out.position(), new CRC32C()));
     WholeFile.write(disk, directory.resolve(TEMP_NAME), bytes);
-    WholeFile.publish(disk, directory.resolve(TEMP_NAME), directory.resolve(NAME));
+    return directory.resolve(TEMP_NAME);
   }
 
   /** Returns whether the directory has a manifest, judging only by the magic number. */

@@ -183,6 +183,16 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
+  public boolean hasUnsavedLogEnd() {
+    return storage.hasUnsavedLogEnd();
+  }
+
+  @Override
+  public void saveLogEnd(Completion done) {
+    storage.saveLogEnd(checks.onSync(done));
+  }
+
+  @Override
   public void onRoom(RoomListener listener) {
     storage.onRoom(checks.writes().observeFreeSpace(listener));
   }
