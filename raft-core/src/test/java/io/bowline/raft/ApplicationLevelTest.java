@@ -118,15 +118,12 @@ class ApplicationLevelTest {
         .commands(Codec.utf8())
         .replies(Codec.int64())
         .storage(StorageFixture.on(disk, StorageFixture.SMALL))
-        .config(SingleNodeFixture.config().proposalTimeout(Duration.ofSeconds(10)).build())
+        .config(SingleNodeFixture.config().build())
         .applicationLevel(level);
   }
 
   private static ConditionFactory eventually() {
-    return await()
-        .atMost(Duration.ofSeconds(30))
-        .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(5));
+    return await().pollInterval(Duration.ofMillis(5));
   }
 
   private static void commit(RaftNode<String, Long> node, String command) {

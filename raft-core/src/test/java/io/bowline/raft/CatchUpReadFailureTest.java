@@ -31,11 +31,7 @@ class CatchUpReadFailureTest {
         id -> new InterceptingDisk(new FileDisk()).before(Operation.READ, call -> failOnce());
     members.config =
         id ->
-            RaftConfig.builder()
-                .heartbeatInterval(Duration.ofMillis(20))
-                .electionTimeout(Duration.ofMillis(400))
-                .tailCacheBytes(0)
-                .build();
+            StableLeader.config().electionTimeout(Duration.ofMillis(400)).tailCacheBytes(0).build();
     members.openAll(BOOTSTRAP);
   }
 
@@ -68,7 +64,7 @@ class CatchUpReadFailureTest {
     members.network().isolate(NodeId.of(behind));
     String large = "x".repeat(10_000);
     for (int i = 0; i < 20; i++) {
-      await().atMost(Duration.ofSeconds(20)).until(() -> members.tryCommit(large));
+      members.commit(large);
     }
     thrown.set(failure);
     members.network().heal();
@@ -79,7 +75,7 @@ class CatchUpReadFailureTest {
   void failedLogReadIsRetried() {
     String behind = makeFollowerLag(new IllegalStateException("once"));
 
-    await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(behind).size() >= 20);
+    await().until(() -> members.applied(behind).size() >= 20);
 
     assertThat(thrown.get()).as("the failure was injected").isNull();
     assertThat(members.halted).isEmpty();
@@ -89,7 +85,7 @@ class CatchUpReadFailureTest {
   void lackOfFileDescriptorsDoesNotHaltTheLeader() {
     String behind = makeFollowerLag(new IOException("Too many open files"));
 
-    await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(behind).size() >= 20);
+    await().until(() -> members.applied(behind).size() >= 20);
 
     assertThat(thrown.get()).as("the failure was injected").isNull();
     assertThat(members.halted).isEmpty();
@@ -99,14 +95,14 @@ class CatchUpReadFailureTest {
   void outOfMemoryDuringLogReadHaltsOnlyThatNode() {
     String behind = makeFollowerLag(new OutOfMemoryError("direct buffer memory"));
 
-    await().atMost(Duration.ofSeconds(20)).until(() -> !members.halted.isEmpty());
+    await().until(() -> !members.halted.isEmpty());
 
     assertThat(members.halted.values())
         .singleElement()
         .asString()
         .contains("out of memory")
         .contains("direct buffer memory");
-    await().atMost(Duration.ofSeconds(20)).until(() -> members.tryCommit("after"));
-    await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(behind).contains("after"));
+    members.commit("after");
+    await().until(() -> members.applied(behind).contains("after"));
   }
 }

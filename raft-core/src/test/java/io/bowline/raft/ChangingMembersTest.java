@@ -34,9 +34,8 @@ class ChangingMembersTest {
   @BeforeEach
   void setUp() throws Exception {
     members = new RestartableClusterFixture(root);
-    members.openAll(RestartableClusterFixture.BOOTSTRAP);
-    members.leader();
-    await().until(() -> members.tryCommit("first"));
+    members.bootstrapWithStableLeader();
+    members.commit("first");
   }
 
   @AfterEach
@@ -66,7 +65,7 @@ class ChangingMembersTest {
   }
 
   private void awaitApplied(String id, String command) {
-    await().atMost(Duration.ofSeconds(20)).until(() -> members.applied(id).contains(command));
+    await().until(() -> members.applied(id).contains(command));
   }
 
   @Test
@@ -109,7 +108,7 @@ class ChangingMembersTest {
 
     assertThat(assertDone(old.admin().remove(gone)).members()).hasSize(2);
 
-    await().atMost(Duration.ofSeconds(20)).until(() -> members.tryCommit("after"));
+    members.commit("after");
     assertThat(old.isLeader()).isFalse();
   }
 
@@ -134,7 +133,8 @@ class ChangingMembersTest {
     members.open(lost, "empty", RestartableClusterFixture.BOOTSTRAP);
     assertThat(members.applied(lost)).isEmpty();
 
-    await().until(() -> statusAtLeader(id).trouble().orElse("").contains("another incarnation"));
+    members.advanceLeaderUntil(
+        () -> statusAtLeader(id).trouble().orElse("").contains("another incarnation"));
     assertThat(members.leader().status().join().mayFail()).hasValue(0);
     assertThat(assertDone(members.leader().admin().replace(id, id, address)).members()).hasSize(3);
     assertThat(statusAtLeader(id).alive()).isTrue();
@@ -183,10 +183,12 @@ class ChangingMembersTest {
 
     members.close(away.value());
     assertThat(members.tryCommit("x".repeat(200_000))).isTrue();
-    await().until(() -> !statusAtLeader(away).alive());
+    members.advanceLeaderUntil(() -> !statusAtLeader(away).alive());
 
     assertThat(statusAtLeader(away).lagEntries()).isOne();
-    assertThat(statusAtLeader(away).lagBytes()).isBetween(60_000L, 270_000L);
+    // The estimate uses the average size of an entry, and each election has added a small one.
+    long entries = members.leader().status().join().lastIndex();
+    assertThat(statusAtLeader(away).lagBytes()).isBetween(200_000 / entries, 270_000L);
     assertThat(statusAtLeader(away).lastHeard()).isPresent();
   }
 

@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClientRequestBatchTest {
   private static final GroupId GROUP = GroupId.of("sums");
   private static final FoundingId OTHER = new FoundingId(1, 2);
-  private static final long TIMEOUT = TimeUnit.SECONDS.toNanos(5);
+  private static final long TIMEOUT = Polling.PATIENCE.toNanos();
 
   @TempDir Path directory;
   private final LoopbackNetwork network = new LoopbackNetwork();
@@ -67,9 +67,10 @@ class ClientRequestBatchTest {
         host.group(GROUP, new RunningTotalStateMachine())
             .commands(new FailingCodec())
             .replies(Codec.int64())
+            .config(OneNodeGroups.CONFIG)
             .directory(directory.resolve(name))
             .bootstrap(Membership.of(Member.voter(NodeId.of("n1"), "local:1")));
-    await().until(() -> opened.propose("0").get() instanceof Outcome.Committed);
+    OneNodeGroups.commit(() -> opened, "0");
     return opened;
   }
 
@@ -309,7 +310,7 @@ class ClientRequestBatchTest {
 
     ClientReply awaitReply(long id) throws InterruptedException {
       while (seen.stream().noneMatch(reply -> reply.id() == id)) {
-        seen.add(Objects.requireNonNull(replies.poll(10, TimeUnit.SECONDS), "no answer"));
+        seen.add(Objects.requireNonNull(replies.poll(60, TimeUnit.SECONDS), "no answer"));
       }
       return seen.stream().filter(reply -> reply.id() == id).findFirst().orElseThrow();
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CloseTimeoutTest {
   @Test
   void closeWithAnUnlimitedTimeoutWaitsForTheNode(@TempDir Path directory) throws Exception {
-    try (ThreeNodeFixture three = new ThreeNodeFixture(directory, (id, host) -> {})) {
+    try (ThreeNodeFixture three = ThreeNodeFixture.withStableLeader(directory)) {
       three.commit("x");
       var leader = three.node(three.leader());
 

@@ -61,7 +61,7 @@ class DurableStateTest {
 
   private RunningNode open(Path directory, boolean isNew, Runnable crashPoint) throws Exception {
     RunningNode served = openWithoutWaiting(directory, isNew, crashPoint);
-    await().until(() -> outcome(served.node().propose("begins")) instanceof Outcome.Committed);
+    OneNodeGroups.commit(served::node, "begins");
     return served;
   }
 
@@ -82,7 +82,7 @@ class DurableStateTest {
         host.group(GroupId.of("g"), machine)
             .commands(Codec.utf8())
             .replies(Codec.int64())
-            .config(SingleNodeFixture.config().proposalTimeout(Duration.ofSeconds(10)).build())
+            .config(SingleNodeFixture.config().build())
             .directory(directory.resolve("n1"))
             .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
             .snapshots(SnapshotConfig.defaults().withEveryLogBytes(20_000));

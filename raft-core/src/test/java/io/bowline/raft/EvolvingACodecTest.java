@@ -16,12 +16,10 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.StorageOptions;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,7 +66,7 @@ class EvolvingACodecTest {
         .replies(Codec.int64())
         .directory(root.resolve(id.value()))
         .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
-        .config(SingleNodeFixture.config().proposalTimeout(Duration.ofSeconds(10)).build());
+        .config(SingleNodeFixture.config().build());
   }
 
   private RaftNode<Add, Long> restartWithNewVersion(NodeId id) throws RaftException {
@@ -76,12 +74,8 @@ class EvolvingACodecTest {
     return group.commands(Stock.CODEC).applicationLevel(Stock.LEVEL).resume();
   }
 
-  private static ConditionFactory eventually() {
-    return await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(10));
-  }
-
   private static void awaitServing(RaftNode<Add, Long> node) {
-    eventually()
+    await()
         .until(
             () ->
                 SingleNodeFixture.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
@@ -99,7 +93,7 @@ class EvolvingACodecTest {
 
   private static void awaitCaughtUp(RaftNode<Add, Long> leader, RaftNode<Add, Long> other) {
     long applied = leader.status().join().commitIndex();
-    eventually().until(() -> other.status().join().lastApplied() >= applied);
+    await().until(() -> other.status().join().lastApplied() >= applied);
   }
 
   private static MembershipOutcome raise(RaftNode<Add, Long> leader) {
@@ -127,8 +121,8 @@ class EvolvingACodecTest {
     learner = restartWithNewVersion(N2);
     assertThat(add(upgraded, "pear", 1)).containsExactly(1L);
     awaitCaughtUp(upgraded, learner);
-    eventually().until(() -> raise(upgraded) instanceof MembershipOutcome.Done);
-    eventually().until(() -> upgraded.applicationLevel() == 2);
+    await().until(() -> raise(upgraded) instanceof MembershipOutcome.Done);
+    await().until(() -> upgraded.applicationLevel() == 2);
 
     assertThat(add(upgraded, "PEAR", 5)).containsExactly(6L);
     awaitCaughtUp(upgraded, learner);

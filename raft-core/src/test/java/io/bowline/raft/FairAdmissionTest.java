@@ -15,7 +15,6 @@ import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.transport.Greetings;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -84,8 +83,7 @@ class FairAdmissionTest {
 
   @Test
   void lowTrafficClientIsRefusedAtMostOnceWhileAnotherFloodsTheNode() throws Exception {
-    RaftConfig config =
-        config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(100).build();
+    RaftConfig config = config().maxPendingProposals(100).build();
     Semaphore stopped = new Semaphore(0);
     Semaphore resume = new Semaphore(0);
     try (SingleNodeFixture one = new SingleNodeFixture(config)) {

@@ -70,6 +70,7 @@ class FlightRecordingTest {
           host.group(GroupId.of("recorded"), new InMemoryChecksumStateMachine())
               .commands(Codec.utf8())
               .replies(Codec.int64())
+              .config(OneNodeGroups.CONFIG)
               .directory(directory.resolve("n1"))
               .bootstrap(Membership.of(Member.voter(self, "local:1")));
       await().until(node::isLeader);

@@ -4,28 +4,22 @@ import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that leaders and followers report each kind of failure within the time given in
- * docs/operations/health.md, and that they report recovery.
+ * Tests that leaders and followers report each kind of failure, and that they report recovery.
+ * {@link HealthReportingTimeTest} adds the time limits.
  */
-@Timeout(60)
 class HealthReportingTest {
-  private static final long ELECTION_TIMEOUT_MILLIS = ThreeNodeFixture.ELECTION_TIMEOUT.toMillis();
-
-  /** Extra milliseconds allowed for thread scheduling delays. */
-  private static final long SLACK = 1_000;
-
   @TempDir Path directory;
   private final Map<NodeId, BreakableDisk> disks = new ConcurrentHashMap<>();
   private final Map<NodeId, Boolean> serves = new ConcurrentHashMap<>();
@@ -33,13 +27,13 @@ class HealthReportingTest {
 
   private ThreeNodeFixture open() throws RaftException {
     ThreeNodeFixture three =
-        new ThreeNodeFixture(
+        ThreeNodeFixture.withElections(
             directory,
-            (id, host) -> host.disk(disks.computeIfAbsent(id, any -> new BreakableDisk())),
-            (id, event) -> onEvent(id, event));
+            id -> new PauseSkippingEnvironment(id.value(), null, disk(id)),
+            this::onEvent);
     for (NodeId id : ThreeNodeFixture.IDS) {
       three.machine(id).setHook("apply block", () -> block());
-      awaitServing(id, true, 20_000);
+      awaitServing(id, true, Polling.PATIENCE);
     }
     three.commit("first");
     return three;
@@ -57,25 +51,24 @@ class HealthReportingTest {
     }
   }
 
-  private long awaitServing(NodeId id, boolean wanted, long timeoutMillis) {
-    long asked = System.nanoTime();
+  /** Returns how long to wait for a report that is due after this many election timeouts. */
+  Duration timeLimit(int electionTimeouts) {
+    return Polling.PATIENCE;
+  }
+
+  private void awaitServing(NodeId id, boolean wanted, Duration limit) {
     await()
         .alias(id + (wanted ? " serves" : " does not serve"))
-        .atMost(Duration.ofMillis(timeoutMillis))
-        .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(2))
+        .atMost(limit)
         .until(() -> serves.getOrDefault(id, false) == wanted);
-    return (System.nanoTime() - asked) / 1_000_000;
   }
 
-  private void awaitUnhealthy(NodeId id, String trouble, long bound) {
-    long millis = awaitServing(id, false, bound + SLACK);
-    System.out.println(trouble + " was reported after " + millis + " ms (limit " + bound + " ms)");
+  private void awaitUnhealthy(NodeId id, int electionTimeouts) {
+    awaitServing(id, false, timeLimit(electionTimeouts));
   }
 
-  private void awaitRecovered(NodeId id, String trouble) {
-    long millis = awaitServing(id, true, 4 * ELECTION_TIMEOUT_MILLIS + SLACK);
-    System.out.println(trouble + " cleared after " + millis + " ms");
+  private void awaitRecovered(NodeId id) {
+    awaitServing(id, true, timeLimit(4));
   }
 
   private static NodeId pickNode(ThreeNodeFixture three, boolean leads) {
@@ -93,9 +86,9 @@ class HealthReportingTest {
       blocked = true;
       var unused = three.node(three.leader()).propose("block");
 
-      awaitUnhealthy(id, "apply_stuck", ELECTION_TIMEOUT_MILLIS);
+      awaitUnhealthy(id, 1);
       blocked = false;
-      awaitRecovered(id, "apply_stuck");
+      awaitRecovered(id);
     }
   }
 
@@ -106,9 +99,9 @@ class HealthReportingTest {
       NodeId id = pickNode(three, leads);
       three.network.isolate(id);
 
-      awaitUnhealthy(id, "no_leader", 2 * ELECTION_TIMEOUT_MILLIS);
+      awaitUnhealthy(id, 2);
       three.network.heal();
-      awaitRecovered(id, "no_leader");
+      awaitRecovered(id);
     }
   }
 
@@ -122,11 +115,11 @@ class HealthReportingTest {
         }
       }
       for (NodeId id : ThreeNodeFixture.IDS) {
-        awaitUnhealthy(id, "no_leader of " + id, 2 * ELECTION_TIMEOUT_MILLIS);
+        awaitUnhealthy(id, 2);
       }
       three.network.heal();
       for (NodeId id : ThreeNodeFixture.IDS) {
-        awaitRecovered(id, "no_leader of " + id);
+        awaitRecovered(id);
       }
     }
   }
@@ -139,9 +132,9 @@ class HealthReportingTest {
       disk(id).fault = BreakableDisk.Fault.STALLS;
       var unused = three.node(three.leader()).propose("x");
 
-      awaitUnhealthy(id, "disk_stalled", ELECTION_TIMEOUT_MILLIS);
+      awaitUnhealthy(id, 1);
       disk(id).fault = BreakableDisk.Fault.NONE;
-      awaitRecovered(id, "disk_stalled");
+      awaitRecovered(id);
     }
   }
 
@@ -155,9 +148,9 @@ class HealthReportingTest {
       // disk.
       three.commit("x".repeat(45_000));
 
-      awaitUnhealthy(id, "disk_full", ELECTION_TIMEOUT_MILLIS);
+      awaitUnhealthy(id, 1);
       disk(id).fault = BreakableDisk.Fault.NONE;
-      awaitRecovered(id, "disk_full");
+      awaitRecovered(id);
     }
   }
 
@@ -169,7 +162,7 @@ class HealthReportingTest {
       disk(id).fault = BreakableDisk.Fault.FAILS;
       var unused = three.node(three.leader()).propose("x");
 
-      awaitUnhealthy(id, "halt on log failure", 0);
+      awaitUnhealthy(id, 0);
       await()
           .untilAsserted(
               () -> assertThat(three.events(id)).anyMatch(e -> e.startsWith("halted: ")));
@@ -184,8 +177,10 @@ class HealthReportingTest {
       three.machine(id).setHook("StateMachine.apply", HealthReportingTest::fail);
       var unused = three.node(three.leader()).propose("x");
 
-      awaitUnhealthy(id, "halt on apply failure", 0);
-      assertThat(three.events(id)).anyMatch(e -> e.contains("a bug of the machine"));
+      awaitUnhealthy(id, 0);
+      await()
+          .untilAsserted(
+              () -> assertThat(three.events(id)).anyMatch(e -> e.contains("a bug of the machine")));
     }
   }
 
@@ -200,7 +195,7 @@ class HealthReportingTest {
       NodeId id = pickNode(three, leads);
       three.close(id);
 
-      awaitUnhealthy(id, "close", 0);
+      awaitUnhealthy(id, 0);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,7 +33,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -152,7 +152,7 @@ class HostDirectoryGuardsTest {
 
       RaftNode<?, ?> node = describe(host, StorageFixture.GROUP).storage(failing).join();
 
-      assertThat(node.runtime().logClosed()).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(node.runtime().logClosed()).succeedsWithin(Polling.PATIENCE);
       assertThat(node.runtime().haltedBecause()).contains("fsync failed");
     }
   }
@@ -175,7 +175,7 @@ class HostDirectoryGuardsTest {
               .bootstrapOrResumeAll(
                   Map.of(broken, alone, StorageFixture.GROUP, alone), count -> {});
 
-      assertThat(outcome).succeedsWithin(Duration.ofSeconds(10));
+      assertThat(outcome).succeedsWithin(Polling.PATIENCE);
       assertThat(outcome.join().problems().get(broken)).contains("no native library");
       assertThat(host.groups()).containsOnlyKeys(StorageFixture.GROUP);
     }
@@ -236,7 +236,7 @@ class HostDirectoryGuardsTest {
     assertThatThrownBy(
             RaftHost.builder().cluster(StorageFixture.CLUSTER).node(node).transport(broken)::open)
         .hasMessage("broken transport");
-    Awaitility.await().until(() -> !hasThreads.call());
+    await().until(() -> !hasThreads.call());
   }
 
   @SuppressWarnings("unchecked")

@@ -181,7 +181,10 @@ class ImportedGroupTest {
 
   private static GroupBuilder<String, String> inMemory(
       RaftHost host, ConcatenatingStateMachine machine) {
-    return host.group(GROUP, machine).commands(Codec.utf8()).replies(Codec.utf8());
+    return host.group(GROUP, machine)
+        .commands(Codec.utf8())
+        .replies(Codec.utf8())
+        .config(OneNodeGroups.CONFIG);
   }
 
   private GroupBuilder<String, Long> durable(
@@ -196,6 +199,7 @@ class ImportedGroupTest {
     return host.group(GROUP, factory)
         .commands(Codec.utf8())
         .replies(Codec.int64())
+        .config(OneNodeGroups.CONFIG)
         .directory(root.resolve(host.node().value()));
   }
 }

@@ -3,8 +3,10 @@ package io.bowline.raft;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +35,9 @@ class InterruptedThreadsTest {
   @Test
   void interruptsFromUserCodeDoNotCloseTheLog(@TempDir Path directory) throws Exception {
     try (ThreeNodeFixture three =
-        new ThreeNodeFixture(directory, (id, host) -> host.callbackExecutor(Runnable::run))) {
+        ThreeNodeFixture.withStableLeader(
+            directory,
+            id -> new PauseSkippingEnvironment(id.value(), Runnable::run, new FileDisk()))) {
       ThreeNodeFixture.IDS.forEach(id -> addInterruptHooks(three.machine(id)));
       NodeId restarted = three.follower();
       RaftNode<String, Long> leader = three.node(three.leader());
@@ -63,7 +67,7 @@ class InterruptedThreadsTest {
 
   @Test
   void closeOnAnInterruptedThreadWaitsAndKeepsTheFlag(@TempDir Path directory) throws Exception {
-    try (ThreeNodeFixture three = new ThreeNodeFixture(directory, (id, host) -> {})) {
+    try (ThreeNodeFixture three = ThreeNodeFixture.withStableLeader(directory)) {
       three.commit("x");
       NodeId leader = three.leader();
 
@@ -78,7 +82,7 @@ class InterruptedThreadsTest {
   @Test
   void interruptDuringTheLeadershipTransferStillClosesTheLog(@TempDir Path directory)
       throws Exception {
-    try (ThreeNodeFixture three = new ThreeNodeFixture(directory, (id, host) -> {})) {
+    try (ThreeNodeFixture three = ThreeNodeFixture.withStableLeader(directory)) {
       three.commit("x");
       NodeId leader = three.leader();
       // Without followers, only a timer can end the transfer.

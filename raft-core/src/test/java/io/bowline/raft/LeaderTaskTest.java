@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.runtime.exec.ManualEnvironment.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.core.Input;
 import io.bowline.raft.model.Outcome;
@@ -245,7 +245,7 @@ class LeaderTaskTest {
               .group(groups.host(host -> {}), "g", new CountingMachine())
               .whileLeader(LeaderTask.onThread("publisher", body))
               .bootstrap(OneNodeGroups.SINGLE_MEMBER);
-      await().atMost(Duration.ofSeconds(20)).until(() -> events.size() == 2);
+      await().until(() -> events.size() == 2);
       assertThat(failures(node))
           .containsExactly("leader_task publisher: java.io.IOException: no broker");
 

@@ -5,7 +5,6 @@ import static io.bowline.raft.Polling.await;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -54,10 +53,7 @@ public final class LogCapture implements AutoCloseable {
 
   /** Waits for a line that contains the text, and returns the first one. */
   String awaitLine(String text) {
-    return await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> lines(text), found -> !found.isEmpty())
-        .get(0);
+    return await().until(() -> lines(text), found -> !found.isEmpty()).get(0);
   }
 
   @Override

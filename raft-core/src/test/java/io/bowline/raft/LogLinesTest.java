@@ -1,22 +1,22 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.runtime.exec.ForwardingEnvironment;
-import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,7 +32,7 @@ class LogLinesTest {
 
   @BeforeEach
   void open() throws RaftException {
-    hosts = new ThreeNodeFixture(directory, (id, host) -> {});
+    hosts = ThreeNodeFixture.withStableLeader(directory);
     hosts.commit("first");
     hosts.assertConverged();
   }
@@ -55,12 +55,15 @@ class LogLinesTest {
     for (int i = 10; i < 22; i++) {
       groups.put(GroupId.of("g" + i), Membership.of(Member.voter(id, "local:9")));
     }
+    // The disk is in memory, because a slow fsync would be logged too.
+    var environment = new PauseSkippingEnvironment("bulk", null, new CrashDisk());
     try (LoopbackNetwork network = new LoopbackNetwork();
         RaftHost host =
             RaftHost.builder()
                 .cluster(StorageFixture.CLUSTER)
                 .node(id)
-                .transport(network.transport("local:1"))
+                .environment(environment)
+                .transport(network.transport("local:1", environment))
                 .open()) {
       GroupFactory factory =
           (on, group) -> {
@@ -131,34 +134,24 @@ class LogLinesTest {
             "health=no_leader",
             ": no leader for 5 s: n2 cannot be reached at local:2",
             "n3 does not count as a member: it has incarnation");
-    assertThat(log.lines("if its disk was lost"))
-        .filteredOn(line -> line.contains("node n1"))
-        .hasSize(1);
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(log.lines("if its disk was lost"))
+                    .filteredOn(line -> line.contains("node n1"))
+                    .hasSize(1));
   }
 
   @Test
   void slowApplyIsLoggedOncePerMinute() throws RaftException {
-    AtomicLong skippedNanos = new AtomicLong();
-    CountingMachine machine = new CountingMachine();
-    machine.onApply = command -> skippedNanos.addAndGet(command.equals("slow") ? 600_000_000 : 0);
-    try (NodeEnvironment real = NodeEnvironment.real("slow", null, new FileDisk());
+    try (PauseSkippingEnvironment clock = new PauseSkippingEnvironment("slow");
         OneNodeGroups groups = new OneNodeGroups(directory)) {
-      NodeEnvironment skipping =
-          new ForwardingEnvironment(real) {
-            @Override
-            public long nanoTime() {
-              return super.nanoTime() + skippedNanos.get();
-            }
-
-            @Override
-            public Runnable schedule(long deadlineNanos, Runnable task) {
-              return super.schedule(deadlineNanos - skippedNanos.get(), task);
-            }
-          };
+      CountingMachine machine = new CountingMachine();
+      machine.onApply =
+          command -> clock.advance(Duration.ofMillis(command.equals("slow") ? 600 : 0));
       RaftNode<String, Long> node =
           groups
-              .group(groups.host(host -> host.environment(skipping)), "slow", machine)
-              .config(RaftConfig.builder().build())
+              .group(groups.host(host -> host.environment(clock)), "slow", machine)
               .bootstrap(OneNodeGroups.SINGLE_MEMBER);
       OneNodeGroups.awaitServing(node);
 
@@ -167,6 +160,7 @@ class LogLinesTest {
     }
 
     assertThat(log.lines("apply took"))
+        .filteredOn(line -> line.contains("group slow"))
         .singleElement()
         .asString()
         .matches("WARN node n1, group slow, term \\d+: apply took \\d+ ms for the entries .*");

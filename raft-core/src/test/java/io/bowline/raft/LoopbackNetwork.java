@@ -1,9 +1,12 @@
 package io.bowline.raft;
 
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.Transport;
 import io.bowline.raft.transport.TransportHandler;
@@ -13,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -28,9 +32,29 @@ final class LoopbackNetwork implements AutoCloseable {
 
   private final Map<String, Endpoint> endpoints = new ConcurrentHashMap<>();
   private final Set<NodeId> isolated = ConcurrentHashMap.newKeySet();
+  private final List<NodeEnvironment> environments = new CopyOnWriteArrayList<>();
 
   Transport transport(String address) {
-    return new Endpoint(address);
+    return new Endpoint(address, () -> {});
+  }
+
+  /** Returns a transport that closes the environment after itself, as a host does with its own. */
+  Transport transport(String address, NodeEnvironment environment) {
+    environments.add(environment);
+    return new Endpoint(address, environment::close);
+  }
+
+  /** Describes a host of the cluster "test" in which node nX listens at local:X. */
+  RaftHost.Builder host(NodeId node, PauseSkippingEnvironment environment) {
+    return RaftHost.builder()
+        .cluster(ClusterId.of("test"))
+        .node(node)
+        .environment(environment)
+        .transport(transport("local:" + node.value().substring(1), environment));
+  }
+
+  RaftHost.Builder host(NodeId node) {
+    return host(node, new PauseSkippingEnvironment(node.value()));
   }
 
   void isolate(NodeId node) {
@@ -55,6 +79,7 @@ final class LoopbackNetwork implements AutoCloseable {
   @Override
   public void close() {
     endpoints.values().forEach(Endpoint::close);
+    environments.forEach(NodeEnvironment::close);
   }
 
   /** The transport of one host. */
@@ -62,6 +87,7 @@ final class LoopbackNetwork implements AutoCloseable {
     private record Route(GroupId group, Peer peer, boolean dialled, boolean forEntries) {}
 
     private final String address;
+    private final Runnable afterClose;
     private final ScheduledExecutorService inbox =
         new ScheduledThreadPoolExecutor(
             1,
@@ -77,8 +103,9 @@ final class LoopbackNetwork implements AutoCloseable {
     private @Nullable LocalNode local;
     private @Nullable TransportHandler handler;
 
-    Endpoint(String address) {
+    Endpoint(String address, Runnable afterClose) {
       this.address = address;
+      this.afterClose = afterClose;
     }
 
     NodeId node() {
@@ -245,6 +272,7 @@ final class LoopbackNetwork implements AutoCloseable {
       endpoints.remove(address, this);
       disconnectAll();
       inbox.shutdown();
+      afterClose.run();
     }
   }
 }

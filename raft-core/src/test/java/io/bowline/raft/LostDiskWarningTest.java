@@ -16,7 +16,7 @@ class LostDiskWarningTest {
       throws RaftException {
     try (RestartableClusterFixture cluster = new RestartableClusterFixture(root)) {
       cluster.openAll(RestartableClusterFixture.BOOTSTRAP);
-      await().until(() -> cluster.tryCommit("first"));
+      cluster.commit("first");
       await().until(() -> !cluster.applied("n1").isEmpty() && !cluster.applied("n3").isEmpty());
       replaceDisk(cluster, 2, () -> {});
 

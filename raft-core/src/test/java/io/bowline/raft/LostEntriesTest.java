@@ -2,7 +2,6 @@ package io.bowline.raft;
 
 import static io.bowline.raft.OneNodeGroups.committed;
 import static io.bowline.raft.Polling.await;
-import static io.bowline.raft.RestartableClusterFixture.BOOTSTRAP;
 import static io.bowline.raft.RestartableClusterFixture.RESUME;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +10,6 @@ import io.bowline.raft.model.RaftEvent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
@@ -22,17 +20,11 @@ class LostEntriesTest {
   @Test
   void leaderResendsTheEntriesAndReportsTheLoss(@TempDir Path root) throws Exception {
     try (RestartableClusterFixture members = new RestartableClusterFixture(root)) {
-      // Only n1 campaigns, and it keeps its leadership on a busy machine.
-      members.config =
-          id ->
-              RaftConfig.builder()
-                  .heartbeatInterval(Duration.ofMillis(20))
-                  .electionTimeout(Duration.ofSeconds(id.equals("n1") ? 1 : 60))
-                  .build();
-      members.openAll(BOOTSTRAP);
+      members.bootstrapWithStableLeader();
       RaftNode<String, Long> leader = members.leader();
       List<RaftEvent> events = new CopyOnWriteArrayList<>();
       var unused = leader.runtime().observer().events().subscribe(events::add);
+      awaitStoredOnN3(leader, "first");
       members.close("n3");
       members.copy("n3", "snapshot");
       members.open("n3", RESUME);
@@ -48,6 +40,7 @@ class LostEntriesTest {
 
       await().until(() -> members.applied("n3").contains("precious"));
       await().until(() -> n3(leader).trouble().orElse("").contains("entries up to index " + index));
+      await().until(() -> events.stream().anyMatch(event -> event.kind() == RaftEvent.Kind.DISK));
       assertThat(events)
           .filteredOn(event -> event.kind() == RaftEvent.Kind.DISK)
           .singleElement()

@@ -43,7 +43,7 @@ class ManyStartsTest {
   }
 
   private void awaitAppliedEverywhere(String command) {
-    await().until(() -> members.tryCommit(command));
+    members.commit(command);
     await().until(() -> ALL.stream().allMatch(id -> members.applied(id).contains(command)));
     assertThat(members.halted).isEmpty();
   }
@@ -75,7 +75,7 @@ class ManyStartsTest {
         ManyStarts.add(members.directory(id), Starts.KEPT - 2);
         members.open(id, RESUME);
       }
-      await().until(() -> members.tryCommit("without n3"));
+      members.commit("without n3");
     }
 
     members.open("n3", RESUME);
@@ -111,7 +111,7 @@ class ManyStartsTest {
   @ValueSource(booleans = {false, true})
   void replicaWithoutRecordsWaitsForConfirmation(boolean hostDirectories) throws Exception {
     bootstrap(hostDirectories);
-    await().until(() -> members.tryCommit("second"));
+    members.commit("second");
     members.close("n3");
     Path directory = members.directory("n3");
     Files.delete(directory.resolve("boots"));

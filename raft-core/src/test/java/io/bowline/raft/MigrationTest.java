@@ -303,6 +303,7 @@ class MigrationTest {
     return host.group(GROUP, counters)
         .commands(Codec.bytes())
         .replies(Codec.int64())
+        .config(OneNodeGroups.CONFIG)
         .directory(directory);
   }
 

@@ -14,6 +14,7 @@ import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import io.bowline.raft.transport.Transport;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -24,9 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,8 +68,12 @@ class NodeAndHostShutdownTest {
     assertThat(latch.await(20, SECONDS)).isTrue();
   }
 
+  private static void awaitUnclosed(RaftNode<?, ?> node, String... reason) {
+    Polling.await().untilAsserted(() -> assertThat(node.unclosed().orElse("")).contains(reason));
+  }
+
   private static void awaitIdle(RaftNode<?, ?> node) {
-    Awaitility.await().until(() -> node.runtime().isIdle());
+    Polling.await().until(() -> node.runtime().isIdle());
   }
 
   @Test
@@ -76,7 +81,7 @@ class NodeAndHostShutdownTest {
     RaftNode<String, Long> node =
         awaitServing(groups.group(groups.host(h -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
 
-    assertThat(node.close(Duration.ofSeconds(10))).isTrue();
+    assertThat(node.close(Polling.PATIENCE)).isTrue();
 
     awaitIdle(node);
     assertThat(node.unclosed()).isEmpty();
@@ -108,13 +113,13 @@ class NodeAndHostShutdownTest {
                 .group(groups.host(h -> {}), "g", machine)
                 .listener(listener)
                 .bootstrap(SINGLE_MEMBER));
-    Awaitility.await().until(() -> events.contains("serves"));
+    Polling.await().until(() -> events.contains("serves"));
 
     node.close();
 
     assertThat(node.isLeader()).isFalse();
     assertThat(node.leader()).isNull();
-    Awaitility.await()
+    Polling.await()
         .untilAsserted(
             () -> assertThat(events).containsExactly("gained", "serves", "lost", "does not serve"));
   }
@@ -129,7 +134,7 @@ class NodeAndHostShutdownTest {
     await(inside);
     node.close(SHORT);
 
-    Awaitility.await()
+    Polling.await()
         .during(SHORT)
         .untilAsserted(() -> assertThat(node.runtime().isIdle()).isFalse());
 
@@ -195,8 +200,8 @@ class NodeAndHostShutdownTest {
 
     assertThat(node.close(SHORT)).isFalse();
 
-    assertThat(node.unclosed())
-        .hasValueSatisfying(why -> assertThat(why).contains("state machine"));
+    awaitUnclosed(node, "state machine");
+    Polling.await().until(() -> host.groups().isEmpty());
     for (CompletableFuture<?> call : calls.subList(1, calls.size())) {
       assertThat(call.orTimeout(20, SECONDS).join()).isNotNull();
     }
@@ -206,17 +211,31 @@ class NodeAndHostShutdownTest {
     assertThat(again.isLeader()).isTrue();
     machine.onApply = command -> calledLate.set(true);
     stuck.countDown();
-    assertThat(node.close(Duration.ofSeconds(10))).isTrue();
+    assertThat(node.close(Polling.PATIENCE)).isTrue();
     assertThat(calls.get(0).orTimeout(20, SECONDS).join()).isNotNull();
     awaitIdle(node);
     assertThat(calledLate).as("the state machine was called again after close").isFalse();
   }
 
   @Test
+  void hostCloseGivesUpOnStuckGroups() throws Exception {
+    assertThat(hostWithStuckGroups().close(SHORT)).isFalse();
+  }
+
+  @Test
+  @Tag("slow")
   void hostCloseUsesOneDeadlineForAllStuckGroups() throws Exception {
+    RaftHost host = hostWithStuckGroups();
+
+    long started = System.nanoTime();
+    assertThat(host.close(Duration.ofSeconds(1))).isFalse();
+
+    assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(Duration.ofSeconds(4));
+  }
+
+  private RaftHost hostWithStuckGroups() throws Exception {
     RaftHost host = groups.host(h -> {});
     CountDownLatch all = new CountDownLatch(5);
-    List<CompletableFuture<?>> calls = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       CountingMachine blocking = new CountingMachine();
       RaftNode<String, Long> node =
@@ -226,15 +245,10 @@ class NodeAndHostShutdownTest {
             all.countDown();
             blockUntilReleased();
           };
-      calls.add(node.propose("stuck"));
+      var unused = node.propose("stuck");
     }
     await(all);
-    long started = System.nanoTime();
-
-    assertThat(host.close(Duration.ofSeconds(1))).isFalse();
-
-    assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(Duration.ofSeconds(4));
-    assertThat(calls).hasSize(5);
+    return host;
   }
 
   @Test
@@ -247,7 +261,7 @@ class NodeAndHostShutdownTest {
     machine.onApply = command -> fromApply.complete(node.close(SHORT));
 
     CompletableFuture<Void> callback =
-        node.propose("x").thenAccept(o -> fromCallback.complete(host.close(Duration.ofSeconds(5))));
+        node.propose("x").thenAccept(o -> fromCallback.complete(host.close(Polling.PATIENCE)));
 
     assertThat(fromApply.orTimeout(20, SECONDS).join())
         .as("close cannot finish while it is called from apply")
@@ -277,15 +291,13 @@ class NodeAndHostShutdownTest {
 
     assertThat(node.close(SHORT)).isFalse();
 
-    assertThat(node.unclosed())
-        .hasValueSatisfying(
-            why -> assertThat(why).contains("locked").contains(directory.resolve("g").toString()));
+    awaitUnclosed(node, "locked", directory.resolve("g").toString());
     assertThat(outcome(call)).isInstanceOf(Outcome.Unknown.class);
     assertThatThrownBy(() -> groups.group(host, "g", new CountingMachine()).resume())
         .hasMessageContaining("open on this host already");
     hangs.set(false);
     stuck.countDown();
-    assertThat(node.close(Duration.ofSeconds(10))).isTrue();
+    assertThat(node.close(Polling.PATIENCE)).isTrue();
     awaitServing(groups.group(host, "g", new CountingMachine()).resume());
   }
 
@@ -332,18 +344,22 @@ class NodeAndHostShutdownTest {
 
   @Test
   void closeWaitsForASnapshotThatIsStillReadingTheState() throws Exception {
-    RaftNode<String, Long> node =
-        awaitServing(groups.group(groups.host(h -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
-    machine.onSnapshot = this::blockUntilReleased;
-    var snapshot = node.admin().within(SHORT).snapshot();
-    await(inside);
+    try (PauseSkippingEnvironment clock = new PauseSkippingEnvironment("n1");
+        RaftHost host = groups.host(h -> h.environment(clock))) {
+      RaftNode<String, Long> node =
+          awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
+      machine.onSnapshot = this::blockUntilReleased;
+      var snapshot = node.admin().within(Duration.ofMinutes(1)).snapshot();
+      await(inside);
 
-    assertThat(node.close(SHORT)).isFalse();
-    assertThat(snapshot.get(20, SECONDS))
-        .extracting("reason")
-        .isEqualTo(SnapshotOutcome.Reason.TIMED_OUT);
+      assertThat(node.close(SHORT)).isFalse();
 
-    stuck.countDown();
-    assertThat(node.close(Duration.ofSeconds(20))).isTrue();
+      clock.advance(Duration.ofMinutes(1));
+      assertThat(snapshot.get(20, SECONDS))
+          .extracting("reason")
+          .isEqualTo(SnapshotOutcome.Reason.TIMED_OUT);
+      stuck.countDown();
+      assertThat(node.close(Polling.PATIENCE)).isTrue();
+    }
   }
 }

@@ -60,6 +60,7 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
     CompletableFuture<TransferOutcome> transfer = old.admin().transfer(cut);
     List<CompletableFuture<Outcome<Long>>> calls = propose(old);
 
+    StableLeader.advanceUntil(hosts.clock(StableLeader.LEADER), old, transfer::isDone);
     assertThat(awaitResult(transfer)).isInstanceOf(TransferOutcome.Refused.class);
     assertThat(calls.stream().map(call -> ((Committed<Long>) awaitResult(call)).reply()))
         .isSorted();
@@ -101,12 +102,12 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
     ClientRequest greet =
         new ClientRequest.Greet(1, hosts.node(old).group(), SECONDS.toNanos(5), null);
     hosts.node(old).handleClientRequests(List.of(greet), connection, new ReplyBuffer(client));
-    long begin = System.nanoTime();
+    Duration linger = StableLeader.ELECTION_TIMEOUT.dividedBy(10);
+    CompletableFuture<Boolean> closed = closeInBackground(old);
+    await().until(() -> hosts.node(old).leader(), leader -> leader != null && !leader.equals(old));
 
-    hosts.close(old);
-
-    assertThat(Duration.ofNanos(System.nanoTime() - begin))
-        .isGreaterThanOrEqualTo(ThreeNodeFixture.ELECTION_TIMEOUT.dividedBy(10));
+    await().during(Duration.ofMillis(100)).until(() -> !closed.isDone());
+    advanceUntilClosed(old, closed, linger.dividedBy(2));
   }
 
   @Test
@@ -115,8 +116,21 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
     hosts.network.isolate(old);
     CompletableFuture<Outcome<Long>> call = hosts.node(old).propose("never committed");
 
-    assertThat(hosts.node(old).close(Duration.ofSeconds(10))).isTrue();
-
+    advanceUntilClosed(old, closeInBackground(old), StableLeader.ELECTION_TIMEOUT.dividedBy(2));
     assertThat(awaitResult(call)).isNotInstanceOf(Committed.class);
+  }
+
+  private CompletableFuture<Boolean> closeInBackground(NodeId id) {
+    return CompletableFuture.supplyAsync(() -> hosts.node(id).close(Duration.ofDays(365)));
+  }
+
+  private void advanceUntilClosed(NodeId id, CompletableFuture<Boolean> closed, Duration step) {
+    await()
+        .until(
+            () -> {
+              hosts.clock(id).advance(step);
+              return closed.isDone();
+            });
+    assertThat(closed).isCompletedWithValue(true);
   }
 }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Creates hosts with single-node groups on real files, for tests of how the library calls user
@@ -24,14 +25,9 @@ import java.util.function.Consumer;
  */
 final class OneNodeGroups implements AutoCloseable {
   static final Membership SINGLE_MEMBER = Membership.of(Member.voter(NodeId.of("n1"), "local:1"));
-  static final RaftConfig CONFIG =
-      RaftConfig.builder()
-          .heartbeatInterval(Duration.ofMillis(20))
-          .electionTimeout(Duration.ofMillis(150))
-          .proposalTimeout(Duration.ofSeconds(3))
-          .build();
+  static final RaftConfig CONFIG = StableLeader.config().build();
 
-  /** Short timeouts, for tests that wait for many elections and do not measure time. */
+  /** Short timeouts, for tests that accept any outcome of a request. */
   static final RaftConfig QUICK =
       RaftConfig.builder()
           .heartbeatInterval(Duration.ofMillis(10))
@@ -69,12 +65,25 @@ final class OneNodeGroups implements AutoCloseable {
 
   /** Waits until the node is leader and has applied one command. */
   static RaftNode<String, Long> awaitServing(RaftNode<String, Long> node) {
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(5))
-        .until(() -> outcome(node.propose("first")) instanceof Outcome.Committed);
+    commit(() -> node, "first");
     return node;
+  }
+
+  /**
+   * Commits a command on the current leader, and returns the reply. Repeats a refused command, but
+   * fails on an unknown outcome, because that command may have been applied.
+   */
+  static <R> R commit(Supplier<RaftNode<String, R>> leader, String command) {
+    return committed(CompletableFuture.completedFuture(proposeUntilAccepted(leader, command)));
+  }
+
+  /** Proposes a command until it is not refused. */
+  static <R> Outcome<R> proposeUntilAccepted(Supplier<RaftNode<String, R>> leader, String command) {
+    return await()
+        .pollInterval(Duration.ofMillis(5))
+        .until(
+            () -> outcome(leader.get().propose(command)),
+            outcome -> !(outcome instanceof Outcome.NotCommitted));
   }
 
   static <R> Outcome<R> outcome(CompletableFuture<Outcome<R>> call) {

@@ -97,7 +97,8 @@ class OpeningErrorsTest {
   private GroupBuilder<String, Long> group() {
     return host.group(GroupId.of("sums"), new RunningTotalStateMachine())
         .commands(Codec.utf8())
-        .replies(Codec.int64());
+        .replies(Codec.int64())
+        .config(OneNodeGroups.CONFIG);
   }
 
   @Test

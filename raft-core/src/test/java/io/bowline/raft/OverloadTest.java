@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,8 +74,7 @@ class OverloadTest {
 
   @Test
   void proposalsCountAgainstLimitUntilApplied() throws Exception {
-    RaftConfig config =
-        config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(100).build();
+    RaftConfig config = config().maxPendingProposals(100).build();
     try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("apply stop", this::block);
       CompletableFuture<Outcome<Long>> stuck = one.node.propose("stop");
@@ -97,12 +97,7 @@ class OverloadTest {
 
   @Test
   void bytesCountAgainstLimitUntilApplied() throws Exception {
-    RaftConfig config =
-        config()
-            .proposalTimeout(Duration.ofSeconds(30))
-            .maxCommandBytes(8 << 10)
-            .maxUncommittedBytes(64 << 10)
-            .build();
+    RaftConfig config = config().maxCommandBytes(8 << 10).maxUncommittedBytes(64 << 10).build();
     try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("apply stop", this::block);
       CompletableFuture<?> unused = one.node.propose("stop");
@@ -131,12 +126,7 @@ class OverloadTest {
                     block();
                   }
                 });
-    RaftConfig config =
-        config()
-            .proposalTimeout(Duration.ofSeconds(30))
-            .maxCommandBytes(8 << 10)
-            .maxUncommittedBytes(64 << 10)
-            .build();
+    RaftConfig config = config().maxCommandBytes(8 << 10).maxUncommittedBytes(64 << 10).build();
     try (SingleNodeFixture one = new SingleNodeFixture(config, directory, disk)) {
       stalls.set(true);
       CompletableFuture<?> unused = one.node.propose("x");
@@ -155,8 +145,7 @@ class OverloadTest {
 
   @Test
   void readsCountAgainstLimitUntilAnswered() throws Exception {
-    RaftConfig config =
-        config().proposalTimeout(Duration.ofSeconds(30)).maxWaitingReads(100).build();
+    RaftConfig config = config().maxWaitingReads(100).build();
     try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("apply stop", this::block);
       CompletableFuture<?> unused = one.node.propose("stop");
@@ -177,8 +166,7 @@ class OverloadTest {
 
   @Test
   void proposalsCountAgainstLimitWhileCallbacksBlock() throws Exception {
-    RaftConfig config =
-        config().proposalTimeout(Duration.ofSeconds(30)).maxPendingProposals(40).build();
+    RaftConfig config = config().maxPendingProposals(40).build();
     try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       // Block the state machine until the blocking callbacks are attached. If a future completed
       // first, its callback would run on the test thread and block the test.
@@ -205,6 +193,7 @@ class OverloadTest {
       reached.await();
       CompletableFuture<Outcome<Long>> waiting = one.node.propose("x");
       CompletableFuture<Outcome<Long>> read = one.node.read("q");
+      one.expireRequests();
 
       assertThat(outcome(applying)).isInstanceOf(Outcome.Unknown.class);
       assertThat(outcome(waiting)).isInstanceOf(Outcome.Unknown.class);
@@ -225,6 +214,7 @@ class OverloadTest {
       CompletableFuture<Outcome<Long>> asked = one.node.read("stop");
       reached.await();
       CompletableFuture<Outcome<Long>> proposed = one.node.propose("x");
+      one.expireRequests();
 
       assertThat(refused(asked)).isInstanceOf(Refusal.TimedOut.class);
       assertThat(outcome(proposed)).isInstanceOf(Outcome.Unknown.class);
@@ -235,7 +225,7 @@ class OverloadTest {
 
   @Test
   void proposalCompletesWhenNodeClosesDuringApply() throws Exception {
-    RaftConfig config = config().proposalTimeout(Duration.ofMinutes(1)).build();
+    RaftConfig config = config().build();
     try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("apply stop", this::block);
       CompletableFuture<Outcome<Long>> applying = one.node.propose("stop");
@@ -251,6 +241,37 @@ class OverloadTest {
   @Test
   void refusesProposalsThatSlowStateMachineCannotApplyInTime() throws Exception {
     try (SingleNodeFixture one = new SingleNodeFixture(config().build())) {
+      Duration perCommand = StableLeader.PROPOSAL_TIMEOUT.dividedBy(100);
+      one.machine.setHook("StateMachine.apply", () -> one.clock.advance(perCommand));
+      for (int i = 0; i < 30; i++) {
+        committed(one.node.propose("x"));
+      }
+
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(times(500, () -> one.node.propose("x")))
+                      .map(SingleNodeFixture::outcome)
+                      .anyMatch(
+                          outcome ->
+                              outcome instanceof Outcome.NotCommitted<Long> no
+                                  && no.refusal() instanceof Refusal.Overloaded over
+                                  && over.limit().equals("applyBacklogMillis")));
+
+      one.machine.removeHook("StateMachine.apply");
+      OneNodeGroups.commit(() -> one.node, "z");
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void fewProposalsTimeOutWhileASlowStateMachineIsOverloaded() throws Exception {
+    RaftConfig config =
+        config()
+            .electionTimeout(Duration.ofMillis(300))
+            .proposalTimeout(Duration.ofSeconds(1))
+            .build();
+    try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("StateMachine.apply", () -> LockSupport.parkNanos(1_000_000));
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
       long end = System.nanoTime() + 2_000_000_000L;

@@ -6,7 +6,6 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.Outcome;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
@@ -19,11 +18,7 @@ class RaftSessionTest {
   void refusedRetryHasUnknownOutcomeWhileFirstAttemptIsInFlight() throws Exception {
     CountDownLatch inside = new CountDownLatch(1);
     CountDownLatch release = new CountDownLatch(1);
-    RaftConfig config =
-        SingleNodeFixture.config()
-            .proposalTimeout(Duration.ofSeconds(10))
-            .maxPendingProposals(1)
-            .build();
+    RaftConfig config = SingleNodeFixture.config().maxPendingProposals(1).build();
     try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       RaftSession<String, Long> session = committed(one.node.openSession());
       long sequence = session.nextSequence();

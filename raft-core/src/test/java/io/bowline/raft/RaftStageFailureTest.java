@@ -3,16 +3,16 @@ package io.bowline.raft;
 import static io.bowline.raft.OneNodeGroups.SINGLE_MEMBER;
 import static io.bowline.raft.OneNodeGroups.awaitServing;
 import static io.bowline.raft.OneNodeGroups.outcome;
+import static io.bowline.raft.Polling.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.runtime.exec.ForwardingEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  * throws.
  */
 class RaftStageFailureTest {
-  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(1);
 
   @TempDir Path directory;
   private final CountDownLatch release = new CountDownLatch(1);
@@ -75,7 +73,7 @@ class RaftStageFailureTest {
       if (breaks && Thread.currentThread().getName().contains("-raft-")) {
         throw new IllegalStateException("no timer");
       }
-      if (deadlineNanos - nanoTime() <= PROPOSAL_TIMEOUT.toNanos()) {
+      if (deadlineNanos - nanoTime() <= StableLeader.PROPOSAL_TIMEOUT.toNanos()) {
         timers.add(deadlineNanos);
       }
       Runnable cancel = super.schedule(deadlineNanos, () -> end(deadlineNanos, task));
@@ -90,24 +88,17 @@ class RaftStageFailureTest {
 
   @Test
   void nodeHaltsAndFailsAllQueuedRequests() throws Exception {
-    NodeEnvironment real = NodeEnvironment.real("n1", null, new FileDisk());
+    PauseSkippingEnvironment real = new PauseSkippingEnvironment("n1");
     try (OneNodeGroups groups = new OneNodeGroups(directory)) {
       RaftHost host = groups.host(h -> h.environment(new FailingEnvironment(real)));
       RaftNode<String, Long> node =
-          awaitServing(
-              groups
-                  .group(host, "g", new CountingMachine())
-                  .config(
-                      RaftConfig.builder()
-                          .heartbeatInterval(Duration.ofMillis(20))
-                          .electionTimeout(Duration.ofMillis(150))
-                          .proposalTimeout(PROPOSAL_TIMEOUT)
-                          .build())
-                  .bootstrap(SINGLE_MEMBER));
+          awaitServing(groups.group(host, "g", new CountingMachine()).bootstrap(SINGLE_MEMBER));
+
       // The injected exception is thrown when the node schedules a timer. Wait until its current
       // timer has expired, so that the next request needs a new one.
       List<Long> current = List.copyOf(timers);
-      Awaitility.await().until(() -> Collections.disjoint(timers, current));
+      real.advance(StableLeader.PROPOSAL_TIMEOUT);
+      await().until(() -> Collections.disjoint(timers, current));
       assertThat(node.status().join().role()).hasToString("LEADER");
       held = true;
       CompletableFuture<Outcome<Long>> appended = node.propose("x");
@@ -125,8 +116,8 @@ class RaftStageFailureTest {
       assertThat(status.haltedBecause()).contains("the Raft stage threw").contains("no timer");
       assertThat(node.isLeader()).isFalse();
       breaks = false;
-      assertThat(node.close(Duration.ofSeconds(10))).isTrue();
-      Awaitility.await().until(() -> node.runtime().isIdle());
+      assertThat(node.close(Polling.PATIENCE)).isTrue();
+      await().until(() -> node.runtime().isIdle());
       awaitServing(groups.group(groups.host(h -> {}), "g", new CountingMachine()).resume());
     }
     real.close();

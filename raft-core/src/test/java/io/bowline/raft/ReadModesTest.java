@@ -15,7 +15,6 @@ import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -23,14 +22,22 @@ import org.junit.jupiter.api.Test;
 class ReadModesTest extends ThreeHostsTestBase {
 
   private Committed<Long> write() {
-    return await()
+    Outcome<Long> outcome = awaitResult(hosts.node(hosts.leader()).propose("more"));
+    assertThat(outcome).isInstanceOf(Committed.class);
+    return (Committed<Long>) outcome;
+  }
+
+  /** Advances the clock of an isolated follower until the call is refused. */
+  private Refusal refusalInTime(NodeId follower, CompletableFuture<Outcome<Long>> call) {
+    await()
         .until(
-            () ->
-                Optional.of(awaitResult(hosts.node(hosts.leader()).propose("more")))
-                    .filter(Committed.class::isInstance),
-            Optional::isPresent)
-        .map(outcome -> (Committed<Long>) outcome)
-        .orElseThrow();
+            () -> {
+              // The status is answered only after the node has handled the previous step.
+              awaitResult(hosts.node(follower).status());
+              hosts.clock(follower).advance(StableLeader.ELECTION_TIMEOUT.dividedBy(2));
+              return call.isDone();
+            });
+    return refusal(call);
   }
 
   private static Refusal refusal(CompletableFuture<? extends Outcome<?>> call) {
@@ -73,13 +80,14 @@ class ReadModesTest extends ThreeHostsTestBase {
     assertThat(answer(node.read("", ReadMode.atMostOld(Duration.ofHours(1)))))
         .isEqualTo(before.reply());
     assertThat(ahead).as("the waiting read did not block the later reads").isNotDone();
-    assertThat(refusal(node.read("", ReadMode.anyMember())))
+    assertThat(refusalInTime(cut, node.read("", ReadMode.anyMember())))
         .isInstanceOf(Refusal.Unconfirmed.class);
     assertThat(
-            refusal(
-                node.read("", ReadMode.atMostOld(ThreeNodeFixture.ELECTION_TIMEOUT.dividedBy(2)))))
+            refusalInTime(
+                cut, node.read("", ReadMode.atMostOld(StableLeader.ELECTION_TIMEOUT.dividedBy(2)))))
         .isInstanceOf(Refusal.Unconfirmed.class);
-    assertThat(refusal(ahead)).isEqualTo(new Refusal.NotYet(after.index(), before.index()));
+    assertThat(refusalInTime(cut, ahead))
+        .isEqualTo(new Refusal.NotYet(after.index(), before.index()));
   }
 
   @Test

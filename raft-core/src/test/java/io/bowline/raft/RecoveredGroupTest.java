@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.RestartableClusterFixture.OpenMode;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.MembershipOutcome;
@@ -29,7 +28,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,21 +52,12 @@ class RecoveredGroupTest {
   private record RunningNode(
       RaftHost host, DatabaseBackedStateMachine machine, RaftNode<String, Long> node) {}
 
-  private static ConditionFactory eventually() {
-    return await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(10));
-  }
-
   /** Opens a node with the named Raft directory and state machine database. */
   private void open(String id, String directory, String store, OpenMode opening)
       throws RaftException {
     DatabaseBackedStateMachine machine =
         new DatabaseBackedStateMachine(root.resolve(store + ".mv"), () -> {});
-    RaftHost host =
-        RaftHost.builder()
-            .cluster(ClusterId.of("test"))
-            .node(NodeId.of(id))
-            .transport(network.transport("local:" + id.substring(1)))
-            .open();
+    RaftHost host = network.host(NodeId.of(id)).open();
     try {
       GroupBuilder<String, Long> group =
           host.group(GroupId.of("g"), machine)
@@ -110,17 +99,17 @@ class RecoveredGroupTest {
   }
 
   private RaftNode<String, Long> leader() {
-    return eventually().until(this::leaders, found -> found.size() == 1).get(0);
+    return await().until(this::leaders, found -> found.size() == 1).get(0);
   }
 
   private void commit(String command) {
-    eventually().until(() -> outcome(leader().propose(command)) instanceof Outcome.Committed);
+    OneNodeGroups.commit(this::leader, command);
   }
 
   private void change(Function<RaftAdmin, CompletableFuture<MembershipOutcome>> request) {
     commit("so that the leader knows what is committed");
     long read = leader().admin().members().join().index();
-    eventually()
+    await()
         .untilAsserted(
             () ->
                 assertThat(request.apply(leader().admin().at(read)).join())
@@ -130,7 +119,7 @@ class RecoveredGroupTest {
   /** Waits until all open nodes have the same state, and returns its checksum. */
   private long awaitAgreement() {
     commit("last");
-    return eventually()
+    return await()
         .until(
             () -> running.values().stream().map(one -> one.machine().sum()).distinct().toList(),
             sums ->
@@ -161,8 +150,7 @@ class RecoveredGroupTest {
       commit("x".repeat(70_000));
       commit("y".repeat(70_000));
       awaitAgreement();
-      eventually()
-          .until(() -> member("n3").node().snapshot().join() instanceof SnapshotOutcome.Taken);
+      await().until(() -> member("n3").node().snapshot().join() instanceof SnapshotOutcome.Taken);
     }
     long before = awaitAgreement();
     closeAll();

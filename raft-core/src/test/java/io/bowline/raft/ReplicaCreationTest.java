@@ -13,6 +13,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,6 +37,8 @@ class ReplicaCreationTest {
   @TempDir Path root;
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
+  private final PauseSkippingEnvironment clock =
+      new PauseSkippingEnvironment(NODE.value(), null, new CrowdedDisk());
   private RaftHost host;
   private HostDirectory original;
 
@@ -57,8 +60,8 @@ class ReplicaCreationTest {
         RaftHost.builder()
             .cluster(StorageFixture.CLUSTER)
             .node(NODE)
-            .disk(new CrowdedDisk())
-            .transport(network.transport("local:1"))
+            .environment(clock)
+            .transport(network.transport("local:1", clock))
             .open();
     original = directory("original");
     assertThat(original.bootstrapOrResumeAll(Map.of(FIRST, SELF), count -> {}).join().problems())

@@ -66,7 +66,7 @@ class RequestsDuringBootstrapTest {
                 .config(QUICK)
                 .bootstrap(SINGLE_MEMBER);
         List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
-        long deadline = System.nanoTime() + SECONDS.toNanos(20);
+        long deadline = System.nanoTime() + Polling.PATIENCE.toNanos();
         while (!node.isLeader()) {
           assertThat(System.nanoTime())
               .as("group %d elects a leader in time", i)
@@ -76,7 +76,7 @@ class RequestsDuringBootstrapTest {
         }
 
         for (CompletableFuture<Outcome<Long>> call : calls) {
-          assertThat(call.handle((o, e) -> o).completeOnTimeout(null, 8, SECONDS).join())
+          assertThat(call.handle((o, e) -> o).completeOnTimeout(null, 60, SECONDS).join())
               .as("a request to group %d completes in time", i)
               .isNotNull();
         }

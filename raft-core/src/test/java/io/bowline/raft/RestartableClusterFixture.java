@@ -12,6 +12,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.transport.Transport;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
@@ -29,6 +31,9 @@ import java.util.stream.Stream;
 /**
  * Runs members n1, n2 and n3 of a group in one process, on real files. A test can start and stop
  * each one separately, and restart it on a different directory.
+ *
+ * <p>The hosts' clocks skip pauses. A test that needs no election starts with {@link
+ * #bootstrapWithStableLeader}.
  */
 final class RestartableClusterFixture implements AutoCloseable {
   static final Membership INITIAL_MEMBERS =
@@ -40,7 +45,7 @@ final class RestartableClusterFixture implements AutoCloseable {
       RaftConfig.builder()
           .heartbeatInterval(Duration.ofMillis(20))
           .electionTimeout(Duration.ofMillis(150))
-          .proposalTimeout(Duration.ofSeconds(3))
+          .proposalTimeout(StableLeader.PROPOSAL_TIMEOUT)
           .build();
 
   /** Opens a member by bootstrapping, joining or resuming. */
@@ -58,6 +63,7 @@ final class RestartableClusterFixture implements AutoCloseable {
   private final Map<String, RaftNode<String, Long>> nodes = new ConcurrentHashMap<>();
 
   private final Map<String, List<String>> applied = new ConcurrentHashMap<>();
+  private final Map<String, PauseSkippingEnvironment> clocks = new ConcurrentHashMap<>();
 
   /** The halt reason of each halted member, by node ID. */
   final Map<String, String> halted = new ConcurrentHashMap<>();
@@ -99,13 +105,15 @@ final class RestartableClusterFixture implements AutoCloseable {
     CountingMachine machine = new CountingMachine();
     machine.onApply = seen::add;
     String address = "local:" + id.substring(1);
+    PauseSkippingEnvironment clock = new PauseSkippingEnvironment(id, null, disk.apply(id));
+    clocks.put(id, clock);
     RaftHost host =
         hostBuilder
             .apply(id)
             .cluster(ClusterId.of("test"))
             .node(NodeId.of(id))
-            .transport(transportWrapper.apply(id, network.transport(address)))
-            .disk(disk.apply(id))
+            .transport(transportWrapper.apply(id, network.transport(address, clock)))
+            .environment(clock)
             .open();
     hosts.put(id, host);
     GroupBuilder<String, Long> group =
@@ -138,6 +146,18 @@ final class RestartableClusterFixture implements AutoCloseable {
     }
   }
 
+  /** Bootstraps the group with a {@link StableLeader}. */
+  void bootstrapWithStableLeader() throws RaftException {
+    config = id -> StableLeader.config(NodeId.of(id)).build();
+    openAll(BOOTSTRAP);
+    StableLeader.establish(node("n1"), node("n2"));
+  }
+
+  /** Advances the clock of the stable leader until the condition holds. */
+  void advanceLeaderUntil(Callable<Boolean> condition) {
+    StableLeader.advanceUntil(clocks.get("n2"), node("n2"), condition);
+  }
+
   RaftNode<String, Long> node(String id) {
     RaftNode<String, Long> node = nodes.get(id);
     if (node == null) {
@@ -164,15 +184,21 @@ final class RestartableClusterFixture implements AutoCloseable {
 
   /** Waits until there is exactly one leader, and returns it. */
   RaftNode<String, Long> leader() {
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> nodes.values().stream().filter(RaftNode::isLeader).count() == 1);
-    return nodes.values().stream().filter(RaftNode::isLeader).findFirst().orElseThrow();
+    return await()
+        .until(
+            () -> nodes.values().stream().filter(RaftNode::isLeader).toList(),
+            leaders -> leaders.size() == 1)
+        .get(0);
   }
 
   /** Returns the commands that the member has applied since it was last opened. */
   List<String> applied(String id) {
     return applied.getOrDefault(id, List.of());
+  }
+
+  /** Commits the command exactly once, on the current leader. */
+  void commit(String command) {
+    OneNodeGroups.commit(this::leader, command);
   }
 
   /** Proposes the command on the current leader, if any, and returns whether it committed. */
@@ -186,14 +212,9 @@ final class RestartableClusterFixture implements AutoCloseable {
     return Stream.of(ids).anyMatch(id -> node(id).isLeader());
   }
 
-  /** Waits for a leader, and returns the ID of another node. */
+  /** Waits for a leader, and returns the highest ID among the other founding members. */
   String follower() {
-    leader();
-    return nodes.entrySet().stream()
-        .filter(entry -> !entry.getValue().isLeader())
-        .map(Map.Entry::getKey)
-        .findFirst()
-        .orElseThrow();
+    return idOf(leader()).equals("n3") ? "n2" : "n3";
   }
 
   String idOf(RaftNode<String, Long> node) {
@@ -220,6 +241,7 @@ final class RestartableClusterFixture implements AutoCloseable {
 
   @Override
   public void close() {
+    StableLeader.stopWithoutTransfer(nodes.values());
     closeAll();
     network.close();
   }

@@ -111,7 +111,7 @@ class RestoreWithEntriesTest {
         host.group(GROUP, new Machine())
             .commands(Codec.utf8())
             .replies(Codec.int64())
-            .config(SingleNodeFixture.config().proposalTimeout(Duration.ofSeconds(10)).build())
+            .config(SingleNodeFixture.config().build())
             .applicationLevel(level);
     return shared
         ? group.storage(host.directory(path, StorageFixture.SMALL, (h, id) -> group).place(GROUP))
@@ -120,7 +120,6 @@ class RestoreWithEntriesTest {
 
   private static RaftNode<String, Long> serving(RaftNode<String, Long> node) {
     await()
-        .atMost(Duration.ofSeconds(30))
         .pollInterval(Duration.ofMillis(5))
         .until(() -> outcome(node.read("")) instanceof Outcome.Committed);
     return node;

@@ -12,8 +12,8 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +35,8 @@ class SharedHostTest {
   private OneNodeGroups groups = new OneNodeGroups(Path.of("."));
   private final CountDownLatch release = new CountDownLatch(1);
   private final CountDownLatch stuck = new CountDownLatch(STUCK);
+  private final PauseSkippingEnvironment clock =
+      new PauseSkippingEnvironment("n1", null, hangingDisk());
   private volatile boolean hangs;
 
   @BeforeEach
@@ -46,6 +48,7 @@ class SharedHostTest {
   void close() {
     release.countDown();
     groups.close();
+    clock.close();
   }
 
   private void hang() {
@@ -73,29 +76,17 @@ class SharedHostTest {
             });
   }
 
-  private static Duration writeLatency(RaftNode<String, Long> node) {
-    long started = System.nanoTime();
-    committed(node.propose("x"));
-    return Duration.ofNanos(System.nanoTime() - started);
-  }
-
-  private void assertUnaffected(
-      RaftNode<String, Long> other, List<CompletableFuture<Outcome<Long>>> calls)
-      throws InterruptedException {
+  private void assertUnaffected(RaftNode<String, Long> other) throws InterruptedException {
     assertThat(stuck.await(20, SECONDS)).isTrue();
 
-    // A write normally takes a few milliseconds. Queued behind a stuck group, it would never
-    // finish.
-    assertThat(writeLatency(other)).isLessThan(Duration.ofSeconds(2));
-    assertThat(writeLatency(other)).isLessThan(Duration.ofSeconds(2));
-    for (CompletableFuture<Outcome<Long>> call : calls) {
-      assertThat(outcome(call)).as("the request completes by its deadline").isNotNull();
-    }
+    // Queued behind a stuck group, a write would never finish.
+    committed(other.propose("x"));
+    committed(other.propose("x"));
   }
 
   @Test
   void hungFsyncsDoNotBlockOtherGroups() throws Exception {
-    RaftHost host = groups.host(h -> h.disk(hangingDisk()));
+    RaftHost host = groups.host(h -> h.environment(clock));
     List<RaftNode<String, Long>> nodes = new ArrayList<>();
     for (int i = 0; i < STUCK; i++) {
       nodes.add(
@@ -109,7 +100,11 @@ class SharedHostTest {
 
     nodes.forEach(node -> calls.add(node.propose("x")));
 
-    assertUnaffected(other, calls);
+    assertUnaffected(other);
+    clock.advance(StableLeader.PROPOSAL_TIMEOUT.multipliedBy(2));
+    for (CompletableFuture<Outcome<Long>> call : calls) {
+      assertThat(outcome(call)).as("the request completes by its deadline").isNotNull();
+    }
   }
 
   @Test
@@ -133,7 +128,7 @@ class SharedHostTest {
 
     nodes.forEach(node -> calls.add(node.propose("hang")));
 
-    assertUnaffected(other, List.of());
+    assertUnaffected(other);
     assertThat(calls).hasSize(STUCK);
   }
 
@@ -155,7 +150,8 @@ class SharedHostTest {
     // complete would run hang() on the test thread.
     hooked.countDown();
 
-    assertUnaffected(other, List.of(node.propose("in the same group")));
+    assertUnaffected(other);
+    committed(node.propose("in the same group"));
     assertThat(hanging).noneMatch(CompletableFuture::isDone);
   }
 

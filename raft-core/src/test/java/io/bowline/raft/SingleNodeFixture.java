@@ -1,21 +1,20 @@
 package io.bowline.raft;
 
-import static io.bowline.raft.Polling.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -23,37 +22,32 @@ import java.util.function.Consumer;
 
 /**
  * A single-node group with a {@link StateMachineWithHooks}, stored in memory by default. The node
- * is leader when the constructor returns.
+ * is leader when the constructor returns, and no timeout of {@link #config} expires unless the test
+ * advances the clock.
  */
 final class SingleNodeFixture implements AutoCloseable {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final List<String> halted = new CopyOnWriteArrayList<>();
   private final RaftHost host;
+  final PauseSkippingEnvironment clock;
   final StateMachineWithHooks machine = new StateMachineWithHooks();
   final RaftNode<String, Long> node;
 
   SingleNodeFixture(RaftConfig config) throws Exception {
-    this(config, builder -> builder.storage(StorageFixture.on(new CrashDisk())), host -> {});
+    this(config, builder -> builder.storage(StorageFixture.on(new CrashDisk())), new FileDisk());
   }
 
   /** Stores the log in files on the given disk. */
   SingleNodeFixture(RaftConfig config, Path directory, Disk disk) throws Exception {
-    this(config, builder -> builder.directory(directory), host -> host.disk(disk));
+    this(config, builder -> builder.directory(directory), disk);
   }
 
   private SingleNodeFixture(
-      RaftConfig config,
-      Consumer<GroupBuilder<String, Long>> configureStorage,
-      Consumer<RaftHost.Builder> configureHost)
+      RaftConfig config, Consumer<GroupBuilder<String, Long>> configureStorage, Disk disk)
       throws Exception {
     NodeId self = NodeId.of("n1");
-    RaftHost.Builder builder =
-        RaftHost.builder()
-            .cluster(ClusterId.of("test"))
-            .node(self)
-            .transport(network.transport("local:1"));
-    configureHost.accept(builder);
-    host = builder.open();
+    clock = new PauseSkippingEnvironment("n1", null, disk);
+    host = network.host(self, clock).open();
     GroupBuilder<String, Long> group =
         host.group(GroupId.of("counts"), machine)
             .commands(machine.commands())
@@ -68,22 +62,21 @@ final class SingleNodeFixture implements AutoCloseable {
                 });
     configureStorage.accept(group);
     node = group.bootstrap(Membership.of(Member.voter(self, "local:1")));
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .pollDelay(Duration.ZERO)
-        .pollInterval(Duration.ofMillis(5))
-        .until(() -> outcome(node.propose("first")) instanceof Outcome.Committed);
+    OneNodeGroups.awaitServing(node);
     // The proposal above counts as pending until its callback has returned. Callbacks run in
     // order, so waiting for a status call ensures that the test starts with no pending proposals.
     node.status().orTimeout(20, SECONDS).join();
   }
 
   static RaftConfig.Builder config() {
-    return RaftConfig.builder()
-        .heartbeatInterval(Duration.ofMillis(30))
-        .electionTimeout(Duration.ofMillis(300))
-        .proposalTimeout(Duration.ofSeconds(1))
-        .tailCacheBytes(0);
+    return StableLeader.config().tailCacheBytes(0);
+  }
+
+  /** Advances the clock past the deadlines of the requests that have been made. */
+  void expireRequests() {
+    // The status is answered after the earlier requests have been admitted.
+    node.status().orTimeout(20, SECONDS).join();
+    clock.advance(StableLeader.PROPOSAL_TIMEOUT.multipliedBy(2));
   }
 
   List<String> halted() {

@@ -7,7 +7,6 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.ReadMode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests how a group reacts to queries and listeners that are slow or block. */
 @Timeout(90)
 class SlowUserCodeTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
 
   @TempDir Path directory;
   private final Semaphore release = new Semaphore(0);
@@ -32,10 +30,12 @@ class SlowUserCodeTest {
   }
 
   private ThreeNodeFixture open() throws RaftException {
-    ThreeNodeFixture three = new ThreeNodeFixture(directory, (id, host) -> {});
+    ThreeNodeFixture three =
+        ThreeNodeFixture.withElections(
+            directory, ThreeNodeFixture::defaultEnvironment, (id, event) -> {});
     three.commit("first");
     for (NodeId id : ThreeNodeFixture.IDS) {
-      await().atMost(PATIENCE).until(() -> three.events(id).contains("serves"));
+      await().until(() -> three.events(id).contains("serves"));
     }
     return three;
   }
@@ -44,16 +44,17 @@ class SlowUserCodeTest {
   void leaderGivesWayWhenItsQueriesCannotKeepUp() throws Exception {
     try (ThreeNodeFixture three = open();
         LogCapture log = new LogCapture()) {
-      NodeId slow = three.leader();
-      three
-          .machine(slow)
-          .setHook("query slow", () -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10)));
+      for (NodeId id : ThreeNodeFixture.IDS) {
+        three
+            .machine(id)
+            .setHook("query slow", () -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10)));
+      }
       AtomicInteger outstanding = new AtomicInteger();
       await()
-          .atMost(PATIENCE)
           .until(
               () -> {
-                while (outstanding.get() < 100 && !three.events(slow).contains("lost")) {
+                NodeId slow = three.leader();
+                for (int i = outstanding.get(); i < 100; i++) {
                   outstanding.incrementAndGet();
                   var unused =
                       three
@@ -63,7 +64,7 @@ class SlowUserCodeTest {
                 }
                 return !log.lines("state machine is not keeping up").isEmpty();
               });
-      three.machine(slow).removeHook("query slow");
+      ThreeNodeFixture.IDS.forEach(id -> three.machine(id).removeHook("query slow"));
     }
   }
 
@@ -76,11 +77,11 @@ class SlowUserCodeTest {
       events.clear();
       var answer = three.node(follower).read("block", ReadMode.anyMember());
       try {
-        await().atMost(PATIENCE).until(() -> events.contains("does not serve"));
+        await().until(() -> events.contains("does not serve"));
       } finally {
         release.release();
       }
-      await().atMost(PATIENCE).until(() -> answer.isDone() && events.contains("serves"));
+      await().until(() -> answer.isDone() && events.contains("serves"));
     }
   }
 
@@ -90,9 +91,9 @@ class SlowUserCodeTest {
     AtomicBoolean hasBlocked = new AtomicBoolean();
     try (LogCapture log = new LogCapture();
         ThreeNodeFixture three =
-            new ThreeNodeFixture(
+            ThreeNodeFixture.withElections(
                 directory,
-                (id, host) -> {},
+                ThreeNodeFixture::defaultEnvironment,
                 (id, event) -> {
                   if (event.equals("gained") && !hasBlocked.getAndSet(true)) {
                     blockInUserCode();

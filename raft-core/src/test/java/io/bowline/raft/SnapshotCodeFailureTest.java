@@ -14,11 +14,13 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotOutcome;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -63,6 +65,7 @@ class SnapshotCodeFailureTest {
   private final List<String> halted = new CopyOnWriteArrayList<>();
   private final CountDownLatch reached = new CountDownLatch(1);
   private final CountDownLatch release = new CountDownLatch(1);
+  private final PauseSkippingEnvironment clock = new PauseSkippingEnvironment("n1");
   private volatile @Nullable String failingMethod;
   private volatile Fault fault = Fault.EXCEPTION;
 
@@ -75,6 +78,7 @@ class SnapshotCodeFailureTest {
   void close() {
     clearFault();
     groups.close();
+    clock.close();
   }
 
   private void clearFault() {
@@ -150,11 +154,11 @@ class SnapshotCodeFailureTest {
   private GroupBuilder<String, Long> group(StateMachine<String, Long> machine) throws Exception {
     SnapshotCompression compression = faulty(new Plain(), SnapshotCompression.class);
     return groups
-        .host(host -> {})
+        .host(host -> host.environment(clock))
         .group(GroupId.of("g"), machine)
         .commands(Codec.utf8())
         .replies(Codec.int64())
-        .config(OneNodeGroups.QUICK)
+        .config(OneNodeGroups.CONFIG)
         .directory(directory.resolve("g"))
         .snapshots(SnapshotConfig.defaults().withCompression(compression))
         .listener(
@@ -170,6 +174,14 @@ class SnapshotCodeFailureTest {
     return faulty(new CountingMachine(), StateMachine.class, Snapshottable.class);
   }
 
+  /** Advances the clock past the call's deadline, and returns its outcome. */
+  private Outcome<Long> outcomeInTime(RaftNode<?, ?> node, CompletableFuture<Outcome<Long>> call) {
+    // The status is answered after the call has been admitted.
+    node.status().join();
+    clock.advance(StableLeader.PROPOSAL_TIMEOUT.multipliedBy(2));
+    return outcome(call);
+  }
+
   private static SnapshotOutcome awaitOutcome(CompletableFuture<SnapshotOutcome> taking) {
     return taking.orTimeout(20, SECONDS).join();
   }
@@ -182,11 +194,12 @@ class SnapshotCodeFailureTest {
 
     fault = injected;
     failingMethod = method;
-    CompletableFuture<SnapshotOutcome> taking = node.snapshot();
+    CompletableFuture<SnapshotOutcome> taking = node.admin().within(Duration.ofHours(1)).snapshot();
     assertThat(reached.await(20, SECONDS)).isTrue();
     if (injected == Fault.BLOCKS) {
       boolean blocksApply = method.equals("Snapshottable.snapshot");
-      assertThat(outcome(node.propose("x")))
+      CompletableFuture<Outcome<Long>> call = node.propose("x");
+      assertThat(blocksApply ? outcomeInTime(node, call) : outcome(call))
           .isInstanceOf(blocksApply ? Outcome.Unknown.class : Outcome.Committed.class);
     }
     clearFault();
@@ -215,7 +228,8 @@ class SnapshotCodeFailureTest {
     RaftNode<String, Long> again = group(counting()).resume();
     assertThat(reached.await(20, SECONDS)).isTrue();
     if (injected == Fault.BLOCKS) {
-      assertThat(outcome(again.read("count"))).isNotInstanceOf(Outcome.Committed.class);
+      assertThat(outcomeInTime(again, again.read("count")))
+          .isNotInstanceOf(Outcome.Committed.class);
     } else if (injected != Fault.INTERRUPTS) {
       await().untilAsserted(() -> assertThat(halted).hasSize(1));
       assertThat(halted.get(0)).contains("injected failure in " + method);

@@ -2,7 +2,6 @@ package io.bowline.raft;
 
 import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.SingleNodeFixture.committed;
-import static io.bowline.raft.SingleNodeFixture.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,7 +22,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -53,7 +51,7 @@ class SnapshotTest {
   private RaftNode<String, Long> open(boolean first, SnapshotCompression compression)
       throws Exception {
     RaftNode<String, Long> node = openWithoutWaiting(first, compression);
-    await().until(() -> outcome(node.propose("begins")) instanceof Outcome.Committed);
+    OneNodeGroups.commit(() -> node, "begins");
     return node;
   }
 
@@ -72,7 +70,7 @@ class SnapshotTest {
             .group(GroupId.of("g"), machine)
             .commands(Codec.utf8())
             .replies(Codec.int64())
-            .config(SingleNodeFixture.config().proposalTimeout(Duration.ofSeconds(10)).build())
+            .config(SingleNodeFixture.config().build())
             .directory(root.resolve("n1"))
             .listener(
                 new RaftListener() {

@@ -4,7 +4,6 @@ import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.SingleNodeFixture.outcome;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
@@ -12,6 +11,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.SnapshotWork;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.transport.Transport;
 import java.io.IOException;
@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -52,19 +53,22 @@ class SnapshotTransferTest {
    */
   private final Map<String, AtomicInteger> remainingReplies = new ConcurrentHashMap<>();
 
+  private Function<NodeId, RaftConfig> config = id -> RestartableClusterFixture.CONFIG;
+
   private void open(String id, boolean first) throws Exception {
     InMemoryChecksumStateMachine machine = new InMemoryChecksumStateMachine();
+    PauseSkippingEnvironment environment = new PauseSkippingEnvironment(id);
+    Transport transport = network.transport("local:" + id.substring(1), environment);
     RaftHost host =
-        RaftHost.builder()
-            .cluster(ClusterId.of("test"))
-            .node(NodeId.of(id))
-            .transport(droppingSnapshotReplies(id, network.transport("local:" + id.substring(1))))
+        network
+            .host(NodeId.of(id), environment)
+            .transport(droppingSnapshotReplies(id, transport))
             .open();
     GroupBuilder<String, Long> group =
         host.group(GroupId.of("g"), machine)
             .commands(Codec.utf8())
             .replies(Codec.int64())
-            .config(RestartableClusterFixture.CONFIG)
+            .config(config.apply(NodeId.of(id)))
             .directory(root.resolve(id))
             .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
             .snapshots(
@@ -110,6 +114,7 @@ class SnapshotTransferTest {
 
   @AfterEach
   void close() {
+    StableLeader.stopWithoutTransfer(nodes.values());
     List.copyOf(hosts.keySet()).forEach(this::close);
     network.close();
   }
@@ -136,7 +141,6 @@ class SnapshotTransferTest {
 
   private void awaitAgreement() {
     await()
-        .atMost(Duration.ofSeconds(60))
         .until(
             () ->
                 machines.values().stream().map(m -> m.count + "/" + m.sum).distinct().count() == 1);
@@ -158,7 +162,6 @@ class SnapshotTransferTest {
     // With n1 stopped, a command can commit only if n3, which installed the snapshot, accepts it.
     close("n1");
     await()
-        .atMost(Duration.ofSeconds(30))
         .until(
             () ->
                 nodes.values().stream()
@@ -175,22 +178,22 @@ class SnapshotTransferTest {
    */
   @Test
   void stalledTransferDoesNotBlockCompactionForever() throws Exception {
+    config = id -> StableLeader.config(id).build();
     for (String id : List.of("n1", "n2", "n3")) {
       open(id, true);
       machine(id).padding = 200_000;
     }
-    await().until(() -> nodes.values().stream().anyMatch(RaftNode::isLeader));
+    StableLeader.establish(node("n1"), node("n2"));
     close("n3");
     writeUntilLogsAreCompacted();
     remainingReplies.put("n3", new AtomicInteger(1)); // the transfer stalls after one reply
     open("n3", false);
-    String id = node("n1").isLeader() ? "n1" : "n2";
+    String id = StableLeader.LEADER.value();
     RaftNode<String, Long> leader = node(id);
     await().until(() -> isSending(leader.status().join()));
     String newest = Collections.max(logFiles(id));
 
     await()
-        .atMost(Duration.ofSeconds(60))
         .pollInterval(Duration.ofMillis(1))
         .until(
             () -> {

@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.SingleNodeFixture.committed;
 import static io.bowline.raft.SingleNodeFixture.outcome;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
@@ -24,8 +25,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * node with the real cause. Every method of {@link StateMachine} and {@link Codec} must have a row
  * in the table of expected results.
  */
-@Timeout(60)
+@Timeout(120)
 class StateMachineFailureTest {
   enum Fault {
     EXCEPTION,
@@ -68,10 +67,8 @@ class StateMachineFailureTest {
     HALTED
   }
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(1);
-
-  /** Used where the test must wait out the timeout to confirm that no outcome arrives. */
-  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(400);
+  /** How long the test waits to confirm that no outcome arrives. */
+  private static final Duration SHORT_WAIT = Duration.ofMillis(300);
 
   static final Map<String, Map<Fault, Result>> TABLE = new LinkedHashMap<>();
 
@@ -164,21 +161,6 @@ class StateMachineFailureTest {
     assertThat(TABLE.keySet()).containsExactlyInAnyOrderElementsOf(points);
   }
 
-  /**
-   * Uses a short election timeout, which is safe because a single node has no competing candidates.
-   */
-  private static RaftConfig quick(Duration timeout) {
-    return SingleNodeFixture.config()
-        .heartbeatInterval(Duration.ofMillis(10))
-        .electionTimeout(Duration.ofMillis(30))
-        .proposalTimeout(timeout)
-        .build();
-  }
-
-  private static ConditionFactory await() {
-    return Awaitility.await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5));
-  }
-
   private static List<String> methods(Class<?> type) {
     return Stream.of(type.getMethods())
         .filter(method -> !Modifier.isStatic(method.getModifiers()))
@@ -201,15 +183,19 @@ class StateMachineFailureTest {
   @MethodSource("rows")
   void failureInUserCodeHasTheDocumentedResult(String point, Fault fault, Result expected)
       throws Exception {
-    Duration timeout = expected == Result.CALLER_WAITS ? SHORT_TIMEOUT : TIMEOUT;
-    try (SingleNodeFixture one = new SingleNodeFixture(quick(timeout))) {
+
+    try (SingleNodeFixture one = new SingleNodeFixture(SingleNodeFixture.config().build())) {
       CompletableFuture<Outcome<Long>> call = call(one, point, fault);
       boolean halts = expected == Result.HALTED;
       if (halts) {
         await().until(() -> !one.halted().isEmpty());
         assertThat(one.halted().get(0)).contains(reason(fault));
       }
-      assertThat(resultOf(call, timeout.multipliedBy(3)))
+      if (expected == Result.IN_TIME || expected == Result.CALLER_WAITS) {
+        reached.await();
+        one.expireRequests();
+      }
+      assertThat(resultOf(call, expected == Result.CALLER_WAITS ? SHORT_WAIT : Polling.PATIENCE))
           .isEqualTo(halts ? Result.UNKNOWN : expected);
       if (expected == Result.CALLER_WAITS && !point.equals("replies.decode")) {
         // One caller is now stuck in the codec. Check that other callers can still commit.
@@ -234,7 +220,7 @@ class StateMachineFailureTest {
           }
         };
     if (point.startsWith("replies.")) {
-      return duplicate(one, point, hook);
+      return onOwnThread(() -> duplicate(one, point, hook));
     }
     if (point.equals("callback")) {
       return proposeWithCallback(one, hook);
@@ -351,7 +337,7 @@ class StateMachineFailureTest {
 
   @Test
   void applyMayReturnRightAfterReplyingToLastCommand() throws Exception {
-    try (SingleNodeFixture one = new SingleNodeFixture(quick(TIMEOUT))) {
+    try (SingleNodeFixture one = new SingleNodeFixture(SingleNodeFixture.config().build())) {
       assertThat(committed(one.node.propose("the last"))).isPositive();
       assertThat(committed(one.node.propose("one more"))).isPositive();
     }
@@ -359,7 +345,7 @@ class StateMachineFailureTest {
 
   @Test
   void replyingTwiceToOneCommandHaltsNodeWithoutAcknowledgingIt() throws Exception {
-    try (SingleNodeFixture one = new SingleNodeFixture(quick(TIMEOUT))) {
+    try (SingleNodeFixture one = new SingleNodeFixture(SingleNodeFixture.config().build())) {
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
       calls.add(one.node.propose("twice"));
 
@@ -371,7 +357,7 @@ class StateMachineFailureTest {
 
   @Test
   void undecodableLogEntryHaltsNodeWithRunbookLink() throws Exception {
-    try (SingleNodeFixture one = new SingleNodeFixture(quick(TIMEOUT))) {
+    try (SingleNodeFixture one = new SingleNodeFixture(SingleNodeFixture.config().build())) {
       AtomicBoolean tried = new AtomicBoolean();
       one.machine.setHook(
           "commands.decode",

@@ -6,7 +6,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
@@ -27,6 +26,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -130,12 +130,7 @@ class SyncableStateTest {
   }
 
   private GroupBuilder<String, Long> describe(Member member) throws RaftException {
-    RaftHost host =
-        RaftHost.builder()
-            .cluster(ClusterId.of("test"))
-            .node(member.id())
-            .transport(network.transport(member.address()))
-            .open();
+    RaftHost host = network.host(member.id()).open();
     hosts.add(host);
     return host.group(GroupId.of("g"), new Database())
         .commands(Codec.utf8())
@@ -147,12 +142,13 @@ class SyncableStateTest {
   }
 
   private void commit(String command) {
-    await()
-        .until(
-            () ->
-                nodes.stream()
-                    .filter(RaftNode::isLeader)
-                    .anyMatch(node -> outcome(node.propose(command)) instanceof Outcome.Committed));
+    OneNodeGroups.commit(this::leader, command);
+  }
+
+  private RaftNode<String, Long> leader() {
+    return await()
+        .until(() -> nodes.stream().filter(RaftNode::isLeader).findFirst(), Optional::isPresent)
+        .orElseThrow();
   }
 
   @AfterEach
@@ -313,7 +309,11 @@ class SyncableStateTest {
     try (LogCapture log = new LogCapture()) {
       start(level).snapshot().join();
 
-      assertThat(log.lines("raise-feature-level 3")).hasSize(level == 2 ? nodes.size() : 0);
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(log.lines("raise-feature-level 3"))
+                      .hasSize(level == 2 ? nodes.size() : 0));
     }
   }
 }

@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
+import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.RestartableClusterFixture.BOOTSTRAP;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
@@ -10,7 +10,6 @@ import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,9 +38,7 @@ class TemporaryShortageTest {
   }
 
   private static void commit(RestartableClusterFixture members, String command) {
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> !members.halted.isEmpty() || members.tryCommit(command));
+    await().until(() -> !members.halted.isEmpty() || members.tryCommit(command));
     assertThat(members.halted).isEmpty();
   }
 

@@ -9,14 +9,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A base class that gives each test a three-node group in which every node has applied one command.
+ * A base class that gives each test a three-node group with a stable leader, in which every node
+ * has applied one command.
  */
 abstract class ThreeHostsTestBase {
   ThreeNodeFixture hosts;
 
   @BeforeEach
   void open(@TempDir Path directory) throws RaftException {
-    hosts = new ThreeNodeFixture(directory, (id, host) -> {});
+    hosts = ThreeNodeFixture.withStableLeader(directory);
     hosts.commit("first");
     hosts.assertConverged();
   }

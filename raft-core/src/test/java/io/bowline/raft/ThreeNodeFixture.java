@@ -1,31 +1,32 @@
 package io.bowline.raft;
 
 import static io.bowline.raft.Polling.await;
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.Outcome;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import io.bowline.raft.storage.StorageOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 /**
  * A three-node group in one process, with real files and a {@link StateMachineWithHooks} on each
- * node.
+ * node. The hosts' clocks skip pauses. A test that needs no election uses {@link
+ * #withStableLeader}.
  */
 final class ThreeNodeFixture implements AutoCloseable {
   static final List<NodeId> IDS = List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
+
+  /** The election timeout of a group that has no stable leader. */
   static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
 
   private static final Membership MEMBERS =
@@ -35,7 +36,9 @@ final class ThreeNodeFixture implements AutoCloseable {
           Member.voter(IDS.get(2), "local:3"));
 
   private final Path directory;
-  private final BiConsumer<NodeId, RaftHost.Builder> configureHost;
+  private final boolean hasStableLeader;
+  private final Function<NodeId, PauseSkippingEnvironment> environments;
+  private final Map<NodeId, PauseSkippingEnvironment> clocks = new ConcurrentHashMap<>();
   private final Map<NodeId, RaftHost> hosts = new ConcurrentHashMap<>();
   private final Map<NodeId, RaftNode<String, Long>> nodes = new ConcurrentHashMap<>();
   private final Map<NodeId, StateMachineWithHooks> machines = new ConcurrentHashMap<>();
@@ -43,20 +46,44 @@ final class ThreeNodeFixture implements AutoCloseable {
   private final BiConsumer<NodeId, String> eventListener;
   final LoopbackNetwork network = new LoopbackNetwork();
 
-  /** Opens all three nodes. {@code configureHost} customizes each host. */
-  ThreeNodeFixture(Path directory, BiConsumer<NodeId, RaftHost.Builder> configureHost)
-      throws RaftException {
-    this(directory, configureHost, (id, event) -> {});
+  /** Opens all three nodes, with n2 as the {@link StableLeader}. */
+  static ThreeNodeFixture withStableLeader(Path directory) throws RaftException {
+    return withStableLeader(directory, ThreeNodeFixture::defaultEnvironment);
   }
 
-  /** Opens all three nodes, and also passes every listener event to {@code eventListener}. */
-  ThreeNodeFixture(
+  static ThreeNodeFixture withStableLeader(
+      Path directory, Function<NodeId, PauseSkippingEnvironment> environments)
+      throws RaftException {
+    ThreeNodeFixture three = new ThreeNodeFixture(directory, true, environments, (id, event) -> {});
+    StableLeader.establish(three.node(IDS.get(0)), three.node(IDS.get(1)));
+    return three;
+  }
+
+  /**
+   * Opens all three nodes with a short election timeout, and passes every listener event to {@code
+   * eventListener}.
+   */
+  static ThreeNodeFixture withElections(
       Path directory,
-      BiConsumer<NodeId, RaftHost.Builder> configureHost,
+      Function<NodeId, PauseSkippingEnvironment> environments,
+      BiConsumer<NodeId, String> eventListener)
+      throws RaftException {
+    return new ThreeNodeFixture(directory, false, environments, eventListener);
+  }
+
+  static PauseSkippingEnvironment defaultEnvironment(NodeId id) {
+    return new PauseSkippingEnvironment(id.value());
+  }
+
+  private ThreeNodeFixture(
+      Path directory,
+      boolean hasStableLeader,
+      Function<NodeId, PauseSkippingEnvironment> environments,
       BiConsumer<NodeId, String> eventListener)
       throws RaftException {
     this.directory = directory;
-    this.configureHost = configureHost;
+    this.hasStableLeader = hasStableLeader;
+    this.environments = environments;
     this.eventListener = eventListener;
     for (NodeId id : IDS) {
       open(id, new StateMachineWithHooks());
@@ -64,13 +91,12 @@ final class ThreeNodeFixture implements AutoCloseable {
   }
 
   void open(NodeId id, StateMachineWithHooks machine) throws RaftException {
-    RaftHost.Builder builder =
-        RaftHost.builder()
-            .cluster(ClusterId.of("test"))
-            .node(id)
-            .transport(network.transport("local:" + id.value().substring(1)));
-    configureHost.accept(id, builder);
-    RaftHost host = builder.open();
+    clocks.put(id, environments.apply(id));
+    RaftConfig.Builder config =
+        hasStableLeader
+            ? StableLeader.config(id)
+            : StableLeader.config().electionTimeout(ELECTION_TIMEOUT);
+    RaftHost host = network.host(id, clock(id)).open();
     hosts.put(id, host);
     machines.put(id, machine);
     events.computeIfAbsent(id, any -> new CopyOnWriteArrayList<>());
@@ -81,14 +107,8 @@ final class ThreeNodeFixture implements AutoCloseable {
             .replies(machine.replies())
             .directory(directory.resolve(id.value()))
             .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
-            .config(
-                RaftConfig.builder()
-                    .heartbeatInterval(Duration.ofMillis(30))
-                    .electionTimeout(ELECTION_TIMEOUT)
-                    .proposalTimeout(Duration.ofSeconds(3))
-                    // Disable the entry cache, so that entries are always read from the log files.
-                    .tailCacheBytes(0)
-                    .build())
+            // Disable the entry cache, so that entries are always read from the log files.
+            .config(config.tailCacheBytes(0).build())
             .listener(new Recorder(id))
             .bootstrapOrResume(MEMBERS));
   }
@@ -138,6 +158,10 @@ final class ThreeNodeFixture implements AutoCloseable {
     return present(nodes, id);
   }
 
+  PauseSkippingEnvironment clock(NodeId id) {
+    return present(clocks, id);
+  }
+
   StateMachineWithHooks machine(NodeId id) {
     return present(machines, id);
   }
@@ -156,31 +180,20 @@ final class ThreeNodeFixture implements AutoCloseable {
 
   NodeId leader() {
     return await()
-        .atMost(Duration.ofSeconds(20))
-        .pollInterval(Duration.ofMillis(10))
         .until(
             () -> IDS.stream().filter(id -> node(id).isLeader()).toList(),
             leaders -> leaders.size() == 1)
         .get(0);
   }
 
+  /** Returns n3, unless it leads. */
   NodeId follower() {
-    NodeId leader = leader();
-    return IDS.stream().filter(id -> !id.equals(leader)).findFirst().orElseThrow();
+    return IDS.get(leader().equals(IDS.get(2)) ? 1 : 2);
   }
 
-  /** Retries the command on the current leader until it commits, and returns the reply. */
+  /** Commits the command exactly once on the current leader, and returns the reply. */
   long commit(String command) {
-    return await()
-        .atMost(Duration.ofSeconds(20))
-        .pollInterval(Duration.ofMillis(10))
-        .until(() -> committedOrNot(node(leader()).propose(command)), value -> value >= 0);
-  }
-
-  private static long committedOrNot(CompletableFuture<Outcome<Long>> call) {
-    return call.orTimeout(20, SECONDS).join() instanceof Outcome.Committed<Long> done
-        ? done.reply()
-        : -1;
+    return OneNodeGroups.commit(() -> node(leader()), command);
   }
 
   /**
@@ -189,8 +202,6 @@ final class ThreeNodeFixture implements AutoCloseable {
    */
   void assertConverged() {
     await()
-        .atMost(Duration.ofSeconds(20))
-        .pollInterval(Duration.ofMillis(10))
         .untilAsserted(
             () -> assertThat(IDS.stream().map(id -> machine(id).query("")).distinct()).hasSize(1));
     for (NodeId id : IDS) {
@@ -200,6 +211,7 @@ final class ThreeNodeFixture implements AutoCloseable {
 
   @Override
   public void close() {
+    StableLeader.stopWithoutTransfer(nodes.values());
     hosts.values().forEach(RaftHost::close);
     network.close();
   }

@@ -4,7 +4,6 @@ import static io.bowline.raft.Polling.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
@@ -23,13 +22,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** End-to-end tests of the public API, with three nodes in one process and real files. */
 class ThreeNodesTest {
-  private static final ClusterId CLUSTER = ClusterId.of("test");
+
   private static final GroupId GROUP = GroupId.of("sums");
   private static final Membership MEMBERS =
       Membership.of(
@@ -37,13 +35,6 @@ class ThreeNodesTest {
           Member.voter(NodeId.of("n2"), "local:2"),
           Member.voter(NodeId.of("n3"), "local:3"));
   private static final long TAIL_BYTES = 4_096;
-  private static final RaftConfig CONFIG =
-      RaftConfig.builder()
-          .heartbeatInterval(Duration.ofMillis(30))
-          .electionTimeout(Duration.ofMillis(300))
-          .proposalTimeout(Duration.ofSeconds(3))
-          .tailCacheBytes(TAIL_BYTES)
-          .build();
 
   @TempDir Path directory;
   private final LoopbackNetwork network = new LoopbackNetwork();
@@ -54,27 +45,28 @@ class ThreeNodesTest {
   private final Map<String, Long> peerGauges = new ConcurrentHashMap<>();
   private final List<String> events = new CopyOnWriteArrayList<>();
 
-  @BeforeEach
-  void openAll() throws Exception {
+  private void openWithStableLeader() throws Exception {
     for (Member member : MEMBERS.members()) {
-      open(member.id());
+      open(member.id(), StableLeader.config(member.id()));
+    }
+    StableLeader.establish(nodes.get(NodeId.of("n1")), nodes.get(StableLeader.LEADER));
+  }
+
+  private void openWithElections() throws Exception {
+    for (Member member : MEMBERS.members()) {
+      open(member.id(), StableLeader.config().electionTimeout(Duration.ofMillis(300)));
     }
   }
 
   @AfterEach
   void closeAll() {
+    StableLeader.stopWithoutTransfer(nodes.values());
     hosts.values().forEach(RaftHost::close);
     network.close();
   }
 
-  private void open(NodeId id) throws Exception {
-    RaftHost host =
-        RaftHost.builder()
-            .cluster(CLUSTER)
-            .node(id)
-            .transport(network.transport("local:" + id.value().substring(1)))
-            .metrics((group, node) -> new RecordingSink(node))
-            .open();
+  private void open(NodeId id, RaftConfig.Builder config) throws Exception {
+    RaftHost host = network.host(id).metrics((group, node) -> new RecordingSink(node)).open();
     hosts.put(id, host);
     nodes.put(
         id,
@@ -82,7 +74,7 @@ class ThreeNodesTest {
             .commands(Codec.utf8())
             .replies(Codec.int64())
             .directory(directory.resolve(id.value()))
-            .config(CONFIG)
+            .config(config.tailCacheBytes(TAIL_BYTES).build())
             .listener(new Recorder(id))
             .bootstrapOrResume(MEMBERS));
   }
@@ -141,7 +133,6 @@ class ThreeNodesTest {
 
   private RaftNode<String, Long> leader() {
     return await()
-        .atMost(Duration.ofSeconds(20))
         .until(
             () -> nodes.values().stream().filter(RaftNode::isLeader).toList(),
             leaders -> leaders.size() == 1)
@@ -154,22 +145,14 @@ class ThreeNodesTest {
     return ((Outcome.Committed<R>) outcome).reply();
   }
 
-  /**
-   * Commits on the current leader. Retries refusals, because a slow machine can trigger an
-   * election.
-   */
   private long commit(String command) {
-    while (true) {
-      Outcome<Long> outcome = leader().propose(command).orTimeout(20, SECONDS).join();
-      if (!(outcome instanceof Outcome.NotCommitted<Long>)) {
-        return committed(CompletableFuture.completedFuture(outcome));
-      }
-    }
+    return OneNodeGroups.commit(this::leader, command);
   }
 
   @Test
-  void refusedProposalsAreCountedInMetrics() {
-    await().until(() -> nodes.values().stream().anyMatch(RaftNode::isLeader));
+  void refusedProposalsAreCountedInMetrics() throws Exception {
+    openWithStableLeader();
+
     for (RaftNode<String, Long> node : nodes.values()) {
       if (!node.isLeader()) {
         assertThat(node.propose("x").orTimeout(20, SECONDS).join())
@@ -181,7 +164,8 @@ class ThreeNodesTest {
   }
 
   @Test
-  void snapshotIsRefusedWithoutSnapshottable() {
+  void snapshotIsRefusedWithoutSnapshottable() throws Exception {
+    openWithStableLeader();
     for (RaftNode<String, Long> node : nodes.values()) {
       assertThat(node.snapshot().orTimeout(20, SECONDS).join())
           .isInstanceOfSatisfying(
@@ -191,7 +175,8 @@ class ThreeNodesTest {
   }
 
   @Test
-  void commandsAreAppliedInOrderAndReadLinearizably() {
+  void commandsAreAppliedInOrderAndReadLinearizably() throws Exception {
+    openWithStableLeader();
     RaftNode<String, Long> leader = leader();
     List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
 
@@ -204,29 +189,31 @@ class ThreeNodesTest {
   }
 
   @Test
-  void entryCacheStaysWithinConfiguredSize() {
+  void entryCacheStaysWithinConfiguredSize() throws Exception {
+    openWithStableLeader();
     RaftNode<String, Long> leader = leader();
 
     for (int i = 0; i < 300; i++) {
       assertThat(committed(leader.propose("1"))).isPositive();
     }
 
-    await().untilAsserted(() -> assertThat(cacheBytes).hasSize(3));
+    await().until(() -> cacheBytes.size() == 3 && !cacheBytes.containsValue(0L));
     assertThat(cacheBytes.values()).allMatch(bytes -> bytes > 0 && bytes < TAIL_BYTES + 1_000);
   }
 
   @Test
-  void leaderReportsPeerLagMetric() {
-    NodeId gone = NodeId.of(leader() == nodes.get(NodeId.of("n3")) ? "n1" : "n3");
+  void leaderReportsPeerLagMetric() throws Exception {
+    openWithStableLeader();
+    NodeId gone = NodeId.of("n3");
 
     network.isolate(gone);
     for (int i = 0; i < 10; i++) {
       commit("1");
     }
 
-    await().atMost(Duration.ofSeconds(20)).until(() -> lagAtLeader(gone) >= 10);
+    await().until(() -> lagAtLeader(gone) >= 10);
     network.heal();
-    await().atMost(Duration.ofSeconds(20)).until(() -> lagAtLeader(gone) == 0);
+    await().until(() -> lagAtLeader(gone) == 0);
   }
 
   private long lagAtLeader(NodeId peer) {
@@ -235,11 +222,11 @@ class ThreeNodesTest {
   }
 
   @Test
-  void followerRefusesProposalWithLeaderHint() {
+  void followerRefusesProposalWithLeaderHint() throws Exception {
+    openWithStableLeader();
     RaftNode<String, Long> leader = leader();
     NodeId leaderId = idOf(leader);
-    RaftNode<String, Long> follower =
-        nodes.values().stream().filter(n -> n != leader).findFirst().orElseThrow();
+    RaftNode<String, Long> follower = nodes.get(NodeId.of("n3"));
 
     await()
         .untilAsserted(
@@ -259,15 +246,14 @@ class ThreeNodesTest {
   }
 
   @Test
-  void failoverPreservesCommittedWrites() {
+  void failoverPreservesCommittedWrites() throws Exception {
+    openWithElections();
+    commit("7");
     RaftNode<String, Long> first = leader();
-    committed(first.propose("7"));
 
     network.isolate(idOf(first));
     Outcome<Long> cutOff = first.read("sum").join();
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> nodes.values().stream().anyMatch(n -> n != first && n.isLeader()));
+    await().until(() -> nodes.values().stream().anyMatch(n -> n != first && n.isLeader()));
     network.heal();
 
     assertThat(cutOff).isInstanceOf(Outcome.NotCommitted.class);
@@ -277,30 +263,31 @@ class ThreeNodesTest {
   }
 
   @Test
-  void callbackCanLookUpLeaderAfterRefusal() {
+  void callbackCanLookUpLeaderAfterRefusal() throws Exception {
+    openWithStableLeader();
     NodeId leading = idOf(leader());
-    RaftNode<String, Long> follower =
-        nodes.values().stream().filter(node -> !node.isLeader()).findFirst().orElseThrow();
+    RaftNode<String, Long> follower = nodes.get(NodeId.of("n3"));
 
     await().untilAsserted(() -> assertThat(follower.leader()).isEqualTo(leading));
     NodeId hint =
-        follower.read("sum").thenApply(refused -> follower.leader()).orTimeout(10, SECONDS).join();
+        follower.read("sum").thenApply(refused -> follower.leader()).orTimeout(20, SECONDS).join();
 
     assertThat(hint).isEqualTo(leading);
   }
 
   @Test
   void stateSurvivesRestartOfAllNodes() throws Exception {
-    committed(leader().propose("41"));
+    openWithElections();
+    commit("41");
     hosts.values().forEach(RaftHost::close);
 
-    openAll();
-
-    assertThat(committed(leader().propose("1"))).isEqualTo(42);
+    openWithElections();
+    assertThat(commit("1")).isEqualTo(42);
   }
 
   @Test
-  void sessionAppliesARetryOnce() {
+  void sessionAppliesARetryOnce() throws Exception {
+    openWithStableLeader();
     RaftNode<String, Long> leader = leader();
     RaftSession<String, Long> session = committed(leader.openSession());
     long sequence = session.nextSequence();
@@ -314,23 +301,22 @@ class ThreeNodesTest {
   }
 
   @Test
-  void stateMachineThatThrowsHaltsEveryReplicaAtTheSameIndex() {
-    RaftNode<String, Long> leader = leader();
-    committed(leader.propose("1"));
+  void stateMachineThatThrowsHaltsEveryReplicaAtTheSameIndex() throws Exception {
+    openWithElections();
+    commit("1");
 
-    Outcome<Long> outcome = leader.propose("boom").join();
+    Outcome<Long> outcome = OneNodeGroups.proposeUntilAccepted(this::leader, "boom");
 
     assertThat(outcome).isInstanceOf(Outcome.Unknown.class);
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> events.stream().filter(e -> e.contains("halted")).count() >= 2);
+    await().until(() -> events.stream().filter(e -> e.contains("halted")).count() >= 2);
     List<String> halted = events.stream().filter(e -> e.contains("halted")).toList();
     assertThat(halted.stream().map(e -> e.substring(3)).distinct()).hasSize(1);
     assertThat(halted.get(0)).contains("the machine refuses boom").contains("index");
   }
 
   @Test
-  void aCommandWithoutReplyHaltsTheNode() {
+  void aCommandWithoutReplyHaltsTheNode() throws Exception {
+    openWithStableLeader();
     Outcome<Long> outcome = leader().propose("silent").join();
 
     assertThat(outcome).isInstanceOf(Outcome.Unknown.class);
@@ -338,7 +324,8 @@ class ThreeNodesTest {
   }
 
   @Test
-  void throwingQueryFailsOnlyThatRead() {
+  void throwingQueryFailsOnlyThatRead() throws Exception {
+    openWithStableLeader();
     RaftNode<String, Long> leader = leader();
 
     Outcome<Long> outcome = leader.read("boom").join();
@@ -348,7 +335,8 @@ class ThreeNodesTest {
   }
 
   @Test
-  void proposeAfterCloseIsRefused() {
+  void proposeAfterCloseIsRefused() throws Exception {
+    openWithStableLeader();
     RaftNode<String, Long> leader = leader();
     leader.close();
 

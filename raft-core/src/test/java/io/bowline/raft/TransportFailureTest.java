@@ -3,7 +3,6 @@ package io.bowline.raft;
 import static io.bowline.raft.OneNodeGroups.committed;
 import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.RestartableClusterFixture.BOOTSTRAP;
-import static io.bowline.raft.RestartableClusterFixture.CONFIG;
 import static io.bowline.raft.RestartableClusterFixture.RESUME;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -135,7 +134,7 @@ class TransportFailureTest {
             RaftConfig.builder()
                 .heartbeatInterval(Duration.ofMillis(20))
                 .electionTimeout(Duration.ofMillis(id.equals("n1") ? 120 : 600))
-                .proposalTimeout(CONFIG.proposalTimeout())
+                .proposalTimeout(Duration.ofSeconds(3))
                 .build();
   }
 
@@ -169,9 +168,10 @@ class TransportFailureTest {
   /** The transport must not run on an application thread, which user code may interrupt. */
   @Test
   void transportIsNeverCalledOnTheProposingThread() throws Exception {
-    members.openAll(BOOTSTRAP);
-    RaftNode<String, Long> leader = members.node("n1");
-    await().until(leader::isLeader);
+    members.transportWrapper =
+        (id, delegate) -> id.equals("n2") ? faulty(Transport.class, delegate) : delegate;
+    members.bootstrapWithStableLeader();
+    RaftNode<String, Long> leader = members.node("n2");
 
     for (int i = 0; i < 50; i++) {
       assertThat(committed(leader.propose("x"))).isPositive();

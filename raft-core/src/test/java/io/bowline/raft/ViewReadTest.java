@@ -4,8 +4,8 @@ import static io.bowline.raft.OneNodeGroups.SINGLE_MEMBER;
 import static io.bowline.raft.OneNodeGroups.awaitServing;
 import static io.bowline.raft.OneNodeGroups.committed;
 import static io.bowline.raft.OneNodeGroups.outcome;
+import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;

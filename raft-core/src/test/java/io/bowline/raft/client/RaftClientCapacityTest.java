@@ -1,7 +1,7 @@
 package io.bowline.raft.client;
 
+import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.ClientRequest;
@@ -55,11 +55,14 @@ class RaftClientCapacityTest extends RaftClientTestBase {
 
   @Test
   void applicationThreadBlocksUntilACallCompletes() throws Exception {
-    outcomes.add(waiting.query("a"));
-    outcomes.add(waiting.query("b"));
+    // A blocked thread waits in real time.
+    RaftClient<String, String> patient =
+        builder().timeout(Duration.ofHours(1)).maxInFlight(2).waitForCapacity(true).open();
+    outcomes.add(patient.query("a"));
+    outcomes.add(patient.query("b"));
     ScriptedConnection connection = nodes.last().open();
     FutureTask<CompletableFuture<Outcome<String>>> third =
-        new FutureTask<>(() -> waiting.query("c"));
+        new FutureTask<>(() -> patient.query("c"));
     Thread caller = new Thread(third);
     caller.start();
     await().until(() -> caller.getState() == Thread.State.TIMED_WAITING);

@@ -96,7 +96,12 @@ class RaftClientDeadlineTest {
   @Test
   void twelveBlockedCallbacksDoNotHoldALaterCallUntilItsDeadline() {
     RaftClient<String, String> client =
-        open(builder -> builder.transport(node).timeout(Duration.ofHours(1)));
+        open(
+            builder ->
+                builder
+                    .transport(node)
+                    .timeout(Duration.ofHours(1))
+                    .attemptTimeout(Duration.ofHours(1)));
     AtomicInteger blocked = new AtomicInteger();
     Thread caller = Thread.currentThread();
     while (blocked.get() < 12) {
@@ -184,7 +189,8 @@ class RaftClientDeadlineTest {
               }
               return text;
             });
-    return open(builder -> builder.transport(node).replies(codec).timeout(timeout));
+    return open(
+        builder -> builder.transport(node).replies(codec).timeout(timeout).attemptTimeout(timeout));
   }
 
   @Test

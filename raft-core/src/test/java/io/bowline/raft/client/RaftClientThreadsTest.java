@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests on real threads that concurrent submissions, replies and callbacks lose no outcome. */
 class RaftClientThreadsTest {
@@ -31,11 +31,13 @@ class RaftClientThreadsTest {
         .replies(Codec.utf8())
         .group(GroupId.of("g"))
         .addresses(List.of("a"))
-        .transport(transport);
+        .transport(transport)
+        // The fake node takes a retry for an error.
+        .timeout(Duration.ofHours(1))
+        .attemptTimeout(Duration.ofHours(1));
   }
 
   @Test
-  @Timeout(60)
   void concurrentBlockingCallersEachGetTheirOwnReply() throws Exception {
     EchoNode node = new EchoNode();
     ExecutorService callers = Executors.newFixedThreadPool(THREADS);
@@ -62,7 +64,6 @@ class RaftClientThreadsTest {
   }
 
   @Test
-  @Timeout(60)
   void chainedSubmissionsCompleteOnInlineAndPooledExecutors() throws Exception {
     for (boolean inline : List.of(true, false)) {
       EchoNode node = new EchoNode();
@@ -78,8 +79,7 @@ class RaftClientThreadsTest {
           streams.add(end);
           next(client, left, end);
         }
-        CompletableFuture.allOf(streams.toArray(CompletableFuture<?>[]::new))
-            .get(50, TimeUnit.SECONDS);
+        CompletableFuture.allOf(streams.toArray(CompletableFuture<?>[]::new)).get();
       }
       node.close();
       assertThat(node.applied).as("inline=%s", inline).hasSize(20_000);
@@ -87,7 +87,6 @@ class RaftClientThreadsTest {
   }
 
   @Test
-  @Timeout(60)
   void blockedCallbackDoesNotBlockOtherCalls() throws Exception {
     EchoNode node = new EchoNode();
     CountDownLatch released = new CountDownLatch(1);
@@ -100,10 +99,10 @@ class RaftClientThreadsTest {
                     CompletableFuture<?> unused = client.submit("2").thenRun(released::countDown);
                     return isReleased(released);
                   });
-      Outcome<String> beside = client.submit("3").get(10, TimeUnit.SECONDS);
+      Outcome<String> beside = client.submit("3").get(60, TimeUnit.SECONDS);
 
       assertThat(reply(beside)).isEqualTo("3");
-      assertThat(blocked.get(10, TimeUnit.SECONDS))
+      assertThat(blocked.get(60, TimeUnit.SECONDS))
           .as("call 2 completed while the callback of call 1 was blocked")
           .isTrue();
       assertThat(reply(client.submitAndWait("4"))).isEqualTo("4");
@@ -122,7 +121,6 @@ class RaftClientThreadsTest {
   }
 
   @Test
-  @Timeout(60)
   void executorThatRefusesOrThrowsLosesNoOutcome() throws Exception {
     for (Throwable thrown : List.of(new RejectedExecutionException(), new OutOfMemoryError())) {
       EchoNode node = new EchoNode();
@@ -135,7 +133,7 @@ class RaftClientThreadsTest {
           };
       try (RaftClient<String, String> client = builder(node).callbackExecutor(broken).open()) {
         for (int i = 0; i < 3; i++) {
-          assertThat(reply(client.submit("x").get(10, TimeUnit.SECONDS))).isEqualTo("x");
+          assertThat(reply(client.submit("x").get(60, TimeUnit.SECONDS))).isEqualTo("x");
         }
       }
       node.close();
@@ -144,7 +142,6 @@ class RaftClientThreadsTest {
 
   /** Reproduces the stack overflow of a callback that resubmits immediately after every refusal. */
   @Test
-  @Timeout(60)
   @Tag("slow")
   void clientSurvivesStackOverflowInCaller() throws Exception {
     EchoNode node = new EchoNode();
@@ -158,7 +155,7 @@ class RaftClientThreadsTest {
         caller.start();
         caller.join();
       }
-      Outcome<String> after = client.submit("x").get(10, TimeUnit.SECONDS);
+      Outcome<String> after = client.submit("x").get(60, TimeUnit.SECONDS);
       assertThat(after).isInstanceOf(Outcome.Committed.class);
     }
     node.close();

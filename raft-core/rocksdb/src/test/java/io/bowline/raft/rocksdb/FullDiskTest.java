@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateSnapshot;
@@ -30,7 +31,6 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -223,6 +223,11 @@ class FullDiskTest {
               .commands(Codec.int64())
               .replies(Codec.int64())
               .directory(log)
+              .config(
+                  RaftConfig.builder()
+                      .electionTimeout(Duration.ofMinutes(2))
+                      .proposalTimeout(Duration.ofMinutes(10))
+                      .build())
               .bootstrap(Membership.of(self));
       waitUntil(() -> node.isLeader() && node.status().get().service().trouble().isEmpty());
       var large = node.propose(33L << 20);
@@ -234,7 +239,7 @@ class FullDiskTest {
       freeBytes = () -> 0L;
       backlog.countDown();
       try {
-        assertThat(large.get(10, TimeUnit.SECONDS).hasReply()).isTrue();
+        assertThat(large.get().hasReply()).isTrue();
         waitUntil(() -> node.status().get().service().trouble().orElse("").contains("no space"));
         assertThat(node.status().get().lastApplied()).isEqualTo(largeIndex);
         assertThat(!closes || node.close(Duration.ofSeconds(20))).isTrue();

@@ -1,6 +1,7 @@
 package io.bowline.raft.runtime.exec;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.logging.BlockedCallDetector;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
@@ -15,6 +16,26 @@ public class ForwardingEnvironment implements NodeEnvironment {
   @Override
   public long nanoTime() {
     return delegate.nanoTime();
+  }
+
+  @Override
+  public long currentTimeMillis() {
+    return delegate.currentTimeMillis();
+  }
+
+  @Override
+  public long maxHeapBytes() {
+    return delegate.maxHeapBytes();
+  }
+
+  @Override
+  public void pause(long nanos) {
+    delegate.pause(nanos);
+  }
+
+  @Override
+  public BlockedCallDetector blockedCalls() {
+    return delegate.blockedCalls();
   }
 
   @Override

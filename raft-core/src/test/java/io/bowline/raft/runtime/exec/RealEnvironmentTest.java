@@ -34,9 +34,7 @@ class RealEnvironmentTest {
       Thread paused = new Thread(() -> real.pause(TimeUnit.MINUTES.toNanos(1)));
       paused.start();
       try {
-        await()
-            .atMost(Duration.ofSeconds(5))
-            .until(() -> paused.getState() == Thread.State.TIMED_WAITING);
+        await().until(() -> paused.getState() == Thread.State.TIMED_WAITING);
       } finally {
         paused.interrupt();
       }
@@ -56,7 +54,7 @@ class RealEnvironmentTest {
         }
         real.executor(stage).execute(served::countDown);
       }
-      assertThat(served.await(15, TimeUnit.SECONDS)).isTrue();
+      assertThat(served.await(60, TimeUnit.SECONDS)).isTrue();
     } finally {
       released.complete(true);
     }
@@ -72,7 +70,7 @@ class RealEnvironmentTest {
     try (RealEnvironment real = new RealEnvironment("n1", null)) {
       assertThat(
               CompletableFuture.runAsync(() -> awaitBlockingWrite(real), real.executor(Stage.LOG)))
-          .succeedsWithin(Duration.ofSeconds(10));
+          .succeedsWithin(Duration.ofSeconds(30));
     }
   }
 
@@ -89,7 +87,7 @@ class RealEnvironmentTest {
 
   private static void awaitBlockingWrite(RealEnvironment real) {
     assertThat(CompletableFuture.runAsync(() -> {}, real.blockingLogExecutor()))
-        .succeedsWithin(Duration.ofSeconds(5));
+        .succeedsWithin(Duration.ofSeconds(30));
   }
 
   @Test

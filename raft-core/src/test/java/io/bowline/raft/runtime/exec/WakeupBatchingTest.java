@@ -1,7 +1,7 @@
 package io.bowline.raft.runtime.exec;
 
+import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.threads.DeferredWakeups;
 import java.util.List;

@@ -1,0 +1,90 @@
+package io.bowline.raft;
+
+import static io.bowline.raft.OneNodeGroups.outcome;
+import static io.bowline.raft.Polling.await;
+
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Settings under which a group keeps its leader, however slow the CPU or the disk is. No timeout
+ * expires unless the test {@linkplain PauseSkippingEnvironment#advance advances the clock}.
+ *
+ * <p>A sole voter needs only {@link #config()}, because it elects itself at once. It must not start
+ * with {@code bootstrapOrResume}, which first waits two election timeouts.
+ *
+ * <p>In a larger group, n1 has a short election timeout, wins the first election, and transfers the
+ * leadership to n2. Pre-vote keeps n1 from disturbing n2 afterwards, but n1 may briefly know no
+ * leader, so a test that needs a follower uses n3.
+ */
+final class StableLeader {
+  static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(2);
+  static final Duration PROPOSAL_TIMEOUT = Duration.ofMinutes(10);
+
+  static final NodeId LEADER = NodeId.of("n2");
+
+  private StableLeader() {}
+
+  static RaftConfig.Builder config() {
+    return RaftConfig.builder()
+        .heartbeatInterval(Duration.ofMillis(20))
+        .electionTimeout(ELECTION_TIMEOUT)
+        .proposalTimeout(PROPOSAL_TIMEOUT);
+  }
+
+  /** Returns the settings of one member of a larger group. */
+  static RaftConfig.Builder config(NodeId member) {
+    return member.value().equals("n1")
+        ? config().electionTimeout(Duration.ofMillis(150))
+        : config();
+  }
+
+  /** Makes n2 the leader of a new group, and waits until it serves. Proposes no command. */
+  static void establish(RaftNode<String, ?> n1, RaftNode<String, ?> n2) {
+    await()
+        .until(
+            () -> {
+              if (n1.isLeader()) {
+                n1.admin().transfer(LEADER).join();
+              }
+              return n2.isLeader() && outcome(n2.read("")) instanceof Outcome.Committed;
+            });
+  }
+
+  /**
+   * Advances the leader's clock until the condition holds. The leader hears from a follower after
+   * each step, because it would otherwise take the silence for a lost quorum.
+   */
+  static void advanceUntil(
+      PauseSkippingEnvironment clock, RaftNode<?, ?> leader, Callable<Boolean> condition) {
+    Duration step = ELECTION_TIMEOUT.dividedBy(4);
+    await()
+        .until(
+            () -> {
+              if (hasHeardAFollowerWithin(leader, step)) {
+                clock.advance(step);
+              }
+              return condition.call();
+            });
+  }
+
+  /** Stops the nodes at once. A leader would otherwise wait for a successor that is closing too. */
+  static void stopWithoutTransfer(Collection<? extends RaftNode<?, ?>> nodes) {
+    for (RaftNode<?, ?> node : nodes) {
+      CompletableFuture<?> unused = node.runtime().close(0);
+    }
+  }
+
+  private static boolean hasHeardAFollowerWithin(RaftNode<?, ?> leader, Duration time) {
+    NodeStatus status = leader.status().join();
+    return status.members().stream()
+        .filter(member -> !member.member().id().equals(LEADER))
+        .flatMap(member -> member.lastHeard().stream())
+        .anyMatch(ago -> ago.compareTo(time) < 0);
+  }
+}
