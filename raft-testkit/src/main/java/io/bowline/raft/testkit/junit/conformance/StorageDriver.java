@@ -23,9 +23,12 @@ import io.bowline.raft.storage.snapshot.SnapshotReader;
 import io.bowline.raft.storage.snapshot.SnapshotWriter;
 import io.bowline.raft.testkit.junit.conformance.TestEntries.EncodedEntry;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -166,12 +169,21 @@ final class StorageDriver {
 
   List<EncodedEntry> readFrom(long first, long last) throws StorageException {
     List<EncodedEntry> found = new ArrayList<>();
+    Map<EntryBatch, ByteBuffer> bytesWhenRead = new LinkedHashMap<>();
     for (long next = first; next <= last; next = first + found.size()) {
       EntryBatch batch = storage.read(next, READ_BYTES);
       assertFalse(batch.isEmpty(), "entry " + next + " is missing from a log that ends at " + last);
       assertEquals(next, batch.firstIndex(), "first index of the batch read");
       found.addAll(TestEntries.of(batch));
+      bytesWhenRead.put(batch, TestEntries.bytes(batch));
     }
+    // A node keeps a batch while it reads others.
+    bytesWhenRead.forEach(
+        (batch, bytes) ->
+            assertEquals(
+                bytes,
+                TestEntries.bytes(batch),
+                "a later read changed a batch: do not reuse its buffer"));
     return found;
   }
 

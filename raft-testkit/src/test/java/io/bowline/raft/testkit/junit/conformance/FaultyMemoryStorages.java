@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.CorruptFrameException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
@@ -18,6 +19,7 @@ import io.bowline.raft.storage.Identity.Starts;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.testkit.NonDurableMemoryStorage;
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -88,6 +90,12 @@ final class FaultyMemoryStorages {
               "reads twice the bytes that it was asked for",
               ReadsTooMuch::new,
               "readRespectsByteLimitButReturnsAtLeastOneEntry",
+              RANDOM_MODEL_TEST),
+          FaultyStorage.of(
+              "decodes each read from the buffer of the thread's last read",
+              ReusesReadBuffer::new,
+              "readsSucceedDuringConcurrentWrites",
+              "entriesAreReadByteForByte",
               RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "keeps the old log suffix after an overwrite",
@@ -349,6 +357,27 @@ final class FaultyMemoryStorages {
               ? TestEntries.one(
                   firstIndex, intact.last().term(), EntryType.COMMAND, new byte[65_536])
               : intact;
+        }
+      };
+    }
+  }
+
+  private static final class ReusesReadBuffer extends MemoryMedium {
+    private static final ThreadLocal<byte[]> BUFFER =
+        ThreadLocal.withInitial(() -> new byte[5 << 20]);
+
+    @Override
+    RaftStorage wrap(RaftStorage storage) {
+      return new ForwardingStorage(storage) {
+        @Override
+        public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
+          ByteBuffer buffer = ByteBuffer.wrap(BUFFER.get());
+          super.read(firstIndex, maxBytes).writeTo(buffer::put);
+          try {
+            return EntryBatch.decode(BUFFER.get(), 0, buffer.position());
+          } catch (CorruptFrameException e) {
+            throw new AssertionError(e);
+          }
         }
       };
     }
