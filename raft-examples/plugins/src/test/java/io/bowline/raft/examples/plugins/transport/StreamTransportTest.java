@@ -36,6 +36,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -48,6 +49,8 @@ class StreamTransportTest {
   private final Network network = new TcpNetwork();
   private final StreamTransport transport = new StreamTransport(network, "127.0.0.1:0");
   private final SilentHost host = new SilentHost();
+
+  @RegisterExtension final CapturedWarnings warnings = new CapturedWarnings();
 
   @BeforeEach
   void start() throws IOException {
@@ -144,7 +147,10 @@ class StreamTransportTest {
         new ClientRequest.Query(1, QUERY.group(), 1, Payload.of(new byte[1 << 20]));
     host.resume = new CompletableFuture<>();
 
-    await().pollInterval(Duration.ofMillis(1)).until(() -> !connection.send(List.of(large)));
+    await()
+        .atMost(30, SECONDS)
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> !connection.send(List.of(large)));
     host.resume.complete(null);
 
     assertThat(client.nextEvent()).isEqualTo("writable");
@@ -234,10 +240,13 @@ class StreamTransportTest {
 
       from.peers(QUERY.group(), Map.of(NodeId.of("n3"), List.of(to.address())));
 
-      // Shorter than the timeout of a silent connection, so the failed stream must be closed.
-      await().atMost(9, SECONDS).until(() -> host.greetedLinks.size() == 2);
+      await().atMost(60, SECONDS).until(() -> host.greetedLinks.size() == 2);
       assertThat(created).hasValueGreaterThanOrEqualTo(failingThread);
     }
+    assertThat(warnings.messages())
+        .as("the stream without a thread is closed at once, and not by a timeout")
+        .anyMatch(line -> line.contains("cannot start a thread"))
+        .noneMatch(line -> line.contains("nothing has arrived"));
   }
 
   private ClientTransport.Connection open(Client client) throws InterruptedException {
