@@ -81,7 +81,8 @@ public interface Transport extends AutoCloseable {
    * have been admitted for exactly this replica (identity.md rule 15).
    *
    * <p>The queue must be bounded. An empty queue must accept a message of any size, because a
-   * single entry can have 64 MiB.
+   * single entry can have 64 MiB. One peer's full queue must not keep messages from another peer,
+   * because a single stalled follower would then stop its groups.
    *
    * @return false if the message was dropped because there is no such stream or its queue is full
    */
@@ -91,6 +92,9 @@ public interface Transport extends AutoCloseable {
    * Closes every stream that completed a handshake with the peer, because the peer sent an invalid
    * message or stopped responding. The side that opened each stream reconnects after a backoff, and
    * both ends log the reason.
+   *
+   * <p>A stream must close even if it is stalled and its queue is full. Its queued messages then no
+   * longer count towards any limit.
    */
   void reset(GroupId group, Peer peer, String reason);
 
@@ -111,6 +115,10 @@ public interface Transport extends AutoCloseable {
    * connection for votes and heartbeats. If so, the host treats the peer as alive: it does not
    * {@link #reset} the shared connection just because one group gets no replies, and while starting
    * many groups it waits longer for their elections.
+   *
+   * <p>This must return false within 60 seconds of the peer's last reply. An open connection is no
+   * evidence, because it can vanish silently, and the host would then never reset it. It is always
+   * safe to return false.
    */
   default boolean isAnsweredBy(NodeId peer) {
     return false;

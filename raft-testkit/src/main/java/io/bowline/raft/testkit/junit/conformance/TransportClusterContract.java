@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.ClientTransportProvider;
-import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -27,10 +26,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Runs real hosts on the transport, to find the mistakes that no other test names.
+ * Tests recovery from long faults. One test runs real hosts on the transport, to find the mistakes
+ * that no other test names.
  *
- * <p>A seed orders the faults and picks their hosts. After each fault, every member of each group
- * must lead in turn while the others catch up, which uses every stream in both directions.
+ * <p>In that test, a seed orders the faults and picks their hosts. After each fault, every member
+ * of each group must lead in turn while the others catch up, which uses every stream in both
+ * directions.
  */
 abstract class TransportClusterContract extends TransportHostMessageContract {
   /** Disks and elections need this much time, however fast the transport is. */
@@ -63,31 +64,17 @@ abstract class TransportClusterContract extends TransportHostMessageContract {
       throws IOException, RaftException {
     assumeReal();
     long seed = Long.getLong("bowline.seed", new Random().nextInt(1_000_000));
-    Duration patience = Collections.max(List.of(patience(), MIN_PATIENCE));
-    // A long absence needs only time, so two further hosts go through it meanwhile.
-    TransportTestHost dialer = startOutsideCluster(null, "n1");
-    TransportTestHost absent = startOutsideCluster(null, "n2");
-    String absentAddress = absent.transport.address();
-    dialer.setPeers(absent);
-    awaitConnected(dialer, absent);
-    absent.close();
-    long returnsAt = System.nanoTime() + patience.multipliedBy(2).toNanos();
-
+    Duration patience = clusterPatience();
     try (TransportTestCluster cluster = new TransportTestCluster(this, directory, patience)) {
       cluster.bootstrap();
       try (TransportTestLoad load = new TransportTestLoad(cluster, clients(), new Prng(seed))) {
         new FaultRun(cluster, load, seed, patience).run();
       }
     }
-
-    await(() -> false, Duration.ofNanos(returnsAt - System.nanoTime()));
-    requireRedial(dialer, absentAddress);
   }
 
-  private TransportTestHost startOutsideCluster(@Nullable String address, String name)
-      throws IOException {
-    return start(address, name, ClusterId.of("elsewhere"), TransportTestHost.MAX_MESSAGE_BYTES)
-        .openGroup();
+  private Duration clusterPatience() {
+    return Collections.max(List.of(patience(), MIN_PATIENCE));
   }
 
   private @Nullable ClientTransport clients() throws IOException {
@@ -96,10 +83,24 @@ abstract class TransportClusterContract extends TransportHostMessageContract {
         : null;
   }
 
-  private void requireRedial(TransportTestHost dialer, String address) {
+  @Test
+  @Tag("slow")
+  final void peerIsDialledAgainAfterLongAbsence() throws IOException {
+    assumeReal();
+    TransportTestHost dialer = start("n1").openGroup();
+    TransportTestHost absent = start("n2").openGroup();
+    String address = absent.transport.address();
+    dialer.setPeers(absent);
+    awaitConnected(dialer, absent);
+
+    absent.close();
+    await(() -> false, clusterPatience().multipliedBy(2));
+
     TransportTestHost returned;
     try {
-      returned = startOutsideCluster(address, "n2");
+      returned =
+          start(address, "n2", TransportTestHost.CLUSTER, TransportTestHost.MAX_MESSAGE_BYTES)
+              .openGroup();
     } catch (IOException e) {
       throw new TestAbortedException("another listener has taken " + address + " meanwhile", e);
     }

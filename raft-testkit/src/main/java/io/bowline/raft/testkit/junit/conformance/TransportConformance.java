@@ -20,14 +20,13 @@ import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.GroupWord;
 import io.bowline.raft.watch.WatchProtocol;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -55,13 +54,15 @@ import org.junit.jupiter.api.Test;
  *
  * <p>One test runs three real hosts on the transport for about 30 seconds, with faults in a random
  * order. If it fails, repeat that order with the system property {@code bowline.seed}. That test
- * and the one that waits for a dial to time out have the tag {@code slow}. The tests need a heap of
- * 768 MiB.
+ * has the tag {@code slow}, as do those that wait for a dial to time out, for an absent peer, or
+ * for a stalled peer to count as silent. The tests need a heap of 768 MiB.
  */
 public abstract class TransportConformance extends TransportClusterContract {
   private static final int CHUNK_BYTES = 16 << 10;
   private static final int LARGE_REPLIES = 96;
   private static final int MAX_UNANSWERED_REQUESTS = 1 << 16;
+  private static final int STALL_AFTER_BYTES = 256 << 10;
+  private static final Duration MAX_ANSWER_AGE = Duration.ofSeconds(60);
 
   /** Creates the test instance; JUnit calls this once per test. */
   protected TransportConformance() {}
@@ -267,7 +268,7 @@ public abstract class TransportConformance extends TransportClusterContract {
     TransportTestHost n2 = start("n2").openGroup();
     Cable cable = connectThroughProxy(n1, n2);
     awaitConnected(n1, n2);
-    cable.holdAfter(256 << 10);
+    cable.holdAfter(STALL_AFTER_BYTES);
 
     assertTrue(n1.send(n2, append(n1, TestEntries.commands(1, 1, 1, 900_000))));
 
@@ -278,7 +279,7 @@ public abstract class TransportConformance extends TransportClusterContract {
   }
 
   @Test
-  final void queueForSlowPeerIsBoundedAndReportsDrops() throws Exception {
+  final void queueForSlowPeerIsBoundedAndReportsDrops() throws IOException {
     TransportTestHost n1 = start("n1").openGroup();
     TransportTestHost n2 = start("n2").openGroup();
     Cable cable = connectThroughProxy(n1, n2);
@@ -293,12 +294,14 @@ public abstract class TransportConformance extends TransportClusterContract {
     filler.start();
     assertTrue(await(filling::isDone, patience()), "send() blocked on a slow peer");
     assertTrue(
-        result(filling),
+        filling.join(),
         () -> "more than " + mostBytesThatWait() + " bytes are queued for a slow peer");
     cable.holdAfter(Long.MAX_VALUE);
 
     awaitUntil(
-        "all accepted messages arrive", () -> receivedCommitIndexes(n2).size() >= accepted.size());
+        "all accepted messages arrive",
+        recoveryTimeout(),
+        () -> receivedCommitIndexes(n2).size() >= accepted.size());
     assertEquals(accepted, receivedCommitIndexes(n2), "accepted messages must arrive in order");
     awaitUntil(
         "the send queue accepts messages again", () -> n1.send(n2, append(n1, EntryBatch.EMPTY)));
@@ -316,12 +319,60 @@ public abstract class TransportConformance extends TransportClusterContract {
     cable.cut();
     cable.holdAfter(Long.MAX_VALUE);
 
-    EntryBatch later = TestEntries.commands(2, 1, 1, 2 * CHUNK_BYTES);
     awaitUntil("the replication stream reconnects", () -> n1.connected().size() >= 2);
-    awaitUntil("the queue accepts entries again", () -> n1.send(n2, append(n1, later)));
+    awaitEntriesFlow(n1, n2, "after a full stream broke");
+  }
+
+  @Test
+  @Tag("slow")
+  final void stalledPeerDoesNotBlockOthersAndRecoversAfterReset() throws IOException {
+    // With only one group, a transport need not track whether a peer answers.
+    TransportTestHost n1 = start("n1").openGroup().openGroup(TransportSamples.OTHER_GROUP, 2);
+    TransportTestHost n2 = start("n2").openGroup().openGroup(TransportSamples.OTHER_GROUP, 2);
+    TransportTestHost n3 = start("n3").openGroup();
+    Cable cable = proxyTo(n2);
+    List<String> proxied = List.of(cable.address());
+    n1.transport.peers(TransportSamples.OTHER_GROUP, Map.of(n2.id, proxied));
+    n1.transport.peers(
+        TransportTestHost.GROUP, Map.of(n2.id, proxied, n3.id, List.of(n3.transport.address())));
+    awaitConnected(n1, n2);
+    awaitConnected(n1, n3);
+    Message reply = new Message.HeartbeatReply(n2.id, 1, 1, 0);
+    awaitUntil("n2 answers", () -> n2.send(n1, reply) && n1.messages().contains(reply));
+
+    // Only the stream for entries exceeds this limit, so it stays stalled when the limit returns.
+    cable.holdAfter(STALL_AFTER_BYTES);
+    fillQueueAndNetwork(n1, n2);
+    cable.holdAfter(0);
+
+    awaitEntriesFlow(n1, n3, "while another peer's queue is full");
     awaitUntil(
-        "the entries arrive",
-        () -> n2.appends().stream().anyMatch(one -> one.entries().firstIndex() == 2));
+        "isAnsweredBy() is false for a peer whose connections are all stalled",
+        MAX_ANSWER_AGE,
+        () -> {
+          n1.send(n2, n1.heartbeat(1));
+          return !n1.transport.isAnsweredBy(n2.id);
+        });
+
+    Peer stalled = n2.peer(TransportTestHost.GROUP);
+    int connections = Collections.frequency(n1.connected(), stalled);
+    n1.transport.reset(TransportTestHost.GROUP, stalled, "no replies");
+    cable.holdAfter(STALL_AFTER_BYTES);
+    awaitUntil(
+        "reset() has replaced the stalled stream",
+        recoveryTimeout(),
+        () -> Collections.frequency(n1.connected(), stalled) > connections);
+    cable.holdAfter(Long.MAX_VALUE);
+    awaitEntriesFlow(n1, n2, "after reset() of a full stream");
+  }
+
+  /** Sends an entry that would not fit in the rest of a full queue, and waits for it. */
+  private void awaitEntriesFlow(TransportTestHost from, TransportTestHost to, String when) {
+    Message later = append(from, TestEntries.commands(2, 1, 1, 2 * CHUNK_BYTES));
+    awaitUntil("send() accepts entries for " + to.id + " " + when, () -> from.send(to, later));
+    awaitUntil(
+        "entries reach " + to.id + " " + when,
+        () -> to.appends().stream().anyMatch(one -> one.entries().firstIndex() == 2));
   }
 
   /** Sends on a stalled stream. The queue drains until the network's buffers are full too. */
@@ -374,6 +425,7 @@ public abstract class TransportConformance extends TransportClusterContract {
 
     awaitUntil(
         "all replies arrive, or the connection closes",
+        recoveryTimeout(),
         () -> client.replies().size() == LARGE_REPLIES || client.isClosed());
     client.close();
   }
@@ -426,7 +478,7 @@ public abstract class TransportConformance extends TransportClusterContract {
     int delivered = client.delivered();
     // On a slow machine, delivery may have seemed to stop only because it was late.
     assumeFalse(
-        flows || await(() -> client.delivered() > delivered, aWhile()),
+        flows || await(() -> client.delivered() > delivered, aWhile().multipliedBy(3)),
         "the transport does not limit unanswered requests");
 
     client.sink().reply(Collections.nCopies(delivered, WatchProtocol.NOTICE_FOR_ALL));
@@ -444,11 +496,6 @@ public abstract class TransportConformance extends TransportClusterContract {
     awaitUntil("the client connects", () -> client.send(1));
     awaitUntil("its request arrives", client::isAllDelivered);
     return client;
-  }
-
-  private static boolean result(CompletableFuture<Boolean> filling)
-      throws InterruptedException, ExecutionException, TimeoutException {
-    return filling.get(1, TimeUnit.SECONDS);
   }
 
   /**

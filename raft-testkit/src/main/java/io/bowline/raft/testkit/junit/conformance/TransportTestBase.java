@@ -77,13 +77,14 @@ abstract class TransportTestBase {
 
   /**
    * Returns the timeout for an expected event, such as a reconnect. The default is 10 seconds. A
-   * dial that gets no answer may take three times as long to time out.
+   * transport may take three times as long to time out a dial that gets no answer, to replace a
+   * stalled stream, or to deliver tens of megabytes.
    */
   protected Duration patience() {
     return Duration.ofSeconds(10);
   }
 
-  /** Returns the timeout for an event that may first need a timeout of the transport to expire. */
+  /** Returns the timeout for an event that needs much data, or a timeout of the transport. */
   final Duration recoveryTimeout() {
     return patience().multipliedBy(3);
   }
@@ -95,14 +96,21 @@ abstract class TransportTestBase {
     return Duration.ofMillis(300);
   }
 
-  /** Waits until the condition holds. Returns false on timeout. */
+  /**
+   * Waits until the condition holds. Returns false on timeout. A pause of the process uses up at
+   * most a tenth of the timeout, because the transport cannot work during it.
+   */
   protected boolean await(BooleanSupplier condition, Duration atMost) {
-    long deadline = System.nanoTime() + atMost.toNanos();
+    long left = atMost.toNanos();
+    long lastPoll = System.nanoTime();
     while (!condition.getAsBoolean()) {
-      if (System.nanoTime() >= deadline) {
+      if (left <= 0) {
         return false;
       }
       LockSupport.parkNanos(POLL_NANOS);
+      long now = System.nanoTime();
+      left -= Math.min(now - lastPoll, Math.max(POLL_NANOS, atMost.toNanos() / 10));
+      lastPoll = now;
     }
     return true;
   }
@@ -118,9 +126,12 @@ abstract class TransportTestBase {
   }
 
   final void awaitUntil(String what, BooleanSupplier condition) {
+    awaitUntil(what, patience(), condition);
+  }
+
+  final void awaitUntil(String what, Duration timeout, BooleanSupplier condition) {
     assertTrue(
-        await(condition, patience()),
-        () -> "timed out after " + patience() + " waiting until " + what);
+        await(condition, timeout), () -> "timed out after " + timeout + " waiting until " + what);
   }
 
   final TransportTestHost start(String name) throws IOException {
@@ -160,6 +171,8 @@ abstract class TransportTestBase {
         () -> from.send(to, from.heartbeat(0)) && from.send(to, append(from, EntryBatch.EMPTY)));
     awaitUntil(
         "the initial heartbeat and append arrive", () -> to.rounds().contains(0L) && hasAppend(to));
+    // A link can carry messages before the handler has recorded its admission.
+    awaitUntil("the handshake is recorded", () -> !from.connected().isEmpty());
   }
 
   private static boolean hasAppend(TransportTestHost peer) {

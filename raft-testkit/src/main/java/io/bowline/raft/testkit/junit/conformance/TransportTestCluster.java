@@ -1,7 +1,5 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftException;
@@ -205,10 +203,7 @@ final class TransportTestCluster implements AutoCloseable {
 
   /** Allows for a timeout of the transport, a reconnect, an election and a snapshot in a row. */
   void awaitUntil(String what, BooleanSupplier condition) {
-    Duration timeout = patience.multipliedBy(4);
-    assertTrue(
-        kit.await(condition, timeout),
-        () -> "timed out after " + timeout + " waiting until " + what);
+    kit.awaitUntil(what, patience.multipliedBy(4), condition);
   }
 
   /** Describes each open replica on a line of its own. */

@@ -72,7 +72,7 @@ final class ConformanceRun {
 
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
-      String name = test.getDisplayName().replace("()", "");
+      String name = test.getDisplayName().replaceFirst("\\(.*\\)$", "");
       if (result.getStatus() == TestExecutionResult.Status.FAILED) {
         String why = result.getThrowable().map(Throwable::toString).orElse("no reason given");
         run.failures.put(name, why);

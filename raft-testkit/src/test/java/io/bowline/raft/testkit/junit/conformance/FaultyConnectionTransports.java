@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Faulty transports that each violate a rule about handshakes, peer identity or reconnecting. */
@@ -123,6 +124,38 @@ final class FaultyConnectionTransports {
     @Override
     boolean redials(LoopbackConnection ended) {
       return ended.wasCut() != redialsAfterCleanClose;
+    }
+  }
+
+  static final class StopsDialling extends LoopbackTransport {
+    private static final long MAX_ABSENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final Map<String, Long> absentSince = new ConcurrentHashMap<>();
+
+    StopsDialling(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    String chooseAddress(List<String> addresses, int attempt) {
+      String chosen = super.chooseAddress(addresses, attempt);
+      long now = System.nanoTime();
+      if (net.resolve(chosen) == null) {
+        absentSince.putIfAbsent(chosen, now);
+      }
+      return now - absentSince.getOrDefault(chosen, now) > MAX_ABSENCE_NANOS ? "nowhere" : chosen;
+    }
+  }
+
+  static final class TakesOpenConnectionForAnswer extends LoopbackTransport {
+    TakesOpenConnectionForAnswer(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    public boolean isAnsweredBy(NodeId peer) {
+      return dialed.stream()
+          .anyMatch(one -> !one.forEntries && !one.isClosed() && one.acceptor.node().equals(peer));
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Faulty transports that each violate a rule about message delivery, ordering or queueing. */
@@ -258,6 +259,65 @@ final class FaultyDeliveryTransports {
         full = dialed.stream().filter(one -> one.forEntries).findFirst().orElse(null);
       }
       return sent;
+    }
+  }
+
+  static final class SharesQueueBudget extends LoopbackTransport {
+    SharesQueueBudget(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    public boolean send(GroupId group, Peer to, Message message) {
+      long queued =
+          dialed.stream()
+              .filter(one -> one.forEntries && !one.isClosed())
+              .mapToLong(LoopbackConnection::queuedBytes)
+              .sum();
+      return fits(message, queued, maxQueuedBytes()) && super.send(group, to, message);
+    }
+  }
+
+  static final class StaysFullAfterReset extends LoopbackTransport {
+    private volatile long leakedBytes;
+
+    StaysFullAfterReset(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    public void reset(GroupId group, Peer peer, String reason) {
+      leakedBytes = dialed.stream().mapToLong(LoopbackConnection::queuedBytes).sum();
+      super.reset(group, peer, reason);
+    }
+
+    @Override
+    public boolean send(GroupId group, Peer to, Message message) {
+      return fits(message, leakedBytes, maxQueuedBytes()) && super.send(group, to, message);
+    }
+  }
+
+  private static boolean fits(Message message, long queuedBytes, long maxBytes) {
+    return !message.isBulk() || queuedBytes == 0 || queuedBytes + entryBytes(message) <= maxBytes;
+  }
+
+  private static long entryBytes(Message message) {
+    return message instanceof Message.AppendEntries append ? append.entries().byteLength() : 0;
+  }
+
+  /** Only a cluster's load exhausts the budget, with its first burst and thus for every seed. */
+  static final class LeaksReceiveBudget extends LoopbackTransport {
+    private final AtomicLong budget = new AtomicLong(6 << 20);
+
+    LeaksReceiveBudget(LoopbackNet net, @Nullable String address) {
+      super(net, address);
+    }
+
+    @Override
+    void deliver(GroupId group, Peer from, Message message) {
+      if (!message.isBulk() || budget.getAndAdd(-entryBytes(message)) > 0) {
+        super.deliver(group, from, message);
+      }
     }
   }
 

@@ -24,8 +24,34 @@ final class FaultyTransports {
     }
   }
 
+  private static final String STALL_TEST = "stalledPeerDoesNotBlockOthersAndRecoversAfterReset";
+
+  static final FaultyTransport LEAKS_RECEIVE_BUDGET =
+      faulty(
+          "never frees its budget for received entries",
+          FaultyDeliveryTransports.LeaksReceiveBudget::new,
+          FaultyTransportsTest.CLUSTER_TEST);
+
+  /** The longest runs come first, so that the others overlap with them. */
   static final List<FaultyTransport> ALL =
       List.of(
+          LEAKS_RECEIVE_BUDGET,
+          faulty(
+              "stops dialling an absent peer",
+              FaultyConnectionTransports.StopsDialling::new,
+              FaultyTransportsTest.REDIAL_TEST),
+          faulty(
+              "takes an open connection for an answer",
+              FaultyConnectionTransports.TakesOpenConnectionForAnswer::new,
+              STALL_TEST),
+          faulty(
+              "has one budget of queued bytes for all peers",
+              FaultyDeliveryTransports.SharesQueueBudget::new,
+              STALL_TEST),
+          faulty(
+              "still counts the queued bytes after reset()",
+              FaultyDeliveryTransports.StaysFullAfterReset::new,
+              STALL_TEST),
           faulty(
               "clears a RequestVote flag",
               FaultyDeliveryTransports.ClearsRequestVoteFlag::new,
@@ -70,6 +96,7 @@ final class FaultyTransports {
           faulty(
               "needs an address for replies",
               FaultyDeliveryTransports.RepliesByAddress::new,
+              STALL_TEST,
               "repliesUseInboundConnection"),
           faulty(
               "never removes a peer",
@@ -96,6 +123,7 @@ final class FaultyTransports {
           faulty(
               "ignores reset()",
               FaultyConnectionTransports.IgnoresReset::new,
+              STALL_TEST,
               "admitOnClosedStreamKeepsItsSuccessor",
               "resetClosesAndReconnectsOnlyTargetReplica"),
           faulty(
@@ -170,6 +198,7 @@ final class FaultyTransports {
           faulty(
               "does not reconnect after the peer closes the connection",
               (net, address) -> new FaultyConnectionTransports.DialsOnce(net, address, false),
+              STALL_TEST,
               "reconnectsAfterPeerRestart",
               "followsPeerToNewAddress",
               "admitOnClosedStreamKeepsItsSuccessor",

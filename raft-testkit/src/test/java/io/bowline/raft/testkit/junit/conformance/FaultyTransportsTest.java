@@ -1,11 +1,12 @@
 package io.bowline.raft.testkit.junit.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.testkit.junit.conformance.FaultyTransports.FaultyTransport;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -14,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,9 +35,12 @@ class FaultyTransportsTest {
   private static final int PARALLEL_RUNS = 4;
 
   static final String CLUSTER_TEST = "clusterRecoversFromRandomFaults";
+  static final String REDIAL_TEST = "peerIsDialledAgainAfterLongAbsence";
 
-  private static final ThreadLocal<FaultyTransports.Factory> UNDER_TEST =
-      ThreadLocal.withInitial(() -> LoopbackTransport::new);
+  /** Shortens the waits that do not follow {@code patience()}. */
+  private static final Duration MAX_WAIT = Duration.ofSeconds(10);
+
+  private static final ThreadLocal<FaultyTransport> UNDER_TEST = new ThreadLocal<>();
   private static final Map<FaultyTransport, ConformanceRun> RUNS = new ConcurrentHashMap<>();
 
   /**
@@ -45,15 +50,21 @@ class FaultyTransportsTest {
    */
   static class Kit extends TransportConformance {
     private final LoopbackNet net = new LoopbackNet();
+    private boolean hasCable;
 
     @BeforeEach
-    void skipCluster(TestInfo test) {
-      assumeFalse(test.getDisplayName().startsWith(CLUSTER_TEST), "its result depends on its seed");
+    void skipLongTests(TestInfo test) {
+      String name = test.getTestMethod().orElseThrow().getName();
+      assumeTrue(
+          !isLong(test) || UNDER_TEST.get().detectedBy().contains(name),
+          "too long to run for every defect");
+      // The test of a long absence must also run for a transport that has no proxy.
+      hasCable = !name.equals(REDIAL_TEST);
     }
 
     @Override
     protected Transport create(@Nullable String address) {
-      return UNDER_TEST.get().create(net, address);
+      return UNDER_TEST.get().factory().create(net, address);
     }
 
     @Override
@@ -62,8 +73,13 @@ class FaultyTransportsTest {
     }
 
     @Override
-    protected Cable cable(String address) {
-      return net.createProxy(address);
+    protected @Nullable Cable cable(String address) {
+      return hasCable ? net.createProxy(address) : null;
+    }
+
+    @Override
+    protected boolean await(BooleanSupplier condition, Duration atMost) {
+      return super.await(condition, Collections.min(List.of(atMost, MAX_WAIT)));
     }
 
     @Override
@@ -77,18 +93,22 @@ class FaultyTransportsTest {
     }
   }
 
+  static boolean isLong(TestInfo test) {
+    return Set.of(CLUSTER_TEST, REDIAL_TEST).contains(test.getTestMethod().orElseThrow().getName());
+  }
+
   @BeforeAll
   static void runConformanceOnAllTransports() throws InterruptedException {
     ExecutorService pool = Executors.newFixedThreadPool(PARALLEL_RUNS);
     for (FaultyTransport wrong : wrongTransports()) {
       pool.execute(
           () -> {
-            UNDER_TEST.set(wrong.factory());
+            UNDER_TEST.set(wrong);
             RUNS.put(wrong, ConformanceRun.of(Kit.class));
           });
     }
     pool.shutdown();
-    assertThat(pool.awaitTermination(2, TimeUnit.MINUTES)).isTrue();
+    assertThat(pool.awaitTermination(5, TimeUnit.MINUTES)).isTrue();
   }
 
   static List<FaultyTransport> wrongTransports() {
@@ -107,8 +127,14 @@ class FaultyTransportsTest {
   }
 
   @Test
+  void clusterFailureNamesTheGoalTheSeedAndEachReplica() {
+    assertThat(RUNS.get(FaultyTransports.LEAKS_RECEIVE_BUDGET).failures().get(CLUSTER_TEST))
+        .contains("in group trio", "-Dbowline.seed=", "n1 of trio: leader=", "n3 of pair: leader=");
+  }
+
+  @Test
   void everyConformanceTestDetectsSomeFaultyTransport() {
-    Set<String> seen = new TreeSet<>(Set.of(CLUSTER_TEST));
+    Set<String> seen = new TreeSet<>();
     wrongTransports().forEach(wrong -> seen.addAll(wrong.detectedBy()));
 
     assertThat(seen).isEqualTo(ConformanceRun.testsOf(TransportConformance.class));

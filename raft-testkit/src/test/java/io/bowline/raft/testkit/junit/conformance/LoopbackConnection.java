@@ -114,6 +114,13 @@ final class LoopbackConnection {
     return !closed && (byDialer ? out : back).offer(group, message);
   }
 
+  /** Returns the bytes that the dialer has queued, including those that a close has dropped. */
+  long queuedBytes() {
+    synchronized (out) {
+      return out.queuedBytes;
+    }
+  }
+
   boolean isClosed() {
     return closed;
   }

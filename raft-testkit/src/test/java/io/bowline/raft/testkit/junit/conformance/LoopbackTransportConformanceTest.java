@@ -20,10 +20,8 @@ class LoopbackTransportConformanceTest extends TransportConformance {
   private final LoopbackNet net = new LoopbackNet();
 
   @BeforeEach
-  void skipCluster(TestInfo test) {
-    assumeFalse(
-        test.getDisplayName().startsWith(FaultyTransportsTest.CLUSTER_TEST),
-        "gRPC and the example run it");
+  void skipLongTests(TestInfo test) {
+    assumeFalse(FaultyTransportsTest.isLong(test), "gRPC and the example run it");
   }
 
   @Override
