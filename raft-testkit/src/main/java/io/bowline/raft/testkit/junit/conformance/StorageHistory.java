@@ -86,6 +86,10 @@ final class StorageHistory {
       case 3 -> {
         steps.add("idle");
         driver.complete("idle()", done -> storage().idle(log.commitIndex(), done));
+        if (storage().hasUnsavedLogEnd()) {
+          steps.add("save the log's end");
+          driver.complete("saveLogEnd()", storage()::saveLogEnd);
+        }
       }
       case 4, 5, 6 -> restart();
       case 7, 8, 9 -> log.commit(indexFromCommit());

@@ -62,7 +62,7 @@ public abstract class TransportConformance extends TransportClusterContract {
   private static final int LARGE_REPLIES = 96;
   private static final int MAX_UNANSWERED_REQUESTS = 1 << 16;
   private static final int STALL_AFTER_BYTES = 256 << 10;
-  private static final Duration MAX_ANSWER_AGE = Duration.ofSeconds(60);
+  private static final Duration MAX_ANSWER_AGE = Duration.ofMinutes(1);
 
   /** Creates the test instance; JUnit calls this once per test. */
   protected TransportConformance() {}
