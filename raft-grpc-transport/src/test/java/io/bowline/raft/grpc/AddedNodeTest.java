@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupBuilder;
-import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
@@ -14,8 +13,6 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
@@ -53,7 +50,7 @@ class AddedNodeTest {
 
   @AfterEach
   void stop() {
-    hosts.forEach(RaftHost::close);
+    StableLeader.close(hosts);
   }
 
   private RaftHost host(String id) throws RaftException {
@@ -71,7 +68,7 @@ class AddedNodeTest {
     return host.group(GroupId.of("g"), machine)
         .commands(Codec.utf8())
         .replies(Codec.int64())
-        .config(RaftConfig.builder().electionTimeout(Duration.ofMillis(500)).build())
+        .config(StableLeader.config().build())
         .directory(directory.resolve(host.node().value()));
   }
 
@@ -82,9 +79,7 @@ class AddedNodeTest {
   @Test
   void idleClientLearnsOfReplacementNode() throws Exception {
     RaftHost first = host("n1");
-    RaftNode<String, Long> leader =
-        group(first, new Counter())
-            .bootstrap(Membership.of(Member.voter(first.node(), first.address())));
+    RaftNode<String, Long> leader = StableLeader.startAlone(first, group(first, new Counter()));
     RaftHost second = host("n2");
     RaftNode<String, Long> next = group(second, new Counter()).join();
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
@@ -95,6 +90,7 @@ class AddedNodeTest {
                 .replies(Codec.int64())
                 .addresses(List.of(first.address()))
                 .transport(transport)
+                .timeout(Polling.TIMEOUT)
                 .open()) {
       assertThat(client.submitAndWait("x")).isInstanceOf(Outcome.Committed.class);
 
@@ -111,21 +107,12 @@ class AddedNodeTest {
 
   @Test
   void addedNodeBecomesMemberAndCatchesUp() throws Exception {
-    List<Member> members = new ArrayList<>();
     for (String id : List.of("n1", "n2", "n3")) {
-      members.add(Member.voter(NodeId.of(id), host(id).address()));
+      host(id);
     }
-    List<RaftNode<String, Long>> nodes = new ArrayList<>();
-    for (RaftHost host : hosts) {
-      Membership list = Membership.of(members.toArray(new Member[0]));
-      nodes.add(group(host, new Counter()).bootstrap(list));
-    }
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> nodes.stream().filter(RaftNode::isLeader).count() == 1);
     RaftNode<String, Long> leader =
-        nodes.stream().filter(RaftNode::isLeader).findFirst().orElseThrow();
-    await().until(() -> leader.propose("x").get() instanceof Outcome.Committed);
+        StableLeader.start(hosts, host -> group(host, new Counter())).get(2);
+    assertThat(leader.propose("x").get()).isInstanceOf(Outcome.Committed.class);
     RaftHost fourth = host("n4");
     Counter counter = new Counter();
     group(fourth, counter).join();
@@ -135,6 +122,6 @@ class AddedNodeTest {
             Done.class, done -> assertThat(done.membership().members()).hasSize(4));
 
     long count = ((Outcome.Committed<Long>) leader.propose("y").get()).reply();
-    await().atMost(Duration.ofSeconds(10)).until(() -> counter.count.get() == count);
+    await().until(() -> counter.count.get() == count);
   }
 }

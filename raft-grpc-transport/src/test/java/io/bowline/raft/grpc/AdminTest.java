@@ -206,7 +206,12 @@ class AdminTest {
               return !events.isEmpty();
             });
 
-    HostView host = admin.status(leader, "", TIMEOUT);
+    // The status omits the free space if its query takes over a second.
+    HostView host =
+        await()
+            .until(
+                () -> admin.status(leader, "", TIMEOUT),
+                view -> view.getGroups(0).getUsableBytes() > 0);
     GroupView seen = host.getGroups(0);
     assertThat(outcome(admin, request().setTransfer("")).getKind())
         .isEqualTo(AdminOutcome.Kind.DONE);
@@ -216,8 +221,7 @@ class AdminTest {
     assertThat(
             List.of(seen.getRole(), seen.getTrouble(), seen.getSessions(), seen.getMembersCount()))
         .containsExactly("LEADER", "", 1, 3);
-    assertThat(List.of(seen.getTimedCommits(), seen.getUsableBytes(), seen.getLogBytes()))
-        .allMatch(number -> number > 0);
+    assertThat(List.of(seen.getTimedCommits(), seen.getLogBytes())).allMatch(number -> number > 0);
     assertThat(seen.getRefusedList())
         .anyMatch(sum -> sum.getReason().equals("invalid") && sum.getLast().contains("index=-1"));
     await()
@@ -291,7 +295,8 @@ class AdminTest {
     RaftClient<String, Long> shop = client("shop");
     shop.submitAndWait("word");
     RecordingListener listener = new RecordingListener();
-    GrpcClientTransport floods = GrpcClientTransport.builder().tls(tls("client/flood")).build();
+    GrpcClientTransport floods =
+        NoDialTimeout.clients(GrpcClientTransport.builder().tls(tls("client/flood")));
     open.add(floods);
     ClientTransport.Connection flood = floods.connect(leader, listener);
     await().until(() -> listener.opened);

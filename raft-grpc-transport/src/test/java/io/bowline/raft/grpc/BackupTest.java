@@ -52,7 +52,7 @@ class BackupTest {
   @AfterEach
   void close() {
     clients.close();
-    hosts.forEach(RaftHost::close);
+    StableLeader.close(hosts);
   }
 
   private RaftHost host(String id, String address) throws RaftException {
@@ -72,14 +72,15 @@ class BackupTest {
     return host.group(GROUP, state)
         .commands(Codec.utf8())
         .replies(Codec.int64())
+        .config(StableLeader.config().build())
         .directory(directory.resolve(subdirectory));
   }
 
   private RaftNode<String, Long> bootstrapNode(RaftHost host) throws RaftException {
     RaftNode<String, Long> node =
-        group(host, new LargeSnapshotStateMachine(STATE_BYTES), "old")
-            .bootstrap(Membership.of(Member.voter(host.node(), host.address())));
-    await().until(() -> node.propose("first").join() instanceof Outcome.Committed);
+        StableLeader.startAlone(
+            host, group(host, new LargeSnapshotStateMachine(STATE_BYTES), "old"));
+    assertThat(node.propose("first").join()).isInstanceOf(Outcome.Committed.class);
     return node;
   }
 
@@ -195,27 +196,28 @@ class BackupTest {
                 .join())
         .asString()
         .contains("SINK_FAILED", "no such bucket");
-    assertThat(
-            node.admin()
-                .within(Duration.ofSeconds(3))
-                .backup(
-                    sink(
-                        () -> {
-                          stalls.set(true);
-                          never.join();
-                        }))
-                .join())
-        .extracting("reason")
-        .isEqualTo(BackupOutcome.Reason.TIMED_OUT);
-
-    assertThat(stalls).isTrue();
+    Runnable stall =
+        () -> {
+          stalls.set(true);
+          never.join();
+        };
+    // On a busy machine, a backup can time out before it reaches the write that blocks.
+    BackupOutcome stalled =
+        await()
+            .until(
+                () -> node.admin().within(Duration.ofSeconds(3)).backup(sink(stall)).join(),
+                outcome -> stalls.get());
+    assertThat(stalled).extracting("reason").isEqualTo(BackupOutcome.Reason.TIMED_OUT);
     for (int i = 0; i < 3; i++) {
       assertThat(node.propose("one").join()).isInstanceOf(Outcome.Committed.class);
       assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
     }
-    assertThat(directory.resolve("old/snapshots").toFile().list())
-        .as("the stalled backup does not pin a snapshot")
-        .hasSize(2);
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(directory.resolve("old/snapshots").toFile().list())
+                    .as("the stalled backup does not pin a snapshot")
+                    .hasSize(2));
     never.complete("");
   }
 

@@ -16,7 +16,9 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.Outcome;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,15 +31,17 @@ import org.slf4j.Logger;
 
 /** Tests restarting nodes with member lists that differ from their stored membership. */
 class ChangedMemberListTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Member NON_MEMBER = Member.voter(NodeId.of("n9"), "127.0.0.1:1");
 
   @TempDir Path directory;
   private final List<RaftHost> hosts = new ArrayList<>();
   private final CapturedWarnings warnings = new CapturedWarnings(GroupBuilder.class);
 
+  /** Holds a port on which no node listens. */
+  private final Socket notListening = new Socket();
+
   @AfterEach
-  void stop() {
+  void stop() throws IOException {
+    notListening.close();
     hosts.forEach(RaftHost::close);
     warnings.close();
   }
@@ -57,7 +61,7 @@ class ChangedMemberListTest {
   /** Restarts the host on a different port. */
   private RaftHost restartOnNewPort(RaftHost before) throws RaftException {
     RaftHost now = host(before.node().value());
-    before.close();
+    StableLeader.close(List.of(before));
     return now;
   }
 
@@ -73,8 +77,14 @@ class ChangedMemberListTest {
     return Member.voter(host.node(), host.address());
   }
 
-  private static boolean commits(RaftNode<String, Long> node) {
-    return node.propose("x").join() instanceof Outcome.Committed;
+  private Member absentMember() throws IOException {
+    notListening.bind(new InetSocketAddress("127.0.0.1", 0));
+    return Member.voter(NodeId.of("n9"), "127.0.0.1:" + notListening.getLocalPort());
+  }
+
+  /** Only a leader that has committed an entry of its term answers a read. */
+  private static boolean hasCommitted(RaftNode<String, Long> node) {
+    return node.read("x").join().hasReply();
   }
 
   @Test
@@ -102,8 +112,9 @@ class ChangedMemberListTest {
           List.of(
               group(n1).bootstrap(Membership.of(Member.voter(n1.node(), alias), member(n2))),
               group(n2).bootstrap(Membership.of(member(n1), member(n2))));
-      await().atMost(TIMEOUT).until(() -> nodes.stream().anyMatch(ChangedMemberListTest::commits));
+      await().until(() -> nodes.stream().anyMatch(ChangedMemberListTest::hasCommitted));
 
+      await().until(() -> !log.containing("bootstrap has stored").isEmpty());
       assertThat(log.containing("bootstrap has stored"))
           .singleElement()
           .asString()
@@ -116,20 +127,18 @@ class ChangedMemberListTest {
     RaftHost n1 = host("n1");
     RaftHost n2 = host("n2");
     String stored = n2.address();
-    RaftNode<String, Long> founder = group(n1).bootstrap(Membership.of(member(n1)));
-    group(n2).join();
-    await().until(() -> commits(founder));
+    RaftNode<String, Long> founder =
+        StableLeader.startAlone(n1, group(n1).config(StableLeader.config().build()));
+    group(n2).config(StableLeader.config().build()).join();
     Done added = (Done) founder.admin().add(n2.node(), stored).join();
     RaftHost n1Now = restartOnNewPort(n1);
     RaftHost n2Now = restartOnNewPort(n2);
 
     RaftNode<String, Long> first =
-        group(n1Now).bootstrapOrResume(Membership.of(member(n1Now), member(n2Now), NON_MEMBER));
+        group(n1Now).bootstrapOrResume(Membership.of(member(n1Now), member(n2Now), absentMember()));
     RaftNode<String, Long> second = group(n2Now).resume(Membership.of(member(n1Now)));
 
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> Stream.of(first, second).anyMatch(ChangedMemberListTest::commits));
+    await().until(() -> Stream.of(first, second).anyMatch(ChangedMemberListTest::hasCommitted));
     assertThat(first.status().join().membership()).isEqualTo(added.membership());
     assertThat(warnings.containing("list configured for n1"))
         .singleElement()
@@ -142,7 +151,7 @@ class ChangedMemberListTest {
   @Test
   void restartWithDifferentMemberListIsRejectedUntilBootstrapCompletes() throws Exception {
     RaftHost before = host("n1");
-    group(before).bootstrap(Membership.of(member(before), NON_MEMBER));
+    group(before).bootstrap(Membership.of(member(before), absentMember()));
     RaftHost now = restartOnNewPort(before);
 
     assertThatThrownBy(() -> group(now).bootstrapOrResume(Membership.of(member(now))))

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how the clients of one transport share connections. */
 class ClientChannelPoolTest {
-  private final GrpcClientTransport clients = GrpcClientTransport.plaintext();
+  private final GrpcClientTransport clients = NoDialTimeout.clients();
 
   @AfterEach
   void close() {

@@ -70,7 +70,7 @@ class ClientConnectionTest {
   @BeforeEach
   void start() throws IOException {
     node = TestHost.start("n1").serve();
-    clients = GrpcClientTransport.plaintext();
+    clients = NoDialTimeout.clients();
   }
 
   @AfterEach
@@ -133,17 +133,24 @@ class ClientConnectionTest {
   }
 
   @Test
-  void sendFailsBeforeOpenAndAfterClose() {
+  void sendFailsBeforeOpen() throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      ClientTransport.Connection early =
+          clients.connect("127.0.0.1:" + silent.getLocalPort(), new RecordingListener());
+
+      assertThat(early.send(List.of(command(1, 1)))).isFalse();
+    }
+  }
+
+  @Test
+  void sendFailsAfterClose() {
     RecordingListener listener = new RecordingListener();
-    ClientTransport.Connection early = clients.connect(node.transport.address(), listener);
-    boolean sentEarly = !listener.opened && early.send(List.of(command(1, 1)));
-    await().until(() -> listener.opened);
+    ClientTransport.Connection connection = connect(listener);
 
-    early.close();
-
+    connection.close();
     await().until(() -> !listener.closed.isEmpty());
-    assertThat(sentEarly).isFalse();
-    assertThat(early.send(List.of(command(2, 1)))).isFalse();
+
+    assertThat(connection.send(List.of(command(1, 1)))).isFalse();
     assertThat(listener.closed).hasSize(1);
   }
 
@@ -156,12 +163,17 @@ class ClientConnectionTest {
     clients.connect(address, listener);
 
     await().until(() -> !listener.closed.isEmpty());
-    assertThat(listener.closed.element()).contains(address).contains("Connection refused");
+    // The operating system's own text follows in parentheses, in the machine's language.
+    assertThat(listener.closed.element())
+        .contains("the connection to " + address + " is closed: UNAVAILABLE")
+        .containsPattern("\\(.+\\)$");
     assertThat(listener.opened).isFalse();
   }
 
   @Test
   void connectionTimesOutIfTheNodeNeverAnswersTheHandshake() throws IOException {
+    clients.close();
+    clients = GrpcClientTransport.plaintext();
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       RecordingListener listener = new RecordingListener();
 
@@ -256,7 +268,7 @@ class ClientConnectionTest {
   void oversizedReplyYieldsUnknownOutcomeWithoutAffectingOtherRequests() {
     node.answer = ClientConnectionTest::echo;
     clients.close();
-    clients = GrpcClientTransport.builder().plaintext().maxReplyBytes(1000).build();
+    clients = NoDialTimeout.clients(GrpcClientTransport.builder().plaintext().maxReplyBytes(1000));
     RecordingListener listener = new RecordingListener();
     ClientTransport.Connection connection = connect(listener);
 
@@ -277,7 +289,7 @@ class ClientConnectionTest {
   void nodeStopsReadingWhileTooManyRequestsAreUnanswered() {
     node.holdAnswers = true;
     clients.close();
-    clients = GrpcClientTransport.builder().plaintext().queueBytes(100_000).build();
+    clients = NoDialTimeout.clients(GrpcClientTransport.builder().plaintext().queueBytes(100_000));
     RecordingListener listener = new RecordingListener();
     ClientTransport.Connection connection = connect(listener);
 
@@ -324,7 +336,7 @@ class ClientConnectionTest {
 
       await().during(Duration.ofSeconds(1)).until(() -> node.requests.get() < 1_500);
       cable.holdAfter(Long.MAX_VALUE);
-      await().atMost(Duration.ofSeconds(60)).until(() -> listener.replies.size() > 1_500);
+      await().until(() -> listener.replies.size() > 1_500);
       connection.close();
     }
   }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
@@ -25,6 +26,7 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.Submitter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -76,9 +78,10 @@ class CommandValidationTest {
             LocalCluster.start(
                 3,
                 node ->
-                    upgraded.contains(node.id())
-                        ? Stock.configure(node.group(new Stock()))
-                        : versionOne(node))) {
+                    (upgraded.contains(node.id())
+                            ? Stock.configure(node.group(new Stock()))
+                            : versionOne(node))
+                        .config(config(node.id())))) {
       RaftClient<Command, Long> client = cluster.client();
       assertThat(reply(client.submitAndWait(new Add("Pear", null)))).isEqualTo(1);
       assertInvalid(client.submitAndWait(new Drop("Pear")), "drop");
@@ -97,6 +100,7 @@ class CommandValidationTest {
 
       upgraded.add(old);
       cluster.restart(old);
+      // The leader refuses until the restarted node has reported its level.
       await()
           .until(
               () ->
@@ -104,7 +108,19 @@ class CommandValidationTest {
                       instanceof MembershipOutcome.Done);
       assertThat(reply(client.submitAndWait(new Add("PEAR", 5L)))).isEqualTo(5);
       assertThat(warnings.containing("legacyCommands")).isEmpty();
+      // Skip the last leader's transfer, which could wait a whole election timeout for a stopped
+      // node.
+      cluster.nodes().forEach(id -> cluster.node(id).close(Duration.ZERO));
     }
+  }
+
+  /** Only n2 has a short election timeout. It leads first, and its successor keeps the lead. */
+  private static RaftConfig config(NodeId id) {
+    RaftConfig.Builder config = StableLeader.config();
+    if (id.value().equals("n2")) {
+      config.electionTimeout(Duration.ofSeconds(1));
+    }
+    return config.build();
   }
 
   private static boolean transferred(LocalCluster<?, ?> cluster, NodeId to) {
@@ -135,7 +151,10 @@ class CommandValidationTest {
   }
 
   private static GroupBuilder<String, Long> withCodecs(GroupBuilder<String, Long> group) {
-    return group.commands(Codec.utf8()).replies(Codec.int64());
+    return group
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .config(StableLeader.config().build());
   }
 
   /** Returns a sole voter that supports level 2, in a group at level 1. */

@@ -1,8 +1,8 @@
 package io.bowline.raft.grpc;
 
+import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.HostDirectory;
@@ -70,7 +70,14 @@ class DeprecatedApiTest {
       await().until(() -> nodes.get(0).leader() != null);
 
       assertThat(
-              nodes.get(0).admin().groups().create(GroupId.of("second"), members).join().problems())
+              nodes
+                  .get(0)
+                  .admin()
+                  .within(Polling.TIMEOUT)
+                  .groups()
+                  .create(GroupId.of("second"), members)
+                  .join()
+                  .problems())
           .isEmpty();
     }
   }

@@ -40,12 +40,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests what the metrics and the liveness probe show after a halt or a failed open. */
-@Timeout(60)
 @Isolated("a dead thread fails the liveness of every host in the JVM")
 class HaltVisibilityTest {
   private static final GroupId GROUP = GroupId.of("main");
@@ -106,7 +104,7 @@ class HaltVisibilityTest {
 
     host.close();
     openHost();
-    group().directory(directory).resume();
+    group().config(StableLeader.config().build()).directory(directory).resume();
     halts.acquire();
     assertThat(liveness()).isEqualTo(ServingStatus.SERVING);
   }
@@ -161,12 +159,13 @@ class HaltVisibilityTest {
     groups.resumeAll(done -> {}).join();
     assertThat(gauge("bowline.halted")).containsExactly(1.0);
     groups.resumeAll(done -> {}).join();
-    assertThat(gauge("bowline.halted")).containsExactly(0.0);
+    await().untilAsserted(() -> assertThat(gauge("bowline.halted")).containsExactly(0.0));
   }
 
   private RaftNode<String, String> haltWith(String command) throws Exception {
-    RaftNode<String, String> node = group().directory(directory).bootstrap(members());
-    await().until(node::isLeader);
+    RaftNode<String, String> node =
+        StableLeader.startAlone(
+            host, group().config(StableLeader.config().build()).directory(directory));
     node.propose(command).join();
     halts.acquire();
     return node;

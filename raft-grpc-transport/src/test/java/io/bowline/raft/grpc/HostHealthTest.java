@@ -10,8 +10,6 @@ import io.bowline.raft.StateMachine;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -72,12 +70,13 @@ class HostHealthTest {
     try {
       assertThat(status(channel)).as("before any group is open").isEqualTo(ServingStatus.SERVING);
       RaftNode<String, Long> node =
-          host.group(GROUP, stuck)
-              .commands(Codec.utf8())
-              .replies(Codec.int64())
-              .directory(directory)
-              .bootstrap(Membership.of(Member.voter(NodeId.of("n1"), host.address())));
-      await().until(node::isLeader);
+          StableLeader.startAlone(
+              host,
+              host.group(GROUP, stuck)
+                  .commands(Codec.utf8())
+                  .replies(Codec.int64())
+                  .config(StableLeader.config().build())
+                  .directory(directory));
       var unused = node.propose("a command");
       stuck.reached.await();
 

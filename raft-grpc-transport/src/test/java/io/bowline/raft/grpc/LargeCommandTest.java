@@ -4,7 +4,7 @@ import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.CommittedBatch;
-import io.bowline.raft.RaftConfig;
+import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
@@ -12,8 +12,6 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import java.nio.file.Path;
@@ -59,18 +57,17 @@ class LargeCommandTest {
 
   @AfterEach
   void stop() {
-    hosts.forEach(RaftHost::close);
+    StableLeader.close(hosts);
   }
 
   private final List<Lengths> machines = new ArrayList<>();
-  private final List<RaftNode<String, Long>> nodes = new ArrayList<>();
 
   /**
-   * Starts three nodes and returns the leader, n1. The nodes in {@code small} get small size
+   * Starts three nodes and returns the leader, n3. The nodes in {@code small} get small size
    * limits.
    */
   private RaftNode<String, Long> open(Set<String> small) throws Exception {
-    List<Member> members = new ArrayList<>();
+
     for (String id : List.of("n1", "n2", "n3")) {
       RaftHost host =
           RaftHost.builder()
@@ -80,41 +77,34 @@ class LargeCommandTest {
               .maxMessageBytes(small.contains(id) ? 64 << 10 : 8 << 20)
               .open();
       hosts.add(host);
-      members.add(Member.voter(NodeId.of(id), host.address()));
     }
-    for (RaftHost host : hosts) {
-      String id = host.node().value();
-      Lengths machine = new Lengths();
-      machines.add(machine);
-      nodes.add(
-          host.group(GROUP, machine)
-              .commands(Codec.utf8())
-              .replies(Codec.int64())
-              .config(
-                  RaftConfig.builder()
-                      .electionTimeout(Duration.ofSeconds(id.equals("n1") ? 1 : 10))
-                      .maxCommandBytes(small.contains(id) ? 32 << 10 : 16 << 20)
-                      .maxBatchBytes(32 << 10)
-                      .build())
-              .directory(directory.resolve(id))
-              .bootstrap(Membership.of(members.toArray(new Member[0]))));
-    }
-    RaftNode<String, Long> leader = nodes.get(0);
-    await().atMost(Duration.ofSeconds(20)).until(leader::isLeader);
-    return leader;
+    return StableLeader.start(hosts, host -> group(host, small.contains(host.node().value())))
+        .get(2);
+  }
+
+  private GroupBuilder<String, Long> group(RaftHost host, boolean isSmall) {
+    Lengths machine = new Lengths();
+    machines.add(machine);
+    return host.group(GROUP, machine)
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .config(
+            StableLeader.config()
+                .maxCommandBytes(isSmall ? 32 << 10 : 16 << 20)
+                .maxBatchBytes(32 << 10)
+                .build())
+        .directory(directory.resolve(host.node().value()));
   }
 
   private void awaitApplied(Integer... lengths) {
     for (Lengths machine : machines) {
-      await()
-          .atMost(Duration.ofSeconds(20))
-          .untilAsserted(() -> assertThat(machine.applied).containsExactly(lengths));
+      await().untilAsserted(() -> assertThat(machine.applied).containsExactly(lengths));
     }
   }
 
   @Test
   void commandAboveFollowerLimitsCommitsWithoutBlockingLaterOnes() throws Exception {
-    RaftNode<String, Long> leader = open(Set.of("n2", "n3"));
+    RaftNode<String, Long> leader = open(Set.of("n1", "n2"));
 
     assertThat(propose(leader, LARGE)).isInstanceOf(Outcome.Committed.class);
     assertThat(propose(leader, 10)).isInstanceOf(Outcome.Committed.class);
@@ -124,7 +114,7 @@ class LargeCommandTest {
 
   @Test
   void oneFollowerWithSmallLimitsDoesNotFallBehind() throws Exception {
-    RaftNode<String, Long> leader = open(Set.of("n3"));
+    RaftNode<String, Long> leader = open(Set.of("n1"));
 
     assertThat(propose(leader, LARGE)).isInstanceOf(Outcome.Committed.class);
     assertThat(propose(leader, 10)).isInstanceOf(Outcome.Committed.class);
@@ -176,6 +166,6 @@ class LargeCommandTest {
   }
 
   private static Outcome<Long> propose(RaftNode<String, Long> node, int length) {
-    return node.propose("x".repeat(length)).orTimeout(30, TimeUnit.SECONDS).join();
+    return node.propose("x".repeat(length)).join();
   }
 }

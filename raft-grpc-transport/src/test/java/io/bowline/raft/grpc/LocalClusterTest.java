@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.LeaderTask;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.Codec;
@@ -56,7 +57,10 @@ class LocalClusterTest {
   private GroupBuilder<String, Long> describe(LocalCluster.Node node) {
     Counter machine = new Counter(node.directory());
     machines.add(machine);
-    return node.group(machine).commands(Codec.utf8()).replies(Codec.int64());
+    return node.group(machine)
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .config(RaftConfig.builder().proposalTimeout(Polling.TIMEOUT).build());
   }
 
   private static long reply(Outcome<Long> outcome) {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.RaftClient;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,7 @@ class NodeClientTest {
             directory, host -> host, (id, transport) -> transport.tls(credentials.get(id)))) {
       long expected = 0;
       for (RaftNode<String, Long> node : cluster.nodes) {
-        try (RaftClient<String, Long> client = patientClient(node)) {
+        try (RaftClient<String, Long> client = node.openClient()) {
           assertThat(client.submitAndWait("word").orElseThrow()).isEqualTo(++expected);
         }
       }
@@ -42,7 +41,7 @@ class NodeClientTest {
   void followersClientKeepsWorkingAfterTheLeaderCloses() throws Exception {
     try (ThreeNodeCluster cluster = new ThreeNodeCluster(directory, host -> host)) {
       int leader = cluster.leader();
-      try (RaftClient<String, Long> client = patientClient(cluster.nodes.get((leader + 1) % 3))) {
+      try (RaftClient<String, Long> client = cluster.nodes.get((leader + 1) % 3).openClient()) {
         assertThat(client.submitAndWait("word").orElseThrow()).isEqualTo(1);
         cluster.hosts.get(leader).close();
         assertThat(client.submitAndWait("word").orElseThrow()).isEqualTo(2);
@@ -50,9 +49,5 @@ class NodeClientTest {
       assertThatThrownBy(cluster.nodes.get(leader)::openClient)
           .hasMessageContaining("the host is closed");
     }
-  }
-
-  private static RaftClient<String, Long> patientClient(RaftNode<String, Long> node) {
-    return node.clientBuilder().timeout(Duration.ofMinutes(1)).open();
   }
 }

@@ -1,6 +1,5 @@
 package io.bowline.raft.grpc;
 
-import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.GroupBuilder;
@@ -53,13 +52,13 @@ class OtherClusterTest {
     return host.group(GroupId.of(name), new WordCountStateMachine())
         .commands(Codec.utf8())
         .replies(Codec.int64())
+        .config(StableLeader.config().build())
         .directory(directory.resolve(host.node() + name));
   }
 
   private RaftNode<String, Long> leader(RaftHost host, String name) throws RaftException {
-    RaftNode<String, Long> node =
-        group(host, name).bootstrap(Membership.of(Member.voter(host.node(), host.address())));
-    await().atMost(PATIENCE).until(() -> node.propose("first").join().hasReply());
+    RaftNode<String, Long> node = StableLeader.startAlone(host, group(host, name));
+    node.propose("first").join().orElseThrow();
     return node;
   }
 

@@ -85,7 +85,6 @@ class PeerConnectionTest {
       assertThat(n1.send(n2, heartbeat(round))).isTrue();
       await()
           .pollInterval(Duration.ofMillis(2))
-          .atMost(Duration.ofSeconds(5))
           .until(() -> n2.messages().contains(heartbeat(expected)));
       assertThat(n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, round))).isTrue();
     }

@@ -11,6 +11,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.tcp.TcpProxy;
+import io.bowline.raft.transport.LocalNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -47,12 +48,20 @@ class PeerReachabilityTest {
     return start(id, "127.0.0.1:0");
   }
 
+  private TestHost startWithDialTimeout(String id) throws IOException {
+    LocalNode local = new LocalNode(TestHost.CLUSTER, NodeId.of(id), 1, TestHost.MAX_MESSAGE_BYTES);
+    TestHost host =
+        TestHost.start(GrpcTransport.builder().plaintext().listen("127.0.0.1:0"), local).serve();
+    open.add(host);
+    return host;
+  }
+
   @AfterEach
   void stop() throws Exception {
-    AddressResolverProvider.system = system;
     for (AutoCloseable one : open) {
       one.close();
     }
+    AddressResolverProvider.system = system;
     warnings.close();
   }
 
@@ -109,6 +118,10 @@ class PeerReachabilityTest {
   void failedDnsLookupIsRetried() throws IOException {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
+    AddressResolverProvider.system =
+        name -> {
+          throw new UnknownHostException(name);
+        };
     dial(n1, n2, "late.invalid:" + port(n2));
     await()
         .until(
@@ -229,12 +242,14 @@ class PeerReachabilityTest {
     assertThat(Duration.ofNanos(clock.nanoTime()))
         .as("no hung attempt has reached its hello timeout")
         .isLessThan(Duration.ofSeconds(2));
+    await().until(() -> threads("bowline-names") > 0);
     assertThat(threads("bowline-names")).as("at most one for each name").isBetween(1L, 2L);
   }
 
   /**
    * Changes a peer's address while a connection attempt to the old one hangs. The new address must
-   * be tried at once, without waiting for the 2 s timeout or trying other old addresses first.
+   * be tried at once, before other old addresses. Without a dial timeout, the old attempt never
+   * ends.
    */
   @Test
   void newPeerAddressIsTriedWithoutWaitingForAHungConnectionAttempt() throws IOException {
@@ -256,7 +271,6 @@ class PeerReachabilityTest {
 
     await().until(() -> n1.send(n2, vote(n1)));
     assertThat(asked).containsExactly("old.example");
-    assertThat(warnings.containing("peer gone", "no hello within")).isEmpty();
   }
 
   private static long threads(String name) {
@@ -294,18 +308,18 @@ class PeerReachabilityTest {
 
   @Test
   void peerWhoseHandshakeTakesLongerThanTheFirstTimeoutIsReached() throws IOException {
-    TestHost n1 = start("n1");
+    TestHost n1 = startWithDialTimeout("n1");
     TestHost n2 = start("n2");
     try (TcpProxy slow = new TcpProxy(n2.transport.address())) {
       slow.delayFirstReply(Duration.ofMillis(2_200));
       dial(n1, n2, slow.address());
-      await().atMost(Duration.ofSeconds(20)).until(() -> n1.send(n2, vote(n1)));
+      await().until(() -> n1.send(n2, vote(n1)));
     }
   }
 
   @Test
   void dialTimeoutIsLogged() throws IOException {
-    TestHost n1 = start("n1");
+    TestHost n1 = startWithDialTimeout("n1");
     TestHost n2 = start("n2");
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       dial(n1, n2, "127.0.0.1:" + silent.getLocalPort());

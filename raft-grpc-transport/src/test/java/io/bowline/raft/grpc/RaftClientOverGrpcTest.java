@@ -27,6 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
  * node.
  */
 class RaftClientOverGrpcTest {
+  /** A timeout that no test waits for, so a call that ends did not depend on it. */
+  private static final Duration NEVER = Duration.ofHours(1);
+
   @TempDir Path directory;
   private ThreeNodeCluster group;
 
@@ -66,9 +69,10 @@ class RaftClientOverGrpcTest {
 
   @Test
   void unknownGroupFailsFastWithNotServed() {
-    try (RaftClient<String, Long> client = group.client().group(GroupId.of("cuonts")).open()) {
+    try (RaftClient<String, Long> client =
+        group.client().group(GroupId.of("cuonts")).timeout(NEVER).open()) {
       assertThat(client.submit("word"))
-          .succeedsWithin(Duration.ofSeconds(10))
+          .succeedsWithin(Polling.TIMEOUT)
           .extracting("refusal")
           .isInstanceOf(Refusal.NotServed.class)
           .asString()
@@ -89,10 +93,11 @@ class RaftClientOverGrpcTest {
         group
             .client()
             .readFrom(group.hosts.get(follower).address())
-            .attemptTimeout(Duration.ofSeconds(50))
+            .attemptTimeout(NEVER)
+            .timeout(NEVER)
             .open()) {
       assertThat(client.query("word", ReadMode.anyMember()))
-          .succeedsWithin(Duration.ofSeconds(10))
+          .succeedsWithin(Polling.TIMEOUT)
           .extracting("reply")
           .isEqualTo(1L);
     }

@@ -4,14 +4,11 @@ import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.RaftHost;
-import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
@@ -36,16 +33,17 @@ import org.junit.jupiter.api.io.TempDir;
 /** End-to-end tests of three nodes and a client, over loopback gRPC and with real files. */
 class RaftOverGrpcTest {
   private static final GroupId GROUP = GroupId.of("counts");
+  private static final int LEADER = 2;
 
   @TempDir Path directory;
   private final List<TimedTransport> transports = new ArrayList<>();
   private final List<RaftHost> hosts = new ArrayList<>();
-  private final List<RaftNode<String, Long>> nodes = new ArrayList<>();
+
   private final GrpcClientTransport clients = GrpcClientTransport.plaintext();
 
   @BeforeEach
   void start() throws Exception {
-    List<Member> members = new ArrayList<>();
+
     for (String id : List.of("n1", "n2", "n3")) {
       TimedTransport transport =
           new TimedTransport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build());
@@ -57,22 +55,21 @@ class RaftOverGrpcTest {
               .open();
       transports.add(transport);
       hosts.add(host);
-      members.add(Member.voter(NodeId.of(id), host.address()));
     }
-    for (RaftHost host : hosts) {
-      nodes.add(
-          host.group(GROUP, new WordCountStateMachine())
-              .commands(Codec.utf8())
-              .replies(Codec.int64())
-              .directory(directory.resolve(host.node().value()))
-              .bootstrap(Membership.of(members.toArray(new Member[0]))));
-    }
+    StableLeader.start(
+        hosts,
+        host ->
+            host.group(GROUP, new WordCountStateMachine())
+                .commands(Codec.utf8())
+                .replies(Codec.int64())
+                .config(StableLeader.config().build())
+                .directory(directory.resolve(host.node().value())));
   }
 
   @AfterEach
   void stop() {
     clients.close();
-    hosts.forEach(RaftHost::close);
+    StableLeader.close(hosts);
   }
 
   private RaftClient<String, Long> client() {
@@ -86,14 +83,7 @@ class RaftOverGrpcTest {
         .replies(Codec.int64())
         .addresses(hosts.stream().map(RaftHost::address).toList())
         .transport(clients)
-        .timeout(Duration.ofSeconds(30));
-  }
-
-  private int leader() {
-    await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> nodes.stream().filter(RaftNode::isLeader).count() == 1);
-    return nodes.indexOf(nodes.stream().filter(RaftNode::isLeader).findFirst().orElseThrow());
+        .timeout(Polling.TIMEOUT);
   }
 
   private static Outcome<Long> awaitOutcome(CompletableFuture<Outcome<Long>> call) {
@@ -108,7 +98,7 @@ class RaftOverGrpcTest {
         calls.add(client.submit("word"));
       }
       assertThat(awaitOutcome(calls.get(0))).isInstanceOf(Outcome.Committed.class);
-      hosts.get(leader()).close();
+      hosts.get(LEADER).close();
       for (int i = 0; i < 1_000; i++) {
         calls.add(client.submit("word"));
       }
@@ -125,7 +115,7 @@ class RaftOverGrpcTest {
 
   @Test
   void followerReadsSeeOwnWritesAndFailOver() throws Exception {
-    RaftHost follower = hosts.get((leader() + 1) % hosts.size());
+    RaftHost follower = hosts.get(0);
     try (RaftClient<String, Long> client = builder().readFrom(follower.address()).open()) {
       for (long count = 1; count <= 2; count++) {
         Outcome.Committed<Long> written = (Outcome.Committed<Long>) client.submitAndWait("word");
@@ -169,7 +159,6 @@ class RaftOverGrpcTest {
 
   @Test
   void groupReportsServingOnceLeaderIsKnown() {
-    leader();
     for (RaftHost host : hosts) {
       ManagedChannel channel =
           Grpc.newChannelBuilder("dns:///" + host.address(), InsecureChannelCredentials.create())

@@ -49,7 +49,7 @@ class SharedClientStreamTest {
   private static final int MAX_STREAMS_PER_ADDRESS = 48;
   private static final int REQUEST_SHARE = 16;
 
-  private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
+  private final GrpcClientTransport transport = NoDialTimeout.clients();
   private TestHost node;
   private ClientStreamRelay relay;
   private ConnectionResourcePool pool;

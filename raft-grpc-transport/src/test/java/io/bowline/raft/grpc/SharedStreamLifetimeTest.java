@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SharedStreamLifetimeTest {
   private static final int MESSAGES_LEFT = 3;
 
-  private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
+  private final GrpcClientTransport transport = NoDialTimeout.clients();
   private final RecordingListener events = new RecordingListener();
   private TestHost node;
 

@@ -14,8 +14,6 @@ import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
@@ -37,7 +35,7 @@ class SlowOrFailingCallsTest {
 
   @TempDir Path directory;
   private final GrpcClientTransport transport =
-      GrpcClientTransport.builder().plaintext().maxReplyBytes(100).build();
+      NoDialTimeout.clients(GrpcClientTransport.builder().plaintext().maxReplyBytes(100));
   private final List<RaftHost> hosts = new ArrayList<>();
   private final List<RaftNode<String, String>> nodes = new ArrayList<>();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
@@ -69,7 +67,7 @@ class SlowOrFailingCallsTest {
     return Codec.utf8().encode(reply);
   }
 
-  private void start(int size, Duration proposalTimeout) throws RaftException {
+  private void start(int size, RaftConfig.Builder config) throws RaftException {
     for (int i = 0; i < size; i++) {
       hosts.add(
           RaftHost.builder()
@@ -78,23 +76,15 @@ class SlowOrFailingCallsTest {
               .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
               .open());
     }
-    Membership members =
-        Membership.of(
-            hosts.stream()
-                .map(host -> Member.voter(host.node(), host.address()))
-                .toArray(Member[]::new));
-    for (RaftHost host : hosts) {
-      nodes.add(
-          host.group(GroupId.of("g"), new Echo())
-              .commands(Codec.utf8())
-              .replies(Codec.of(SlowOrFailingCallsTest::encodeReply, Codec.utf8()::decode))
-              .config(RaftConfig.builder().proposalTimeout(proposalTimeout).build())
-              .directory(directory.resolve(host.node().value()))
-              .bootstrap(members));
-    }
-    await()
-        .atMost(PATIENCE)
-        .until(() -> nodes.stream().anyMatch(node -> node.propose("").join().hasReply()));
+    nodes.addAll(
+        StableLeader.start(
+            hosts,
+            host ->
+                host.group(GroupId.of("g"), new Echo())
+                    .commands(Codec.utf8())
+                    .replies(Codec.of(SlowOrFailingCallsTest::encodeReply, Codec.utf8()::decode))
+                    .config(config.build())
+                    .directory(directory.resolve(host.node().value()))));
   }
 
   /** The long timeouts ensure that only the node's replies end or move a call. */
@@ -111,12 +101,12 @@ class SlowOrFailingCallsTest {
   void close() {
     released.complete(true);
     transport.close();
-    hosts.forEach(RaftHost::close);
+    StableLeader.close(hosts);
   }
 
   @Test
   void undeliverableRepliesEndTheirCallsAtOnce() throws Exception {
-    start(1, PATIENCE);
+    start(1, StableLeader.config());
     try (RaftClient<String, String> client = client().open()) {
       assertThat(client.query("large"))
           .succeedsWithin(PATIENCE)
@@ -137,10 +127,10 @@ class SlowOrFailingCallsTest {
 
   @Test
   void queryThatOutlastsTheNodesTimeoutRunsOnce() throws Exception {
-    start(1, Duration.ofMillis(200));
+    start(1, StableLeader.config().proposalTimeout(Duration.ofMillis(200)));
     try (RaftClient<String, String> client = client().open()) {
       CompletableFuture<Outcome<String>> slow = client.query("slow");
-      await().atMost(PATIENCE).until(() -> runs.get() == 1);
+      await().until(() -> runs.get() == 1);
       // A later read has timed out, so the node's limit for the first has passed too.
       assertThat(nodes.get(0).read("later").join().hasReply()).isFalse();
 
@@ -154,7 +144,8 @@ class SlowOrFailingCallsTest {
   @Test
   @Tag("slow")
   void readsThatWaitForABlockedStateMachineMoveToAnotherNode() throws Exception {
-    start(3, PATIENCE.multipliedBy(2));
+    // A node holds a waiting read for one election timeout.
+    start(3, StableLeader.config().electionTimeout(Duration.ofSeconds(2)));
     RaftNode<String, String> leader =
         nodes.stream().filter(RaftNode::isLeader).findAny().orElseThrow();
     String address = hosts.get(nodes.indexOf(leader)).address();
@@ -163,13 +154,11 @@ class SlowOrFailingCallsTest {
       client.queryAndWait("", ReadMode.anyMember()).orElseThrow();
       runs.set(0);
       CompletableFuture<Outcome<String>> slow = client.query("slow");
-      await().atMost(PATIENCE).until(() -> runs.get() == 1);
+      await().until(() -> runs.get() == 1);
       List<CompletableFuture<Outcome<String>>> waiting =
           List.of(client.query("a"), client.query("b", ReadMode.anyMember()));
 
-      await()
-          .atMost(PATIENCE)
-          .until(() -> leader.admin().transfer().thenApply(any -> !leader.isLeader()).join());
+      await().until(() -> leader.admin().transfer().thenApply(any -> !leader.isLeader()).join());
 
       assertThat(waiting)
           .allSatisfy(read -> assertThat(read).succeedsWithin(PATIENCE).matches(Outcome::hasReply));

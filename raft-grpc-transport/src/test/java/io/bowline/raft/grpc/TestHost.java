@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc;
 
 import io.bowline.raft.grpc.internal.net.Scheduler;
+import io.bowline.raft.grpc.internal.net.SystemScheduler;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
@@ -71,17 +72,24 @@ public final class TestHost implements TransportHandler, AutoCloseable {
 
   public static TestHost start(String id, Scheduler scheduler) throws IOException {
     return start(
-        GrpcTransport.builder().plaintext().listen("127.0.0.1:0").scheduler(scheduler),
+        GrpcTransport.builder()
+            .plaintext()
+            .listen("127.0.0.1:0")
+            .scheduler(new NoDialTimeout(scheduler)),
         new LocalNode(CLUSTER, NodeId.of(id), 1, MAX_MESSAGE_BYTES));
   }
 
   public static TestHost start(String id, String listen, ClusterId cluster, int maxMessageBytes)
       throws IOException {
     return start(
-        GrpcTransport.builder().plaintext().listen(listen),
+        GrpcTransport.builder()
+            .plaintext()
+            .listen(listen)
+            .scheduler(new NoDialTimeout(new SystemScheduler("bowline-grpc-timer"))),
         new LocalNode(cluster, NodeId.of(id), 1, maxMessageBytes));
   }
 
+  /** Starts a host that keeps its dial timeout, unlike those of the other overloads. */
   public static TestHost start(GrpcTransport.Builder builder, LocalNode local) throws IOException {
     TestHost host = new TestHost(local.node(), builder.build());
     try {

@@ -3,6 +3,7 @@ package io.bowline.raft.grpc;
 import static io.bowline.raft.grpc.Polling.await;
 
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
@@ -12,19 +13,20 @@ import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A three-node group on loopback with real files. A test can make any node's state machine throw.
+ * A three-node group on loopback with real files. It has a {@link StableLeader}, unless it resumes
+ * from existing files. A test can make any node's state machine throw.
  */
 final class ThreeNodeCluster implements AutoCloseable {
   static final GroupId GROUP = GroupId.of("counts");
@@ -60,19 +62,23 @@ final class ThreeNodeCluster implements AutoCloseable {
                       .transport(transport))
               .open());
     }
-    Membership members =
-        Membership.of(
-            hosts.stream()
-                .map(host -> Member.voter(host.node(), host.address()))
-                .toArray(Member[]::new));
-    for (RaftHost host : hosts) {
-      nodes.add(
-          host.group(GROUP, new Machine(host.node()))
-              .commands(Codec.utf8())
-              .replies(Codec.int64())
-              .directory(directory.resolve(host.node().value()))
-              .bootstrapOrResume(members));
+    if (Files.exists(directory.resolve("n1"))) {
+      // The default election timeout applies, because three voters must wait for it.
+      for (RaftHost host : hosts) {
+        nodes.add(group(host, directory).resume());
+      }
+    } else {
+      nodes.addAll(
+          StableLeader.start(
+              hosts, host -> group(host, directory).config(StableLeader.config().build())));
     }
+  }
+
+  private GroupBuilder<String, Long> group(RaftHost host, Path directory) {
+    return host.group(GROUP, new Machine(host.node()))
+        .commands(Codec.utf8())
+        .replies(Codec.int64())
+        .directory(directory.resolve(host.node().value()));
   }
 
   private final class Machine implements StateMachine<String, Long> {
@@ -110,7 +116,8 @@ final class ThreeNodeCluster implements AutoCloseable {
         .replies(Codec.int64())
         .addresses(hosts.stream().map(RaftHost::address).toList())
         .transport(clients)
-        .timeout(Duration.ofSeconds(60));
+        .attemptTimeout(StableLeader.ELECTION_TIMEOUT)
+        .timeout(Polling.TIMEOUT);
   }
 
   /**
@@ -118,18 +125,23 @@ final class ThreeNodeCluster implements AutoCloseable {
    * nodes}.
    */
   int leader() {
-    await()
-        .atMost(Duration.ofSeconds(30))
+    return await()
         .until(
             () ->
-                nodes.stream().filter(RaftNode::isLeader).count() == 1
-                    && nodes.stream().allMatch(node -> node.leader() != null));
-    return nodes.indexOf(nodes.stream().filter(RaftNode::isLeader).findFirst().orElseThrow());
+                IntStream.range(0, nodes.size())
+                    .filter(
+                        i ->
+                            nodes.get(i).isLeader()
+                                && nodes.stream()
+                                    .allMatch(node -> hosts.get(i).node().equals(node.leader())))
+                    .findFirst(),
+            OptionalInt::isPresent)
+        .orElseThrow();
   }
 
   @Override
   public void close() {
     clients.close();
-    hosts.forEach(RaftHost::close);
+    StableLeader.close(hosts);
   }
 }

@@ -1,9 +1,9 @@
 package io.bowline.raft.grpc;
 
+import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.grpc.TestCertificateAuthority.PemFiles;
 import io.bowline.raft.grpc.internal.net.ThrottledWarnings;

@@ -111,21 +111,13 @@ class TlsFormatsTest {
       Tls tls = configure(settings).build();
 
       assertThat(tls.context().sslContext().getProvider().getName()).isEqualTo("BCJSSE");
-      assertConnectsWithRetries(tls, tls);
-      assertConnectsWithRetries(jdk, tls);
-      assertConnectsWithRetries(tls, jdk);
+      assertThat(TlsProbe.connect(tls, tls)).isEqualTo(TlsProbe.CONNECTED);
+      assertThat(TlsProbe.connect(jdk, tls)).isEqualTo(TlsProbe.CONNECTED);
+      assertThat(TlsProbe.connect(tls, jdk)).isEqualTo(TlsProbe.CONNECTED);
     } finally {
       Security.removeProvider(BouncyCastleJsseProvider.PROVIDER_NAME);
       Security.removeProvider(BouncyCastleProvider.PROVIDER_NAME);
     }
-  }
-
-  /** Loading a provider's classes can make its first handshake outlast the dial timeout. */
-  private static void assertConnectsWithRetries(Tls client, Tls server) {
-    Polling.await()
-        .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () -> assertThat(TlsProbe.connect(client, server)).isEqualTo(TlsProbe.CONNECTED));
   }
 
   @ParameterizedTest

@@ -9,7 +9,6 @@ import io.grpc.Status;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLException;
@@ -41,7 +40,8 @@ class TlsHandshakeFailureTest {
             .trusting(ca(trusted))
             .tls();
     try (TestHost node = TlsProbe.startNode(ours.issue(directory, NODE).tls());
-        GrpcClientTransport transport = GrpcClientTransport.builder().tls(tls).build();
+        GrpcClientTransport transport =
+            NoDialTimeout.clients(GrpcClientTransport.builder().tls(tls));
         RaftClient<String, Long> client =
             RaftClient.builder()
                 .group(TestHost.GROUP)
@@ -49,7 +49,8 @@ class TlsHandshakeFailureTest {
                 .replies(Codec.int64())
                 .addresses(List.of(node.transport.address()))
                 .transport(transport)
-                .timeout(Duration.ofSeconds(30))
+                .attemptTimeout(Polling.TIMEOUT)
+                .timeout(Polling.TIMEOUT)
                 .open()) {
       assertThat(client.submitAndWait("a").toString())
           .contains("NotServed", rejected, cause)

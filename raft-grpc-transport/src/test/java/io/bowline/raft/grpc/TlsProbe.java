@@ -26,7 +26,7 @@ final class TlsProbe {
   }
 
   static String connect(GrpcClientTransport.Builder client, String address) {
-    try (GrpcClientTransport transport = client.build()) {
+    try (GrpcClientTransport transport = NoDialTimeout.clients(client)) {
       RecordingListener observed = new RecordingListener();
       transport.connect(address, observed);
       Polling.await().until(() -> observed.opened || !observed.closed.isEmpty());

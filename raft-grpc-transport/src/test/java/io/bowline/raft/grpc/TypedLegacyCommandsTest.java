@@ -46,7 +46,9 @@ class TypedLegacyCommandsTest {
   private static GroupBuilder<Command, Reply> shop(LocalCluster.Node node, boolean isUpgraded) {
     Codec<Command> old = Command.codec(List.of(OLD_ORDER));
     GroupBuilder<Command, Reply> group =
-        node.group(new Shop()).replies(Reply.codec(List.of(ORDER)));
+        node.group(new Shop())
+            .replies(Reply.codec(List.of(ORDER)))
+            .config(StableLeader.config().build());
     return isUpgraded
         ? group.commands(Command.codec(List.of(ORDER))).applicationLevel(2).legacyCommands(1, old)
         : group.commands(old);
@@ -59,7 +61,8 @@ class TypedLegacyCommandsTest {
     try (var cluster = LocalCluster.start(1, node -> shop(node, upgraded.getAndSet(true)))) {
       cluster.restart(id);
       Command plain = ORDER.command(new Order("tea", null));
-      await().until(() -> cluster.node(id).propose(plain).join().hasReply());
+      await().until(() -> cluster.node(id).read(plain).join().hasReply());
+      assertThat(cluster.node(id).propose(plain).join().hasReply()).isTrue();
 
       assertThat(cluster.node(id).propose(ORDER.command(new Order("tea", "for Ada"))).join())
           .asString()

@@ -83,6 +83,7 @@ class TypedQueryTest {
         host.group(GROUP, new WordCountStateMachine())
             .commands(Codec.utf8())
             .replies(Codec.int64())
+            .config(StableLeader.config().build())
             .directory(directory)
             .bootstrap(members)
             .openClient()) {
@@ -109,6 +110,7 @@ class TypedQueryTest {
     return host.group(GROUP, accounts)
         .commands(Accounts.COMMANDS)
         .replies(Codec.int64())
+        .config(StableLeader.config().build())
         .directory(directory);
   }
 

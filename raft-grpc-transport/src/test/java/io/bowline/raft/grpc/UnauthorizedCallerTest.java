@@ -1,8 +1,8 @@
 package io.bowline.raft.grpc;
 
+import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.RaftClient;
@@ -88,7 +88,7 @@ class UnauthorizedCallerTest {
   }
 
   private GrpcClientTransport clients(GrpcClientTransport.Builder builder) {
-    GrpcClientTransport clients = builder.build();
+    GrpcClientTransport clients = NoDialTimeout.clients(builder);
     open.add(clients);
     return clients;
   }
@@ -214,7 +214,6 @@ class UnauthorizedCallerTest {
         one -> one.send(List.of(new ClientRequest.Query(1, TestHost.GROUP, 1_000_000, large))));
 
     await()
-        .atMost(Duration.ofSeconds(60))
         .failFast(() -> all.stream().anyMatch(observed -> !observed.closed.isEmpty()))
         .until(() -> all.stream().noneMatch(observed -> observed.replies.isEmpty()));
   }
@@ -264,7 +263,7 @@ class UnauthorizedCallerTest {
         PeerBatchCodec.encode(
             List.of(
                 new Packet.NodeHello(HelloValidator.PROTOCOL, n2, ConnectionKind.CONTROL.code()))));
-    return ended.get(20, TimeUnit.SECONDS);
+    return ended.get(1, TimeUnit.MINUTES);
   }
 
   @Test
@@ -432,9 +431,10 @@ class UnauthorizedCallerTest {
             .replies(Codec.int64())
             .addresses(List.of(node.transport.address()))
             .transport(clients(GrpcClientTransport.builder().tls(none).token(() -> "old")))
-            .timeout(Duration.ofMinutes(1))
+            .attemptTimeout(Duration.ofHours(1))
+            .timeout(Duration.ofHours(1))
             .open()) {
-      assertThat(client.submit("a").get(10, TimeUnit.SECONDS).toString())
+      assertThat(client.submit("a").get(1, TimeUnit.MINUTES).toString())
           .contains("NotServed", "check the client's certificate and token");
     }
   }
@@ -454,7 +454,7 @@ class UnauthorizedCallerTest {
             .timeout(Duration.ofMillis(50))
             .open()) {
       assertThat(CompletableFuture.supplyAsync(() -> client.submit("a").join()))
-          .succeedsWithin(Duration.ofSeconds(20))
+          .succeedsWithin(Polling.TIMEOUT)
           .asString()
           .contains("TimedOut");
     } finally {

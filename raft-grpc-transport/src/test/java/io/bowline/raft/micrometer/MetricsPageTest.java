@@ -1,7 +1,9 @@
 package io.bowline.raft.micrometer;
 
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Sets;
 import io.bowline.raft.RaftMetrics;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -14,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -42,11 +45,19 @@ class MetricsPageTest {
   void everyMetricHasDescription() throws IOException {
     try (Stream<Path> sources =
         Files.walk(Path.of("..", "raft-core/src/main/java/io/bowline/raft/runtime"))) {
-      assertThat(
-              sources
-                  .filter(Files::isRegularFile)
-                  .flatMap(file -> findMatches("\"(bowline\\.[a-z.]+)\"", file)))
-          .hasSameElementsAs(MetricDescriptions.BY_NAME.keySet());
+      Set<String> emitted =
+          sources
+              .filter(Files::isRegularFile)
+              .flatMap(file -> findMatches("\"(bowline\\.[a-z.]+)\"", file))
+              .collect(toSet());
+      Set<String> described = MetricDescriptions.BY_NAME.keySet();
+
+      assertThat(Sets.difference(emitted, described))
+          .as("add these metrics to MetricDescriptions.java and to docs/operations/metrics.md")
+          .isEmpty();
+      assertThat(Sets.difference(described, emitted))
+          .as("MetricDescriptions.java lists these metrics, but no node emits them")
+          .isEmpty();
     }
   }
 

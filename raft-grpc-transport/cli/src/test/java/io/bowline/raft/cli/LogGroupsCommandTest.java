@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.HostDirectory;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
@@ -28,12 +29,18 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LogGroupsCommandTest {
   private static final NodeId N1 = NodeId.of("n1");
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  /** Even a sole voter steps down if a write stalls for two election timeouts. */
+  private static final RaftConfig CONFIG =
+      RaftConfig.builder().electionTimeout(Duration.ofSeconds(10)).proposalTimeout(TIMEOUT).build();
 
   @TempDir Path temp;
 
@@ -52,7 +59,7 @@ class LogGroupsCommandTest {
       GroupId id = GroupId.of(name);
       RaftNode<String, String> node =
           groupBuilder(host, id).storage(data.place(id)).bootstrap(alone);
-      await().until(node::isLeader);
+      await().atMost(TIMEOUT).until(() -> node.read("").join().hasReply());
       if (name.equals("orders")) {
         assertThat(node.propose("buy 7 pears").join()).isInstanceOf(Outcome.Committed.class);
       }
@@ -61,7 +68,10 @@ class LogGroupsCommandTest {
   }
 
   private static GroupBuilder<String, String> groupBuilder(RaftHost host, GroupId id) {
-    return host.group(id, new NoOpStateMachine()).commands(Codec.utf8()).replies(Codec.utf8());
+    return host.group(id, new NoOpStateMachine())
+        .commands(Codec.utf8())
+        .replies(Codec.utf8())
+        .config(CONFIG);
   }
 
   private static final class NoOpStateMachine

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -12,6 +13,7 @@ import io.bowline.raft.model.NodeId;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,9 +38,13 @@ class MixedClustersTest {
   }
 
   @Test
-  void requestIsRefusedIfTheNamedNodesBelongToTwoClusters() throws RaftException {
+  void requestIsRefusedIfTheNamedNodesBelongToTwoClusters() throws Exception {
     try (RaftHost staging = openHost("staging");
         RaftHost production = openHost("production")) {
+      // The command waits five seconds for a status, which must not include loading gRPC's classes.
+      try (GrpcAdmin admin = GrpcAdmin.plaintext()) {
+        admin.status(staging.address(), "", Duration.ofMinutes(1));
+      }
       String nodes = staging.address() + "," + production.address();
       for (String command : new String[] {"drain n1", "snapshot"}) {
         StringWriter err = new StringWriter();

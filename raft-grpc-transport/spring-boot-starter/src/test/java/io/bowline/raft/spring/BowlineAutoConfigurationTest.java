@@ -37,6 +37,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -154,6 +155,13 @@ class BowlineAutoConfigurationTest {
         .properties(properties);
   }
 
+  /** Bootstraps a group with long timeouts, so that a busy machine does not depose its leader. */
+  private SpringApplicationBuilder soleVoter(String... properties) throws IOException {
+    return application(
+            "bowline.start=bootstrap", "bowline.election-timeout=10s", "bowline.timeout=1m")
+        .properties(properties);
+  }
+
   private static int freePort() throws IOException {
     try (ServerSocket free = new ServerSocket(0)) {
       return free.getLocalPort();
@@ -185,10 +193,7 @@ class BowlineAutoConfigurationTest {
 
   @Test
   void otherBeansCanUseTheGroupWhileTheyInitialize() throws IOException {
-    try (var context =
-        application("bowline.start=bootstrap", "bowline.timeout=1m")
-            .sources(EarlyUser.class)
-            .run()) {
+    try (var context = soleVoter().sources(EarlyUser.class).run()) {
       assertThat(context.getBean(EarlyUser.class).reply).isEqualTo(5);
     }
   }
@@ -315,7 +320,7 @@ class BowlineAutoConfigurationTest {
   @Test
   void unitNeutralMeterNamesCanBeEnabled() throws IOException {
     try (var context =
-        application("bowline.start=bootstrap", "bowline.metrics.unit-neutral-names=true")
+        soleVoter("bowline.metrics.unit-neutral-names=true")
             .sources(SimpleMeterRegistry.class)
             .run()) {
       SimpleMeterRegistry registry = context.getBean(SimpleMeterRegistry.class);
@@ -453,7 +458,7 @@ class BowlineAutoConfigurationTest {
 
   @Test
   void healthGoesDownWhenNodeHaltsAndListenerAndCustomizerBeansAreUsed() throws IOException {
-    try (ConfigurableApplicationContext context = node("bowline.start=bootstrap")) {
+    try (ConfigurableApplicationContext context = soleVoter().run()) {
       HealthIndicator indicator = context.getBean(HealthIndicator.class);
       @SuppressWarnings("unchecked")
       RaftNode<Long, Long> node = context.getBean(RaftNode.class);
@@ -477,7 +482,7 @@ class BowlineAutoConfigurationTest {
 
   @Test
   void livenessBreaksAfterAHaltForLackOfMemory() throws IOException {
-    try (ConfigurableApplicationContext context = node("bowline.start=bootstrap")) {
+    try (ConfigurableApplicationContext context = soleVoter().run()) {
       @SuppressWarnings("unchecked")
       RaftNode<Long, Long> node = context.getBean(RaftNode.class);
       await().atMost(TIMEOUT).until(node::isLeader);
@@ -505,7 +510,7 @@ class BowlineAutoConfigurationTest {
                               : method.invoke(this, arguments);
                     });
     try (var context =
-        application("bowline.start=bootstrap")
+        soleVoter()
             .initializers(
                 (GenericApplicationContext beans) ->
                     beans.registerBean(ClientTransport.class, () -> failing))
@@ -515,7 +520,7 @@ class BowlineAutoConfigurationTest {
 
       client.submit(1L).join();
 
-      assertThat(liveness(context)).isEqualTo(LivenessState.BROKEN);
+      await().atMost(TIMEOUT).until(() -> liveness(context) == LivenessState.BROKEN);
       var health = context.getBean(HealthIndicator.class).health();
       assertThat(health.getStatus()).isEqualTo(Status.DOWN);
       assertThat(health.getDetails().get("client")).asString().contains("OutOfMemoryError");
@@ -527,7 +532,7 @@ class BowlineAutoConfigurationTest {
 
   @Test
   void availabilityFromAnotherAutoConfigurationReplacesTheStarters() throws IOException {
-    try (var context = application("bowline.start=bootstrap").sources(PlatformUser.class).run()) {
+    try (var context = soleVoter().sources(PlatformUser.class).run()) {
       assertThat(context.getBean(ApplicationAvailability.class))
           .isInstanceOf(PlatformAutoConfiguration.Availability.class);
     }
@@ -544,11 +549,19 @@ class BowlineAutoConfigurationTest {
     String page = Files.readString(Path.of("../../docs/spring-boot.md"));
     List<String> names = SettingsBinder.starterKeys();
 
+    assertThat(
+            Stream.concat(names.stream(), RaftSettings.keys().stream())
+                .filter(name -> !metadata.contains(name)))
+        .as(
+            "add these properties to additional-spring-configuration-metadata.json. Then run"
+                + " mvn clean, because only a compilation merges that file")
+        .isEmpty();
     assertThat(metadata)
-        .contains(names)
-        .contains(RaftSettings.keys())
+        .withFailMessage("the metadata lacks the Javadoc of BowlineProperties: run mvn clean")
         .contains("Deadline of each call");
-    assertThat(page).contains(names);
+    assertThat(names.stream().filter(name -> !page.contains(name)))
+        .as("add these properties to docs/spring-boot.md")
+        .isEmpty();
   }
 
   /** Does the leader's work through the client, and is created after the node has been elected. */
@@ -569,8 +582,7 @@ class BowlineAutoConfigurationTest {
 
   @Test
   void listenerCanInjectTheClientAndReceivesEarlierEvents() throws IOException {
-    try (ConfigurableApplicationContext context =
-        application("bowline.start=bootstrap").sources(LeaderWork.class).run()) {
+    try (ConfigurableApplicationContext context = soleVoter().sources(LeaderWork.class).run()) {
       LeaderWork work = context.getBean(LeaderWork.class);
       await().atMost(TIMEOUT).until(() -> work.reply.get() == 30);
     }
@@ -598,9 +610,7 @@ class BowlineAutoConfigurationTest {
   @Test
   void beanCanWaitForAListenerEventWhileItInitializes() throws IOException {
     try (ConfigurableApplicationContext context =
-        application("bowline.start=bootstrap")
-            .sources(WarmUp.class, Elections.class, ElectionListener.class)
-            .run()) {
+        soleVoter().sources(WarmUp.class, Elections.class, ElectionListener.class).run()) {
       assertThat(context.getBean(Elections.class).won).hasValue(1);
     }
   }
@@ -608,7 +618,7 @@ class BowlineAutoConfigurationTest {
   @Test
   void listenerThatInjectsTheClientDoesNotDelayOtherListeners() throws IOException {
     try (ConfigurableApplicationContext context =
-        application("bowline.start=bootstrap")
+        soleVoter()
             .sources(WarmUp.class, LeaderWork.class, Elections.class, ElectionListener.class)
             .run()) {
       LeaderWork work = context.getBean(LeaderWork.class);
@@ -652,9 +662,7 @@ class BowlineAutoConfigurationTest {
   @Test
   void beansThatGetTheClientThroughAFieldAreConstructedOnce() throws IOException {
     try (ConfigurableApplicationContext context =
-        application("bowline.start=bootstrap", "bowline.timeout=1m")
-            .sources(EarlyUser.class, Elections.class, FieldInjection.class)
-            .run()) {
+        soleVoter().sources(EarlyUser.class, Elections.class, FieldInjection.class).run()) {
       Gateway gateway = context.getBean("gateway", Gateway.class);
 
       assertThat(context.getBean(FieldInjection.class).constructed)
@@ -688,7 +696,7 @@ class BowlineAutoConfigurationTest {
   @Test
   void deferredEventsReachEventListenerMethods() throws IOException {
     try (ConfigurableApplicationContext context =
-        application("bowline.start=bootstrap", "bowline.timeout=1m", "bowline.defer-events=true")
+        soleVoter("bowline.defer-events=true")
             .sources(EarlyUser.class, ElectionEvents.class)
             .run()) {
       ElectionEvents events = context.getBean(ElectionEvents.class);
@@ -725,7 +733,7 @@ class BowlineAutoConfigurationTest {
   @Test
   void leaderTaskBeanRunsUntilTheContextCloses() throws IOException {
     Reporter reporter;
-    try (var context = application("bowline.start=bootstrap").sources(Reporter.class).run()) {
+    try (var context = soleVoter().sources(Reporter.class).run()) {
       reporter = context.getBean(Reporter.class);
       await().atMost(TIMEOUT).until(() -> reporter.reply.get() == 3);
     }

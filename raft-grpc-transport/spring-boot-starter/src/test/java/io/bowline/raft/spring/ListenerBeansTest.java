@@ -32,6 +32,6 @@ class ListenerBeansTest {
     listeners.afterSingletonsInstantiated();
     listeners.publish(listener -> listener.leadershipLost(1));
 
-    await().atMost(Duration.ofSeconds(10)).until(() -> lostTerm.get() == 1);
+    await().atMost(Duration.ofMinutes(1)).until(() -> lostTerm.get() == 1);
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
@@ -13,6 +14,8 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,6 +24,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that each console command runs the corresponding admin operation. */
 class AdminConsoleTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  /** The first leader elects itself at once, and keeps the lead on a busy machine. */
+  private static final RaftConfig CONFIG =
+      RaftConfig.builder().electionTimeout(Duration.ofSeconds(10)).proposalTimeout(TIMEOUT).build();
+
   @TempDir Path directory;
   private RaftHost first;
   private RaftHost second;
@@ -33,13 +42,17 @@ class AdminConsoleTest {
     second = host("n2");
     node = group(first).bootstrap(Membership.of(Member.voter(first.node(), first.address())));
     console = new AdminConsole(node, progress -> {});
-    await().until(() -> type("describe n1 2 zone=a").startsWith("done"));
+    await().atMost(TIMEOUT).until(() -> node.status().join().lastApplied() > 0);
+    assertThat(type("describe n1 2 zone=a")).startsWith("done");
   }
 
   @AfterEach
   void close() {
-    first.close();
-    second.close();
+    // Skip the leadership transfer, which could wait for seconds for a node that has closed.
+    for (RaftHost host : List.of(first, second)) {
+      host.groups().values().forEach(replica -> replica.close(Duration.ZERO));
+      host.close();
+    }
   }
 
   private static RaftHost host(String id) throws RaftException {
@@ -54,6 +67,7 @@ class AdminConsoleTest {
     return host.group(ClientCommands.GROUP, new Counters())
         .commands(Counters.COMMANDS)
         .replies(Counters.COUNTS)
+        .config(CONFIG)
         .directory(directory.resolve(host.node().value()));
   }
 

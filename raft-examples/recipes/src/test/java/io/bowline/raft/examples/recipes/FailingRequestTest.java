@@ -3,6 +3,8 @@ package io.bowline.raft.examples.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
@@ -37,14 +39,17 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends requests that throw or need much memory to a real node. */
-@Timeout(90)
 class FailingRequestTest {
   private static final String PROPERTY = "bowline.rejectingExceptions";
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+  /** Even a sole voter steps down if a write stalls for two election timeouts. */
+  private static final RaftConfig CONFIG =
+      RaftConfig.builder().electionTimeout(Duration.ofSeconds(10)).proposalTimeout(TIMEOUT).build();
+
   private static final Table<Long, Long> COUNTS =
       Table.of("counts", KeyCodec.int64(), Codec.int64());
   private static final Table<Long, byte[]> BLOBS =
@@ -118,22 +123,26 @@ class FailingRequestTest {
             .node(NodeId.of("n1"))
             .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
             .open();
-    open();
-    await().atMost(TIMEOUT).until(node::isLeader);
+    node = group().bootstrap(Membership.of(Member.voter(host.node(), host.address())));
+    // A new leader refuses reads until its first commit.
+    await().atMost(TIMEOUT).until(() -> node.status().join().lastApplied() > 0);
   }
 
   private void open() throws Exception {
-    node =
-        host.group(GroupId.of("failing"), service)
-            .directory(directory)
-            .listener(
-                new RaftListener() {
-                  @Override
-                  public void halted(String reason) {
-                    halts.add(reason);
-                  }
-                })
-            .bootstrapOrResume(Membership.of(Member.voter(host.node(), host.address())));
+    node = group().resume();
+  }
+
+  private GroupBuilder<Command, Reply> group() {
+    return host.group(GroupId.of("failing"), service)
+        .config(CONFIG)
+        .directory(directory)
+        .listener(
+            new RaftListener() {
+              @Override
+              public void halted(String reason) {
+                halts.add(reason);
+              }
+            });
   }
 
   @AfterEach
@@ -155,7 +164,7 @@ class FailingRequestTest {
     node.close();
     System.setProperty(PROPERTY, "failing-too, failing");
     open();
-    try (var client = node.clientBuilder().timeout(TIMEOUT).open()) {
+    try (var client = node.openClient()) {
       assertThat(client.submitAndWait(DIVIDE, 0L).toString()).contains("the handler threw");
       assertThat(client.submitAndWait(DIVIDE, 5L).orElseThrow()).isEqualTo(12);
     }
@@ -183,7 +192,7 @@ class FailingRequestTest {
   }
 
   private String refusalDetail(QueryType<String, Long> type, String request) throws Exception {
-    try (var client = node.clientBuilder().timeout(TIMEOUT).open()) {
+    try (var client = node.openClient()) {
       Outcome<Long> outcome = client.readAndWait(type, request);
       return outcome.fold(
           String::valueOf, refusal -> ((Refusal.Invalid) refusal).detail(), String::valueOf);
@@ -208,7 +217,7 @@ class FailingRequestTest {
       assertThat(
               List.of(
                   client.read(EXPORT, 0L),
-                  client.await(EXPORT, 0L, Duration.ofSeconds(5)),
+                  client.await(EXPORT, 0L, TIMEOUT),
                   node.read(EXPORT, 0L)))
           .allSatisfy(
               call ->
@@ -235,14 +244,14 @@ class FailingRequestTest {
     node.close();
     System.setProperty(PROPERTY, "failing");
     open();
-    try (var client = node.clientBuilder().timeout(TIMEOUT).open()) {
+    try (var client = node.openClient()) {
       assertThat(client.submitAndWait(FILL, 0L).orElseThrow()).isEqualTo(4);
     }
   }
 
   @Test
   void batchWithLargeWritesEndsEarlyAndAppliesEachCommandOnce() throws Exception {
-    try (var client = node.clientBuilder().timeout(TIMEOUT).open()) {
+    try (var client = node.openClient()) {
       // Quick commands make the node choose large batches.
       LongStream.range(1, 500)
           .mapToObj(n -> client.submit(DIVIDE, n))

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -25,7 +26,9 @@ class FollowerPollingTest {
 
     try (GrpcAdmin admin = GrpcAdmin.plaintext();
         Follower follower = new Follower(admin, "", failingOnce, event -> {})) {
-      await().untilAsserted(() -> assertThat(follower.latestSurvey()).isSameAs(survey));
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() -> assertThat(follower.latestSurvey()).isSameAs(survey));
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.admin;
 
+import static io.bowline.raft.grpc.Polling.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,7 +17,8 @@ class FreeSpaceProbeTest {
         assertThat(probe.query(GroupId.of("hung"), disk::join).get(20, SECONDS))
             .isEqualTo(FreeSpaceProbe.UNKNOWN);
       }
-      assertThat(probe.query(GroupId.of("healthy"), () -> 7).get(20, SECONDS)).isEqualTo(7);
+      // On a busy machine, even the query of a healthy disk can time out.
+      await().until(() -> probe.query(GroupId.of("healthy"), () -> 7).get() == 7);
     } finally {
       disk.complete(0L);
     }

@@ -1,14 +1,15 @@
 package io.bowline.raft.grpc.internal.net;
 
+import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.CapturedWarnings;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.grpc.NoDialTimeout;
 import io.bowline.raft.grpc.TestHost;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ConfigException;
@@ -113,7 +114,7 @@ class LoopbackPolicyTest {
   @Test
   void clientDoesNotDialARemoteNode() throws IOException {
     try (TestHost node = start("n1");
-        GrpcClientTransport client = GrpcClientTransport.builder().build()) {
+        GrpcClientTransport client = NoDialTimeout.clients(GrpcClientTransport.builder())) {
       assertThat(connect(client, remoteName(node))).contains("not a loopback address");
       assertThat(resolvedNames).doesNotContain("remote.test");
       assertThat(connect(client, node.transport.address())).isEqualTo("opened");

@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc.internal.peer;
 
+import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.grpc.TestHost;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
