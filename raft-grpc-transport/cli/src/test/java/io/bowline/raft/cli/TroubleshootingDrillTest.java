@@ -104,7 +104,7 @@ class TroubleshootingDrillTest {
     awaitClear();
   }
 
-  /** No alert covers this symptom, because each of the two groups is healthy. */
+  /** The alert for this symptom counts leaders, and alerts-test.yml covers it. */
   @Test
   void twoGroupsHaveTheSameName() throws Exception {
     bootstrap();
