@@ -70,7 +70,9 @@ final class GoldenDataHost implements AutoCloseable {
         .config(
             RaftConfig.builder()
                 .heartbeatInterval(Duration.ofMillis(30))
-                .electionTimeout(Duration.ofMillis(300))
+                // Each group has one voter, which a short timeout would only depose after a pause.
+                .electionTimeout(Duration.ofSeconds(20))
+                .proposalTimeout(Duration.ofNanos(TIMEOUT_NANOS))
                 .build());
   }
 
