@@ -193,13 +193,19 @@ class SnapshotTransferTest {
     await().until(() -> isSending(leader.status().join()));
     String newest = Collections.max(logFiles(id));
 
-    await()
-        .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              outcome(leader.propose("x".repeat(1_000)));
-              return Collections.min(logFiles(id)).compareTo(newest) > 0;
-            });
+    try (LogCapture log = new LogCapture()) {
+      await()
+          .pollInterval(Duration.ofMillis(1))
+          .until(
+              () -> {
+                outcome(leader.propose("x".repeat(10_000)));
+                return Collections.min(logFiles(id)).compareTo(newest) > 0;
+              });
+
+      // The transfer's idle timeout would release the log too, but only after much more has been
+      // written.
+      log.awaitLine("a snapshot transfer pinned more than");
+    }
 
     assertThat(machine("n3").restored).hasValue(0);
   }
