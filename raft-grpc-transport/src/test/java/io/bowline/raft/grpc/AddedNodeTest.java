@@ -82,7 +82,7 @@ class AddedNodeTest {
     RaftNode<String, Long> leader = StableLeader.startAlone(first, group(first, new Counter()));
     RaftHost second = host("n2");
     RaftNode<String, Long> next = group(second, new Counter()).join();
-    try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
+    try (GrpcClientTransport transport = NoDialTimeout.clients();
         RaftClient<String, Long> client =
             RaftClient.builder()
                 .group(GroupId.of("g"))
@@ -90,6 +90,7 @@ class AddedNodeTest {
                 .replies(Codec.int64())
                 .addresses(List.of(first.address()))
                 .transport(transport)
+                .attemptTimeout(StableLeader.ELECTION_TIMEOUT)
                 .timeout(Polling.TIMEOUT)
                 .open()) {
       assertThat(client.submitAndWait("x")).isInstanceOf(Outcome.Committed.class);
