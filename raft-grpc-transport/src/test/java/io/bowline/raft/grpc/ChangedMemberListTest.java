@@ -17,6 +17,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.NodeId;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -78,7 +79,7 @@ class ChangedMemberListTest {
   }
 
   private Member absentMember() throws IOException {
-    notListening.bind(new InetSocketAddress("127.0.0.1", 0));
+    notListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     return Member.voter(NodeId.of("n9"), "127.0.0.1:" + notListening.getLocalPort());
   }
 

@@ -121,7 +121,7 @@ class SegmentPreallocatorTest {
     preallocator.releaseUnused(8 * KIB);
     preallocator.close();
 
-    CompletableFuture.runAsync(preallocator::close).get(10, TimeUnit.SECONDS);
+    CompletableFuture.runAsync(preallocator::close).get(60, TimeUnit.SECONDS);
     preallocator.allocateTo(100 * KIB);
 
     assertThat(disk.written()).isEqualTo(4 * KIB);

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.shared;
 
+import static io.bowline.raft.Polling.await;
 import static io.bowline.raft.storage.directory.StorageFixture.CLUSTER;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static io.bowline.raft.storage.directory.StorageFixture.GROUP;
@@ -7,7 +8,6 @@ import static io.bowline.raft.storage.directory.StorageFixture.NODE;
 import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
