@@ -42,7 +42,7 @@ class LiveViewIndexTest {
             new ChromeOptions()
                 .setBinary(BROWSER)
                 .addArguments("--headless=new", "--no-sandbox", "--disable-dev-shm-usage"));
-    try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+    try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         GrpcAdmin admin = GrpcAdmin.plaintext();
         LiveView view = new LiveView(admin, "", () -> survey(node.getLocalPort()), 0)) {
       browser.get(view.uri().toString());
