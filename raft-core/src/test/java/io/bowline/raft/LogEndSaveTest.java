@@ -175,7 +175,11 @@ class LogEndSaveTest {
   @ParameterizedTest
   @EnumSource(names = {"CREATE", "WRITE", "FORCE"})
   void failureBeforeTheManifestsRenamePostponesTheSave(Operation operation) throws Exception {
-    assertPostponedBy(Layout.HOST_DIRECTORY, operation, new IOException("bad sector"));
+    try (LogCapture log = new LogCapture()) {
+      assertPostponedBy(Layout.HOST_DIRECTORY, operation, new IOException("bad sector"));
+
+      assertThat(log.lines("cannot record the end of the log")).hasSize(1);
+    }
   }
 
   private void assertPostponedBy(Layout layout, Operation operation, IOException error)

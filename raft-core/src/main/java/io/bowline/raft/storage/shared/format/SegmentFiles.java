@@ -5,6 +5,7 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.logging.GuardedLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.util.function.LongConsumer;
  * and an offset into one long. Thread-safe.
  */
 public final class SegmentFiles {
+  private static final GuardedLogger LOGGER = GuardedLogger.of(SegmentFiles.class);
   public static final String LOG = "log";
   public static final int MAX_ZERO_BYTES = 256 << 10;
   private static final ByteBuffer ZEROS = DiskFile.memory(MAX_ZERO_BYTES);
@@ -37,6 +39,7 @@ public final class SegmentFiles {
   private volatile long sealedBytes;
   private volatile SharedLogManifest manifest;
   private boolean closed;
+  private boolean lastSaveFailed;
 
   public SegmentFiles(Disk disk, Path directory, SharedLogManifest manifest) {
     this.disk = disk;
@@ -140,8 +143,14 @@ public final class SegmentFiles {
     try {
       written = next.writeTemporary(disk, directory);
     } catch (IOException e) {
-      return; // Even a failed fsync is harmless here, because the next attempt creates a new file.
+      // Even a failed fsync is harmless here, because the next attempt creates a new file.
+      if (!lastSaveFailed) {
+        LOGGER.warn(e, "cannot record the end of the log; will retry", "directory", directory);
+      }
+      lastSaveFailed = true;
+      return;
     }
+    lastSaveFailed = false;
     WholeFile.publish(disk, written, directory.resolve(SharedLogManifest.NAME));
     manifest = next;
   }
