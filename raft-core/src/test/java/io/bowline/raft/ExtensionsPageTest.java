@@ -163,6 +163,7 @@ class ExtensionsPageTest {
         List.of(
             "raft-core/src/test/java",
             "raft-grpc-transport/src/test/java",
+            "raft-grpc-transport/spring-boot-starter/src/test/java",
             "raft-testkit/src/test/java",
             "raft-testkit/cli/src/test/java",
             "raft-testkit/compatibility-tests/src/test/java",

@@ -65,6 +65,7 @@ class RunningNodeRepairTest {
     DamageCluster cluster = new DamageCluster(1, layout).startAndFill();
     List<Machine> victims = List.of(follower(cluster), cluster.leader(GROUP));
     for (Machine victim : victims) {
+      awaitLastSave(cluster);
       awaitRepairs(cluster, victim, victim.flip(kind).size());
       cluster.awaitHealthy();
     }
@@ -76,8 +77,7 @@ class RunningNodeRepairTest {
   void soleVoterRepairsEveryKindOfByte(Layout layout, ByteKind kind) {
     DamageCluster cluster = new DamageCluster(2, layout, 1, 2).startAndFill();
     Machine voter = cluster.leader(GROUP);
-    // Let the last writes finish, because they can rewrite a metadata file.
-    cluster.simulation.run(Duration.ofSeconds(2));
+    awaitLastSave(cluster);
     awaitRepairs(cluster, voter, voter.flip(kind).size());
     assertRestartsIntact(cluster, voter);
   }
@@ -154,6 +154,7 @@ class RunningNodeRepairTest {
       DamageCluster cluster = new DamageCluster(step, Layout.GROUP_DIRECTORY, 1, 1).startAndFill();
       writeLastEntry(cluster);
       Machine voter = cluster.leader(GROUP);
+      awaitLastSave(cluster);
       Path copy = cluster.directory(GROUP).resolve("ballot.copy");
       String before = ByteKind.text(voter.disk, copy);
       voter.flip(ByteKind.TERM_AND_VOTE);
@@ -288,7 +289,7 @@ class RunningNodeRepairTest {
   void repairsASectorThatStaysUnreadable(Layout layout, ByteKind kind) {
     DamageCluster cluster = new DamageCluster(16, layout, 1, 2);
     Machine voter = cluster.startAndFill().leader(GROUP);
-    cluster.simulation.run(Duration.ofSeconds(2));
+    awaitLastSave(cluster);
     ByteKind.Location at = voter.flip(kind).get(0);
     Objects.requireNonNull(voter.disk.fileAt(at.file())).makeUnreadable(at.offset());
 
@@ -468,6 +469,11 @@ class RunningNodeRepairTest {
   private static void writeLastEntry(DamageCluster cluster) {
     cluster.write(GROUP, DamageCluster.LIVE_COMMAND);
     cluster.simulation.run(Duration.ofSeconds(2));
+  }
+
+  /** Lets the logs record their ends, which would otherwise overwrite damage to a metadata file. */
+  private static void awaitLastSave(DamageCluster cluster) {
+    cluster.simulation.run(Duration.ofSeconds(7));
   }
 
   /** Returns a stopped follower that lacks {@link ByteKind#ENTRY}. */
