@@ -212,7 +212,7 @@ final class RestartableClusterFixture implements AutoCloseable {
     return Stream.of(ids).anyMatch(id -> node(id).isLeader());
   }
 
-  /** Waits for a leader, and returns the highest ID among the other founding members. */
+  /** Waits for a leader, and returns the highest ID among the other initial members. */
   String follower() {
     return idOf(leader()).equals("n3") ? "n2" : "n3";
   }
