@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  */
 final class OneNodeGroups implements AutoCloseable {
   static final Membership SINGLE_MEMBER = Membership.of(Member.voter(NodeId.of("n1"), "local:1"));
-  static final RaftConfig CONFIG = StableLeader.config().build();
+  static final RaftConfig CONFIG = StableLeader.soleVoterConfig().build();
 
   /** Short timeouts, for tests that accept any outcome of a request. */
   static final RaftConfig QUICK =

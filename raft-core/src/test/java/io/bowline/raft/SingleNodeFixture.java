@@ -69,7 +69,7 @@ final class SingleNodeFixture implements AutoCloseable {
   }
 
   static RaftConfig.Builder config() {
-    return StableLeader.config().tailCacheBytes(0);
+    return StableLeader.soleVoterConfig().tailCacheBytes(0);
   }
 
   /** Advances the clock past the deadlines of the requests that have been made. */

@@ -199,12 +199,10 @@ class SnapshotTransferTest {
           .until(
               () -> {
                 outcome(leader.propose("x".repeat(10_000)));
-                return Collections.min(logFiles(id)).compareTo(newest) > 0;
+                // Compaction alone proves nothing, because an idle timeout also releases the log.
+                return !log.lines("a snapshot transfer pinned more than").isEmpty()
+                    && Collections.min(logFiles(id)).compareTo(newest) > 0;
               });
-
-      // The transfer's idle timeout would release the log too, but only after much more has been
-      // written.
-      log.awaitLine("a snapshot transfer pinned more than");
     }
 
     assertThat(machine("n3").restored).hasValue(0);

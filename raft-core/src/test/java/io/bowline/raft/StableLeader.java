@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
  * Settings under which a group keeps its leader, however slow the CPU or the disk is. No timeout
  * expires unless the test {@linkplain PauseSkippingEnvironment#advance advances the clock}.
  *
- * <p>A sole voter needs only {@link #config()}, because it elects itself at once. It must not start
- * with {@code bootstrapOrResume}, which first waits two election timeouts.
+ * <p>A sole voter needs only {@link #soleVoterConfig}, because it elects itself at once. It must
+ * not start with {@code bootstrapOrResume}, which first waits two election timeouts.
  *
  * <p>In a larger group, n1 has a short election timeout, wins the first election, and transfers the
  * leadership to n2. Pre-vote keeps n1 from disturbing n2 afterwards, but n1 may briefly know no
@@ -35,6 +35,14 @@ final class StableLeader {
         .heartbeatInterval(Duration.ofMillis(20))
         .electionTimeout(ELECTION_TIMEOUT)
         .proposalTimeout(PROPOSAL_TIMEOUT);
+  }
+
+  /**
+   * Returns settings whose election timeout outlasts a jump of the clock past the deadlines of
+   * requests. A write in progress would otherwise seem stalled, and the leader would step down.
+   */
+  static RaftConfig.Builder soleVoterConfig() {
+    return config().electionTimeout(Duration.ofHours(1));
   }
 
   /** Returns the settings of one member of a larger group. */
