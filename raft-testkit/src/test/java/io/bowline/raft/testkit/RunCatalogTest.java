@@ -68,6 +68,21 @@ class RunCatalogTest {
         .containsAll(Stream.of(LivenessCoverage.values()).map(LivenessCoverage::text).toList());
   }
 
+  /** A follower has caught up even if the last entries never reach its state machine. */
+  @Test
+  void slowReplicasCaseAllowsATransferToAFollowerThatHasCaughtUp() {
+    RunPlan plan =
+        PlanFile.parse(
+            """
+            # seed=0xEE0529F0751 nodes=3 clients=2 length=29s
+            3s for 25s EquallySlowReplicas millis=2599
+            """);
+
+    RunReport report = new SimulatedRun(plan, RunObserver.NONE).run();
+
+    assertThatNoException().isThrownBy(report::requirePassed);
+  }
+
   /** A large entry gets no extra time after a lost batch, so the case must wait for the resend. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})

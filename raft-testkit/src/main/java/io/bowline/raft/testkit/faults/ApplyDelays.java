@@ -27,14 +27,14 @@ final class ApplyDelays {
     this.applied = new long[cluster.size()];
     this.wasLastBatchPrompt = new boolean[cluster.size()];
     for (int slot = 0; slot < applied.length; slot++) {
-      applied[slot] = cluster.node(slot).lastApplied();
+      applied[slot] = appliedIndex(slot);
     }
   }
 
   void sample() {
     committedAt.putIfAbsent(cluster.protocol().commitIndex(), cluster.simulation().now());
     for (int slot = 0; slot < applied.length; slot++) {
-      long index = cluster.node(slot).lastApplied();
+      long index = appliedIndex(slot);
       if (index > applied[slot]) {
         wasLastBatchPrompt[slot] = !hasOverdueEntry(slot);
         applied[slot] = index;
@@ -45,6 +45,11 @@ final class ApplyDelays {
   /** Returns whether a replica's latest batch came in time, and no later entry is overdue. */
   boolean isPrompt(int slot) {
     return wasLastBatchPrompt[slot] && !hasOverdueEntry(slot);
+  }
+
+  /** Includes the entries that never reach the state machine, as the commit index does. */
+  private long appliedIndex(int slot) {
+    return cluster.protocol().applied().latest(slot);
   }
 
   private boolean hasOverdueEntry(int slot) {
