@@ -9,12 +9,18 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests clients outside the members' network, which drops their packets without an error. */
+/**
+ * Tests clients that are configured with an address that is no member's. Most are outside the
+ * members' network, which drops their packets without an error.
+ */
 class RaftClientGatewayTest extends RaftClientTestBase {
   private static final List<String> MEMBERS = List.of("n1", "n2", "n3", "n4", "n5");
   private static final String LEADER = "n5";
@@ -63,6 +69,13 @@ class RaftClientGatewayTest extends RaftClientTestBase {
   }
 
   @Test
+  void findsTheLeaderThroughALoadBalancerThatIsListedWithAnUnreachableMember() {
+    RaftClientBuilder<String, String> builder = builder().addresses(List.of("balancer", "n1"));
+
+    assertThat(query(builder, this::balance).hasReply()).isTrue();
+  }
+
+  @Test
   void findsTheLeaderAtAnyPublishedPortWithoutReplacingSharedConnections() {
     List<String> ports = MEMBERS.stream().map(member -> "port-" + member).toList();
     for (int i = 0; i < 20; i++) {
@@ -78,6 +91,50 @@ class RaftClientGatewayTest extends RaftClientTestBase {
 
     assertThat(query(builder, this::balance).hasReply()).isTrue();
     assertThat(nodes.connections).allMatch(connection -> connection.address.equals("balancer"));
+  }
+
+  /** The leader is at a configured address, or at one that the client has only learned. */
+  @ParameterizedTest
+  @ValueSource(strings = {"n2", "n4"})
+  void clientWithAMembersAddressSoonReturnsToALeaderThatWasDown(String leader) {
+    CompletableFuture<Outcome<String>> outcome =
+        builder().addresses(List.of("removed", "n1", "n2")).open().query("x");
+    ScriptedConnection connection;
+    do {
+      connection = nodes.last();
+      if (List.of("removed", "n1").contains(connection.address)) {
+        refuseAsFollower(connection, null);
+      } else {
+        connection.disconnect("connection refused");
+      }
+      awaitDialAfter(connection);
+    } while (!connection.address.equals("n4"));
+
+    List<String> dialled = new ArrayList<>();
+    while (!nodes.last().address.equals(leader)) {
+      connection = nodes.last();
+      dialled.add(connection.address);
+      refuseAsFollower(connection, leader);
+      awaitDialAfter(connection);
+    }
+    connection = nodes.last().open();
+    connection.done(connection.lastRequest(), 9, "");
+    time.settle();
+
+    assertThat(dialled).containsExactly("removed", "removed", "removed");
+    assertThat(outcome).isCompletedWithValueMatching(Outcome::hasReply);
+  }
+
+  private void refuseAsFollower(ScriptedConnection connection, String leader) {
+    connection.open().reply(new ClientReply.Members(new FoundingId(1, 2), 1, MEMBERS));
+    connection.notLeader(connection.lastRequest(), leader);
+  }
+
+  private void awaitDialAfter(ScriptedConnection connection) {
+    while (nodes.last() == connection) {
+      assertThat(time.elapsed()).isLessThan(TIMEOUT);
+      time.advance(Duration.ofMillis(5));
+    }
   }
 
   @Test
