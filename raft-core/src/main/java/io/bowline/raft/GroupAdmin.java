@@ -234,7 +234,8 @@ public final class GroupAdmin {
    *
    * @param group the group ID
    * @param bootstrapId the group's bootstrap ID, from {@link FoundingStatus#founding} or from an
-   *     outcome; a replica that completed bootstrap with another ID is kept
+   *     outcome; a replica that completed bootstrap with another ID is kept, even if it was renewed
+   *     afterwards
    * @param on the target hosts; a host that has no such replica reports success
    * @return the outcome for each host. An error message that starts with {@code refused} or {@code
    *     stale request} means that the host has kept its replica; after any other, it may be gone

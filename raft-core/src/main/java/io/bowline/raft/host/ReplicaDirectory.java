@@ -685,7 +685,8 @@ public final class ReplicaDirectory {
     }
     try {
       Founding found = log.storageProvider(group).owner().founding();
-      return found.isComplete() && !Objects.equals(expected, found.id())
+      // A renewed replica is joining, but it still holds the log of its group.
+      return found.mayHaveLog() && !Objects.equals(expected, found.id())
           ? "the host's replica of group '"
               + group
               + "' has bootstrap ID "

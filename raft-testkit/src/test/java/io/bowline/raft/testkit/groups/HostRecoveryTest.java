@@ -4,6 +4,9 @@ import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.GroupsOutcome;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Incarnation;
@@ -173,6 +176,34 @@ class HostRecoveryTest {
     cluster.get(() -> survivor.host().replaceLostReplicas(peers, Duration.ofMinutes(1), now -> {}));
     cluster.awaitHealthy();
     assertThat(survivor.incarnation(GROUP).high()).isNotEqualTo(old.high());
+  }
+
+  @Test
+  void renewedReplicaIsDestroyedOnlyWithItsOwnBootstrapId() throws IOException {
+    fillAndCrashAll();
+    HostRecovery.renew(survivor.disk.process(), directory, List.of(), random, result -> {});
+    FoundingId own =
+        SharedLogInspection.of(survivor.disk.process(), directory)
+            .get(0)
+            .identity()
+            .founding()
+            .id();
+    survivor.start();
+
+    assertThat(destroyOnSurvivor(new FoundingId(1, 2)).problems().get(Names.id(2)))
+        .startsWith("refused")
+        .contains("has bootstrap ID " + own);
+    assertThat(survivor.hostDirectory().groups()).containsExactly(GROUP, OTHER);
+
+    assertThat(destroyOnSurvivor(own).problems()).isEmpty();
+    assertThat(survivor.hostDirectory().groups()).containsExactly(OTHER);
+  }
+
+  private GroupsOutcome<NodeId> destroyOnSurvivor(FoundingId bootstrapId) {
+    return cluster.get(
+        () ->
+            GroupAdmin.of(survivor.host(), Duration.ofSeconds(10))
+                .destroy(GROUP, bootstrapId, List.of(Names.id(2))));
   }
 
   @ParameterizedTest

@@ -111,7 +111,9 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
                       + " other voters to --nodes"
                   : "the replica does not have bootstrap ID " + confirmed)
               + ". To destroy it anyway, give --confirm "
-              + (stored.isEmpty() ? "with its bootstrap ID" : stored));
+              + (stored.isEmpty()
+                  ? "with its bootstrap ID, which bowline log groups prints for a stopped host"
+                  : stored));
     }
     return send(target.get(), AdminRequest.newBuilder().setDestroy(bootstrapId), "");
   }
