@@ -10,22 +10,22 @@ import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.transport.Transport;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,14 +37,16 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(180)
 class SnapshotOverGrpcTest {
-  private static final String FIRST_SEGMENT = "log/00000000000000000001.log";
   private static final long STATE_BYTES = 12 << 20;
 
   @TempDir private Path root;
   private final Map<String, String> addresses = new LinkedHashMap<>();
   private final Map<String, RaftHost> hosts = new LinkedHashMap<>();
-  private final Map<String, RaftNode<String, Long>> nodes = new LinkedHashMap<>();
   private final Map<String, LargeSnapshotStateMachine> machines = new LinkedHashMap<>();
+  private RaftNode<String, Long> leader;
+
+  /** Snapshot chunks that start after this offset are dropped, which stalls a transfer there. */
+  private volatile long maxChunkOffset = Long.MAX_VALUE;
 
   private void listen(String id) throws Exception {
     String address = addresses.getOrDefault(id, "127.0.0.1:0");
@@ -52,10 +54,25 @@ class SnapshotOverGrpcTest {
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
             .node(NodeId.of(id))
-            .transport(GrpcTransport.builder().plaintext().listen(address).build())
+            .transport(droppingChunks(GrpcTransport.builder().plaintext().listen(address).build()))
             .open();
     hosts.put(id, host);
     addresses.put(id, host.address());
+  }
+
+  private Transport droppingChunks(Transport real) {
+    return (Transport)
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {Transport.class},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("send")
+                  && arguments[2] instanceof Message.SnapshotChunk chunk
+                  && chunk.offset() > maxChunkOffset) {
+                return true;
+              }
+              return method.invoke(real, arguments);
+            });
   }
 
   private GroupBuilder<String, Long> group(String id) {
@@ -65,6 +82,7 @@ class SnapshotOverGrpcTest {
         .group(GroupId.of("g"), machine)
         .commands(Codec.utf8())
         .replies(Codec.int64())
+        .config(StableLeader.config().build())
         .directory(root.resolve(id))
         .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10))
         .snapshots(
@@ -72,53 +90,51 @@ class SnapshotOverGrpcTest {
   }
 
   private void start() throws Exception {
-    List<Member> members = new ArrayList<>();
-    for (String id : List.of("n1", "n2", "n3")) {
+    for (String id : List.of("n3", "n2", "n1")) { // The last one leads.
       listen(id);
-      members.add(Member.voter(NodeId.of(id), Objects.requireNonNull(addresses.get(id))));
     }
-    for (String id : addresses.keySet()) {
-      nodes.put(id, group(id).bootstrap(Membership.of(members.toArray(new Member[0]))));
-    }
+    leader =
+        StableLeader.start(List.copyOf(hosts.values()), host -> group(host.node().value())).get(2);
   }
 
   private void stop(String id) {
-    nodes.remove(id);
-    machines.remove(id);
-    RaftHost host = hosts.remove(id);
-    if (host != null) {
-      host.close();
-    }
+    hosts.remove(id).close();
   }
 
   private void restart(String id) throws Exception {
     listen(id);
-    nodes.put(id, group(id).resume());
+    group(id).resume();
   }
 
   @AfterEach
   void stopAll() {
-    List.copyOf(hosts.keySet()).forEach(this::stop);
-  }
-
-  private RaftNode<String, Long> leader() {
-    await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> nodes.values().stream().anyMatch(RaftNode::isLeader));
-    return nodes.values().stream().filter(RaftNode::isLeader).findFirst().orElseThrow();
+    StableLeader.close(List.copyOf(hosts.values()));
   }
 
   private void write(int count) {
-    RaftNode<String, Long> leader = leader();
     List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       calls.add(leader.propose("x".repeat(1_000)));
     }
-    calls.forEach(call -> call.orTimeout(60, TimeUnit.SECONDS).join());
+    calls.forEach(call -> assertThat(call.join()).isInstanceOf(Outcome.Committed.class));
   }
 
-  private boolean isCompacted(String id) {
-    return !Files.exists(root.resolve(id).resolve(FIRST_SEGMENT));
+  /**
+   * Writes until the leader has deleted an entry that a stopped node lacks. The deletion of an
+   * older segment proves nothing, because the next one may begin where that node's log ends.
+   */
+  private void compactMissedEntry() throws IOException {
+    write(1);
+    List<Path> segments;
+    try (Stream<Path> files = Files.list(root.resolve("n1/log"))) {
+      segments = files.filter(file -> file.toString().endsWith(".log")).toList();
+    }
+    await()
+        .until(
+            () -> {
+              write(200);
+              return segments.stream().noneMatch(Files::exists);
+            });
   }
 
   private long receivedBytes() {
@@ -136,26 +152,20 @@ class SnapshotOverGrpcTest {
     start();
     write(10);
     stop("n3");
-    while (!isCompacted("n1") || !isCompacted("n2")) {
-      write(200);
-    }
+    compactMissedEntry();
 
+    maxChunkOffset = STATE_BYTES / 2;
     restart("n3");
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .pollInterval(Duration.ofMillis(1))
-        .until(() -> receivedBytes() > STATE_BYTES / 3);
+    await().until(this::receivedBytes, bytes -> bytes > STATE_BYTES / 3);
     stop("n3");
-    long before = receivedBytes();
+    assertThat(receivedBytes()).isStrictlyBetween(STATE_BYTES / 3, STATE_BYTES);
+    assertThat(machines.get("n3").restored).hasValue(0);
+
+    maxChunkOffset = Long.MAX_VALUE;
     restart("n3");
 
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> Objects.requireNonNull(machines.get("n3")).restored.get() > 0);
-    assertThat(before).isGreaterThan(STATE_BYTES / 3);
+    await().until(() -> machines.get("n3").restored.get() > 0);
     write(10); // Also check that entries after the snapshot reach the node.
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> machines.values().stream().map(m -> m.count).distinct().count() == 1);
+    await().until(() -> machines.values().stream().map(m -> m.count).distinct().count() == 1);
   }
 }

@@ -13,8 +13,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -88,6 +90,7 @@ class SnapshotCatchUpTest {
         long session = openSession(cluster, leader);
         ClientReply.Done firstReply = sendFixedCommand(cluster, leader, session);
         cluster.nodes.process(lagging).kill();
+        load.awaitAcks(OUTSTANDING + 1); // At least one of these was sent after the kill.
         awaitCompacted(cluster, lagging);
 
         for (int other = 0; other < ChaosCluster.SIZE; other++) {
@@ -125,13 +128,17 @@ class SnapshotCatchUpTest {
     }
   }
 
-  private static void awaitCompacted(ChaosCluster cluster, int lagging) {
+  /** Waits until the other nodes have deleted every log segment that they have now. */
+  private static void awaitCompacted(ChaosCluster cluster, int lagging) throws IOException {
+    List<Path> segments = new ArrayList<>();
     for (int node = 0; node < ChaosCluster.SIZE; node++) {
       if (node != lagging) {
-        Path first = file(cluster, node, "log/00000000000000000001.log");
-        await().atMost(Duration.ofMinutes(2)).until(() -> !Files.exists(first));
+        try (Stream<Path> files = Files.list(file(cluster, node, "log"))) {
+          files.filter(path -> path.toString().endsWith(".log")).forEach(segments::add);
+        }
       }
     }
+    await().atMost(Duration.ofMinutes(2)).until(() -> segments.stream().noneMatch(Files::exists));
   }
 
   private static void assertNoInvalidRefusals(IncrementWorkload load) {
