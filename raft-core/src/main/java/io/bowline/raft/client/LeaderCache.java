@@ -2,7 +2,6 @@ package io.bowline.raft.client;
 
 import io.bowline.raft.model.FoundingId;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -36,12 +35,6 @@ final class LeaderCache {
 
   /** A detour lasts long enough for a round-robin balancer to offer each member this often. */
   private static final int DETOUR_ROUNDS = 3;
-
-  /**
-   * The length of a detour if a member's own address is configured. Such a client is probably
-   * inside the members' network, where a detour only keeps it from a leader that has come back.
-   */
-  private static final int SHORT_DETOUR_ATTEMPTS = 3;
 
   private final List<String> configured;
   private final boolean configuredOnly;
@@ -242,10 +235,7 @@ final class LeaderCache {
     suspectUntil.put(address, untilNanos);
     failed.add(address);
     if (!configured.contains(address) && !answered.contains(address)) {
-      detourAttemptsLeft =
-          Collections.disjoint(configured, members)
-              ? DETOUR_ROUNDS * Math.max(members.size(), configured.size())
-              : SHORT_DETOUR_ATTEMPTS;
+      detourAttemptsLeft = DETOUR_ROUNDS * Math.max(members.size(), configured.size());
     }
   }
 

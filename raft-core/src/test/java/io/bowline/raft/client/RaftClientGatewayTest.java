@@ -75,6 +75,15 @@ class RaftClientGatewayTest extends RaftClientTestBase {
     assertThat(query(builder, this::balance).hasReply()).isTrue();
   }
 
+  /** A balancer that picks members at random can offer many followers before the leader. */
+  @Test
+  void listingAMemberDoesNotShortenTheSearchThroughALoadBalancer() {
+    RaftClientBuilder<String, String> builder = builder().addresses(List.of("balancer", "n1"));
+
+    assertThat(query(builder, address -> redials < 12 ? "n2" : LEADER).hasReply()).isTrue();
+    assertThat(nodes.connections).filteredOn(dial -> dial.address.equals(LEADER)).hasSize(1);
+  }
+
   @Test
   void findsTheLeaderAtAnyPublishedPortWithoutReplacingSharedConnections() {
     List<String> ports = MEMBERS.stream().map(member -> "port-" + member).toList();
@@ -96,7 +105,7 @@ class RaftClientGatewayTest extends RaftClientTestBase {
   /** The leader is at a configured address, or at one that the client has only learned. */
   @ParameterizedTest
   @ValueSource(strings = {"n2", "n4"})
-  void clientWithAMembersAddressSoonReturnsToALeaderThatWasDown(String leader) {
+  void returnsToALeaderThatWasDownAfterOneDetour(String leader) {
     CompletableFuture<Outcome<String>> outcome =
         builder().addresses(List.of("removed", "n1", "n2")).open().query("x");
     ScriptedConnection connection;
@@ -121,7 +130,7 @@ class RaftClientGatewayTest extends RaftClientTestBase {
     connection.done(connection.lastRequest(), 9, "");
     time.settle();
 
-    assertThat(dialled).containsExactly("removed", "removed", "removed");
+    assertThat(dialled).containsOnly("removed").hasSize(3 * MEMBERS.size());
     assertThat(outcome).isCompletedWithValueMatching(Outcome::hasReply);
   }
 
