@@ -30,6 +30,12 @@ public final class SyncedPositionChecks {
   /** The highest index that any database of this node has synced. */
   private long highestSynced;
 
+  /**
+   * The end of the compacted prefix whose state a fault may have destroyed. A renewed directory
+   * counts as intact again, but it keeps that gap until a leader sends it a snapshot.
+   */
+  private long excusedUpTo;
+
   SyncedPositionChecks(ProtocolChecks protocol, int slot) {
     this.protocol = protocol;
     this.slot = slot;
@@ -37,6 +43,7 @@ public final class SyncedPositionChecks {
 
   void opened(RaftStorage storage) {
     files = storage.snapshots();
+    excusedUpTo = Math.min(excusedUpTo, storage.log().before().index());
   }
 
   /** Records that the database has become durable up to the index, which may be lower. */
@@ -74,7 +81,9 @@ public final class SyncedPositionChecks {
 
   void checkCompaction(long upTo, boolean mayHaveLostSnapshots) {
     requireSyncedFirst();
-    if (upTo > durableStateIndex() && !mayHaveLostSnapshots) {
+    if (mayHaveLostSnapshots) {
+      excusedUpTo = Math.max(excusedUpTo, upTo);
+    } else if (upTo > Math.max(durableStateIndex(), excusedUpTo)) {
       throw protocol.fail(
           "COMPACTED_IS_DURABLE",
           slot,

@@ -38,6 +38,21 @@ class StorageChecksTest {
   }
 
   @Test
+  void excusesOnlyTheCompactedPrefixWhoseStateAFaultDestroyed() {
+    SyncedPositionChecks checks = machine.checks().syncedPosition();
+    checks.onDurable(10);
+    checks.checkCompaction(50, /* mayHaveLostSnapshots= */ true);
+
+    // The directory is renewed, and so counts as intact before its database is refilled.
+    checks.checkCompaction(50, false);
+    assertViolation("COMPACTED_IS_DURABLE", () -> checks.checkCompaction(51, false));
+
+    // A log that still has those entries needs no excuse.
+    checks.opened(machine.storage());
+    assertViolation("COMPACTED_IS_DURABLE", () -> checks.checkCompaction(50, false));
+  }
+
+  @Test
   void detectsEntryWrittenTwice() {
     machine.vote(1, 0);
     machine.append(1, 1, 2);
