@@ -32,10 +32,10 @@ public final class PersistBeforeSendChecks {
   private final long[] electionTimeoutNanos;
   private final SuccessorQuorumTracker successors;
 
-  /** When each node last sent a message as a leader with a full disk. */
-  private final long[] ledWhileFullAt;
-
-  /** When each node last did so without evidence that the other voters could do better. */
+  /**
+   * When each node last sent a message as a leader with a full disk, without evidence that the
+   * other voters could do better.
+   */
   private final long[] irreplaceableAt;
 
   PersistBeforeSendChecks(Simulation simulation, ProtocolChecks protocol, int nodes) {
@@ -47,7 +47,6 @@ public final class PersistBeforeSendChecks {
     this.maxStallNanos = new long[nodes];
     this.electionTimeoutNanos = new long[nodes];
     this.successors = new SuccessorQuorumTracker(simulation, protocol, nodes);
-    this.ledWhileFullAt = new long[nodes];
     this.irreplaceableAt = new long[nodes];
   }
 
@@ -210,13 +209,12 @@ public final class PersistBeforeSendChecks {
   private void requireWritable(int from, Message message) {
     WriteOrderChecks disk = protocol.node(from).writes();
     if (disk.fullSince() == Long.MAX_VALUE) {
-      long stalledSince = Math.max(disk.busySince(), ledWhileFullAt[from]);
+      long stalledSince = Math.max(disk.busySince(), disk.spaceFreedAt());
       requireTimelyStepDown(
           from, stalledSince, maxStallNanos[from], message, "a write has been pending");
       return;
     }
     long now = simulation.now();
-    ledWhileFullAt[from] = now;
     if (message instanceof Message.Heartbeat beat) {
       successors.sent(beat);
     }

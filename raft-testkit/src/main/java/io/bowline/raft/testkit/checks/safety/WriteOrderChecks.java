@@ -36,6 +36,7 @@ public final class WriteOrderChecks {
   private boolean waitsForSpace;
   private long busySince;
   private long fullSince = Long.MAX_VALUE;
+  private long spaceFreedAt;
 
   WriteOrderChecks(
       Simulation simulation,
@@ -75,6 +76,9 @@ public final class WriteOrderChecks {
   /** Wraps the listener to record when the disk has no space for another segment. */
   RaftStorage.RoomListener observeFreeSpace(RaftStorage.RoomListener listener) {
     return lack -> {
+      if (lack == null && fullSince != Long.MAX_VALUE) {
+        spaceFreedAt = simulation.now();
+      }
       fullSince = lack == null ? Long.MAX_VALUE : simulation.now();
       listener.room(lack);
     };
@@ -86,6 +90,11 @@ public final class WriteOrderChecks {
    */
   public long fullSince() {
     return fullSince;
+  }
+
+  /** Returns when the node last learned that its full disk has space again, or 0. */
+  long spaceFreedAt() {
+    return spaceFreedAt;
   }
 
   /** Starts the write and records whether it must wait for disk space. */

@@ -10,6 +10,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.simulation.Names;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -151,6 +152,23 @@ class PersistBeforeSendChecksTest {
     group.makeLeader(0, 1);
     group.on(0).blockFsyncs();
     group.on(0).append(1, 1, 1);
+    group.simulation.run(Duration.ofSeconds(2));
+
+    group.send(0, heartbeat(0, 1));
+    group.simulation.run(Duration.ofMillis(800));
+    assertViolation("STALLED_LEADER", () -> group.send(0, heartbeat(0, 1)));
+  }
+
+  /** A sole voter sends nothing while its disk is full, but may add a learner right afterwards. */
+  @Test
+  void waitForDiskSpaceDoesNotCountAsAStall() {
+    group.makeLeader(0, 1);
+    group.on(0).blockFsyncs();
+    group.on(0).append(1, 1, 1);
+    var space = group.on(0).checks().writes().observeFreeSpace(lack -> {});
+    space.room(new IOException("no space left"));
+    group.simulation.run(Duration.ofSeconds(4));
+    space.room(null);
     group.simulation.run(Duration.ofSeconds(2));
 
     group.send(0, heartbeat(0, 1));
