@@ -6,6 +6,7 @@ import io.bowline.raft.model.Member.Role;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.calls.SnapshotRoundTrip;
@@ -436,7 +437,8 @@ public final class SimulatedRun {
     try {
       application.checkEnd(end);
     } catch (RuntimeException | AssertionError broken) {
-      throw simulation.failure("END", String.valueOf(broken.getMessage()));
+      throw FailureKind.SERVICE.mark(
+          simulation.failure("END", String.valueOf(broken.getMessage())));
     }
   }
 
@@ -566,12 +568,13 @@ public final class SimulatedRun {
         }
         return;
       } else if (simulation.now() > limit) {
-        throw simulation.failure(
-            "TIMERS_FIRE",
-            "the timer with the deadline "
-                + deadline.getAsLong()
-                + " has not fired; the last command has the time "
-                + cluster.referenceLog().lastTime());
+        throw FailureKind.SERVICE.mark(
+            simulation.failure(
+                "TIMERS_FIRE",
+                "the timer with the deadline "
+                    + deadline.getAsLong()
+                    + " has not fired; the last command has the time "
+                    + cluster.referenceLog().lastTime()));
       }
       simulation.runUntil(simulation.now() + SECOND / 10);
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.calls.HistoryLinearizabilityChecks;
 import io.bowline.raft.testkit.checks.calls.RecordedCall;
@@ -84,7 +85,7 @@ class SimulationChecksTest {
   void detectsUnexpectedHalt() {
     Cluster cluster = startCluster(new ThrowingLedger());
 
-    assertViolation("NODE_RUNS", () -> simulation.run(Duration.ofSeconds(20)));
+    assertViolation(FailureKind.SERVICE, "NODE_RUNS", () -> simulation.run(Duration.ofSeconds(20)));
     assertThat(cluster.size()).isEqualTo(3);
   }
 
@@ -102,7 +103,7 @@ class SimulationChecksTest {
     // report the failed restart as a bug.
     durable.corruptBlock(1, new Prng(5));
 
-    assertViolation("RECOVERY", () -> restart(cluster));
+    assertViolation(FailureKind.BOWLINE, "RECOVERY", () -> restart(cluster));
   }
 
   private void restart(Cluster cluster) {
@@ -138,7 +139,7 @@ class SimulationChecksTest {
     SimulatedRun run = new SimulatedRun(plan, RunObserver.NONE);
     partitionPermanently(run);
 
-    assertViolation("LIVENESS", run::runOrThrow);
+    assertViolation(FailureKind.BOWLINE, "LIVENESS", run::runOrThrow);
     assertThat(new SimulatedRun(plan, RunObserver.NONE).run().failure()).isNull();
   }
 

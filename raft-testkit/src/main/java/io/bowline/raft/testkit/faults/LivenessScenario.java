@@ -4,6 +4,7 @@ import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.AvailabilityChecks;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
 import io.bowline.raft.testkit.checks.coverage.LivenessCoverage;
@@ -99,7 +100,11 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
     if (cluster.isHealed()) {
       return;
     } else if (leaderCheck != null && (isTransfer || marks.newestTerm > term)) {
-      throw cluster.protocol().fail(leaderCheck, leader, "lost a leadership that it should keep");
+      // A needless transfer between slow replicas only costs time.
+      FailureKind kind =
+          isTransfer && applyDelays != null ? FailureKind.OVERRUN : FailureKind.BOWLINE;
+      throw kind.mark(
+          cluster.protocol().fail(leaderCheck, leader, "lost a leadership that it should keep"));
     } else if (isTransfer && lagsEvidently(to)) {
       throw cluster
           .protocol()

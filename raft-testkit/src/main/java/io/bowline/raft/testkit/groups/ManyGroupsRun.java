@@ -5,6 +5,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.simulation.Names;
@@ -293,6 +294,7 @@ public final class ManyGroupsRun {
               : uneven.id + " is still led by a host that leads too many groups";
         });
     cluster.await(
+        FailureKind.OVERRUN,
         "GROUPS_REST",
         4 * QUIESCE_NANOS,
         () ->
@@ -302,7 +304,10 @@ public final class ManyGroupsRun {
     long lastSent = cluster.lastMessageAt;
     simulation.runUntil(simulation.now() + QUIESCE_NANOS);
     cluster.require(
-        cluster.lastMessageAt == lastSent, "GROUPS_REST", "a quiesced group woke without cause");
+        cluster.lastMessageAt == lastSent,
+        FailureKind.OVERRUN,
+        "GROUPS_REST",
+        "a quiesced group woke without cause");
     for (SimulatedHost host : cluster.hosts) {
       SimulatedHost.Running running = host.running();
       if (running != null && running.directory != null) {
@@ -310,6 +315,7 @@ public final class ManyGroupsRun {
         cluster.require(
             directory.logBytes()
                 <= 2 * directory.liveBytes() + 3 * SimulatedMachine.STORAGE.segmentBytes(),
+            FailureKind.OVERRUN,
             "SHARED_LOG_BOUNDED",
             "the shared log is too large: "
                 + Names.id(host.slot)
@@ -320,7 +326,8 @@ public final class ManyGroupsRun {
                 + " are still needed");
       }
     }
-    cluster.await("REST_NEEDS_NO_TIMER", 12 * QUIESCE_NANOS, this::excessTimers);
+    cluster.await(
+        FailureKind.OVERRUN, "REST_NEEDS_NO_TIMER", 12 * QUIESCE_NANOS, this::excessTimers);
   }
 
   /**

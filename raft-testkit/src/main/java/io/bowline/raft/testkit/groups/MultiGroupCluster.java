@@ -5,6 +5,7 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.network.NetworkSettings;
@@ -124,16 +125,24 @@ final class MultiGroupCluster {
 
   /** Polls every 100 ms until {@code problem} returns null, and fails the check on timeout. */
   void await(String check, long withinNanos, Supplier<@Nullable String> problem) {
+    await(FailureKind.BOWLINE, check, withinNanos, problem);
+  }
+
+  void await(FailureKind kind, String check, long withinNanos, Supplier<@Nullable String> problem) {
     long limit = simulation.now() + withinNanos;
     for (String now = problem.get(); now != null; now = problem.get()) {
-      require(simulation.now() < limit, check, now + " after " + withinNanos / 1e9 + " s");
+      require(simulation.now() < limit, kind, check, now + " after " + withinNanos / 1e9 + " s");
       simulation.runUntil(simulation.now() + SECOND / 10);
     }
   }
 
   void require(boolean holds, String check, String what) {
+    require(holds, FailureKind.BOWLINE, check, what);
+  }
+
+  void require(boolean holds, FailureKind kind, String check, String what) {
     if (!holds) {
-      throw simulation.failure(check, "multi-group simulation: " + what);
+      throw kind.mark(simulation.failure(check, "multi-group simulation: " + what));
     }
   }
 }

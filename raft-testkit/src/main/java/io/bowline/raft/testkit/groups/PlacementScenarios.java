@@ -10,6 +10,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
@@ -93,6 +94,7 @@ final class PlacementScenarios {
     operator.checks.reportedGroups.remove(leftover.id);
     cluster.require(
         operator.checks.reportedGroups.isEmpty(),
+        FailureKind.OVERRUN,
         "PLACEMENT_RESTS",
         "idle hosts exchange the memberships of " + operator.checks.reportedGroups);
     destroy(leftover, cluster.hosts);

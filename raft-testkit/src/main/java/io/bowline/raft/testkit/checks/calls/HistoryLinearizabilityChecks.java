@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.checks.calls;
 
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.linearizability.HistoryText;
 import io.bowline.raft.testkit.linearizability.LinearizabilityChecker;
 import io.bowline.raft.testkit.linearizability.Model;
@@ -52,7 +53,8 @@ public final class HistoryLinearizabilityChecks {
     try {
       long unused = checker.require(history, text, file);
     } catch (AssertionError bad) {
-      throw simulation.failure("HISTORY_LINEARIZABLE", String.valueOf(bad.getMessage()));
+      throw FailureKind.SERVICE.mark(
+          simulation.failure("HISTORY_LINEARIZABLE", String.valueOf(bad.getMessage())));
     }
   }
 

@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.checks.calls;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
 import io.bowline.raft.testkit.checks.model.PauseTracker;
 import io.bowline.raft.testkit.checks.model.ReferenceLog;
@@ -146,13 +147,14 @@ final class ReplyOrderChecks<C, R> {
   private void requireQuery(RecordedCall<C> query, Outcome.Committed<R> done) {
     requireIndex(query, done);
     if (!referenceLog.mayAnswer(done.index(), query.value(), done.reply())) {
-      throw simulation.failure(
-          "LINEARIZABLE",
-          query
-              + " returned "
-              + done
-              + ", which is not the state at that index: "
-              + referenceLog.describeExpected(done.index(), query.value()));
+      throw FailureKind.SERVICE.mark(
+          simulation.failure(
+              "LINEARIZABLE",
+              query
+                  + " returned "
+                  + done
+                  + ", which is not the state at that index: "
+                  + referenceLog.describeExpected(done.index(), query.value())));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.checks.calls;
 
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Arrays;
 
@@ -88,12 +89,13 @@ public final class StarvationChecks {
     streak.refused += askedAt >= streak.since ? 1 : 0;
     long limit = GRACE_NANOS + ATTEMPTS * attempts[caller];
     if (streak.refused >= MIN_REJECTIONS && now - streak.since > limit) {
-      throw simulation.failure(
-          "REFUSED_TOO_LONG",
-          ("machine " + caller + " was refused " + streak.refused)
-              + (query ? " queries" : " commands")
-              + (" in a row for " + (now - streak.since) / 1e9 + " s (limit " + limit / 1e9)
-              + " s), while others were served");
+      throw FailureKind.OVERRUN.mark(
+          simulation.failure(
+              "REFUSED_TOO_LONG",
+              ("machine " + caller + " was refused " + streak.refused)
+                  + (query ? " queries" : " commands")
+                  + (" in a row for " + (now - streak.since) / 1e9 + " s (limit " + limit / 1e9)
+                  + " s), while others were served"));
     }
   }
 }

@@ -4,6 +4,7 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.ComparableState;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Command;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.simulation.Names;
@@ -82,10 +83,11 @@ public final class UpgradeChecks<C, R> {
       R oldReply = apply(true, batch, after);
       if (!Arrays.equals(
           previous.replies().encode(oldReply), previous.replies().encode(newReply))) {
-        throw simulation.failure(
-            "VERSIONS_AGREE",
-            (name(true) + " replied " + oldReply + " to " + after + ", but " + name(false))
-                + (" replied " + newReply + ". Guard the change with applicationLevel()"));
+        throw FailureKind.SERVICE.mark(
+            simulation.failure(
+                "VERSIONS_AGREE",
+                (name(true) + " replied " + oldReply + " to " + after + ", but " + name(false))
+                    + (" replied " + newReply + ". Guard the change with applicationLevel()")));
       }
       compareState(name(true), oldReplica, batch.index(), level, after);
     }
@@ -127,11 +129,12 @@ public final class UpgradeChecks<C, R> {
     State state = new State(simulation.checksum(bytes.toByteArray()), holder);
     State first = states.putIfAbsent(position, state);
     if (first != null && first.checksum() != state.checksum()) {
-      throw simulation.failure(
-          "VERSIONS_AGREE",
-          (first.holder() + " and " + holder + " hold different states after " + after)
-              + ". Until the level is raised, both must store the same bytes, without new null"
-              + " fields");
+      throw FailureKind.SERVICE.mark(
+          simulation.failure(
+              "VERSIONS_AGREE",
+              (first.holder() + " and " + holder + " hold different states after " + after)
+                  + ". Until the level is raised, both must store the same bytes, without new null"
+                  + " fields"));
     }
   }
 
@@ -146,7 +149,8 @@ public final class UpgradeChecks<C, R> {
   }
 
   private SimulationFailure failure(String problem, Exception cause) {
-    SimulationFailure failure = simulation.failure("VERSIONS_AGREE", problem);
+    SimulationFailure failure =
+        FailureKind.SERVICE.mark(simulation.failure("VERSIONS_AGREE", problem));
     failure.addSuppressed(cause);
     return failure;
   }

@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.checks.messages;
 
 import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Names;
@@ -112,12 +113,13 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
     boolean isEarly = simulation.now() < dueAt;
     // A heartbeat for a read does not postpone an aligned one, which can then look early too.
     if (isEarly && ++earlyHeartbeats[from][to] > MAX_EARLY_HEARTBEATS + (aligned ? 1 : 0)) {
-      throw simulation.failure(
-          "HEARTBEAT_DUE",
-          Names.id(from)
-              + " sent "
-              + Names.id(to)
-              + " too many heartbeats ahead of schedule without receiving a reply in between");
+      throw FailureKind.OVERRUN.mark(
+          simulation.failure(
+              "HEARTBEAT_DUE",
+              Names.id(from)
+                  + " sent "
+                  + Names.id(to)
+                  + " too many heartbeats ahead of schedule without receiving a reply in between"));
     }
     if (!aligned) {
       lastHeartbeatAt[from][to] = simulation.now();

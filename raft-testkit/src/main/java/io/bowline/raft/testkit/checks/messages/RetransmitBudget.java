@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.checks.messages;
 
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Names;
@@ -89,13 +90,14 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
     boolean repeats =
         entries.isEmpty() ? bucket.probeUnanswered : append.prev().index() < bucket.lastSentIndex;
     if (repeats && --bucket.tokens < 0) {
-      throw simulation.failure(
-          "RETRANSMIT_BUDGET",
-          Names.id(from)
-              + " keeps retransmitting to "
-              + Names.id(to)
-              + " without a rejection or enough backoff: "
-              + append);
+      throw FailureKind.OVERRUN.mark(
+          simulation.failure(
+              "RETRANSMIT_BUDGET",
+              Names.id(from)
+                  + " keeps retransmitting to "
+                  + Names.id(to)
+                  + " without a rejection or enough backoff: "
+                  + append));
     }
     bucket.lastSentAt = simulation.now();
     bucket.lastSentIndex = entries.isEmpty() ? append.prev().index() : entries.lastIndex();

@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.checks.safety;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.simulation.Names;
@@ -238,10 +239,17 @@ public final class PersistBeforeSendChecks {
     long counts = Math.max(since, Math.max(awakeSince[from], clockRunningSince[from]));
     if (simulation.now() - counts > atMost) {
       String kind = message.getClass().getSimpleName();
-      throw protocol.fail(
-          "STALLED_LEADER",
-          from,
-          "still sends " + kind + " as leader, although " + why + " since " + since / 1e9 + " s");
+      throw FailureKind.OVERRUN.mark(
+          protocol.fail(
+              "STALLED_LEADER",
+              from,
+              "still sends "
+                  + kind
+                  + " as leader, although "
+                  + why
+                  + " since "
+                  + since / 1e9
+                  + " s"));
     }
   }
 }

@@ -4,6 +4,7 @@ import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.FaultFreeCallListener;
 import io.bowline.raft.testkit.checks.calls.InFlightCallCounter;
 import io.bowline.raft.testkit.checks.calls.ReadModeGenerator;
@@ -285,16 +286,17 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
         call.kind == Kind.READ_NEARBY
             && (readNodes.readsFromNonParticipant(call.slot) || snapshotSentAt >= call.at);
     if (call.latency > call.maxLatencyNanos() && !exempt && !waitsForNode) {
-      throw simulation.failure(
-          "CALM_IN_TIME",
-          call
-              + (" "
-                  + what
-                  + " after "
-                  + call.latency / 1e6
-                  + " ms; the limit is "
-                  + call.maxLatencyNanos() / 1e6)
-              + (" ms (" + bound + ", " + call.queuedBytes + " bytes queued)"));
+      throw FailureKind.OVERRUN.mark(
+          simulation.failure(
+              "CALM_IN_TIME",
+              call
+                  + (" "
+                      + what
+                      + " after "
+                      + call.latency / 1e6
+                      + " ms; the limit is "
+                      + call.maxLatencyNanos() / 1e6)
+                  + (" ms (" + bound + ", " + call.queuedBytes + " bytes queued)")));
     }
   }
 
@@ -444,18 +446,19 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
     long latency = median(calls.stream().mapToLong(call -> call.latency).toArray());
     long bytes = median(calls.stream().mapToLong(call -> call.queuedBytes).toArray());
     if (latency > bound.medianNanos(bytes)) {
-      throw simulation.failure(
-          "CALM_MEDIAN",
-          String.format(
-              Locale.ROOT,
-              "median latency of %d calls (%s) was %.2f ms; the limit is %.2f ms "
-                  + "(%s, %d bytes queued)",
-              calls.size(),
-              which,
-              latency / 1e6,
-              bound.medianNanos(bytes) / 1e6,
-              bound,
-              bytes));
+      throw FailureKind.OVERRUN.mark(
+          simulation.failure(
+              "CALM_MEDIAN",
+              String.format(
+                  Locale.ROOT,
+                  "median latency of %d calls (%s) was %.2f ms; the limit is %.2f ms "
+                      + "(%s, %d bytes queued)",
+                  calls.size(),
+                  which,
+                  latency / 1e6,
+                  bound.medianNanos(bytes) / 1e6,
+                  bound,
+                  bytes)));
     }
   }
 

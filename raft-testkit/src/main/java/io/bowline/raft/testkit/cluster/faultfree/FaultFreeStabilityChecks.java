@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.cluster.faultfree;
 
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.FaultFreePhaseListener;
 import io.bowline.raft.testkit.cluster.FaultFreePhases;
@@ -141,12 +142,13 @@ final class FaultFreeStabilityChecks implements FaultFreePhaseListener, Simulate
     }
     long durable = cluster.protocol().node(slot).durable().log().last();
     if (node.lastApplied() < applied || durable < committed) {
-      throw simulation.failure(
-          "CALM_KEEPS_UP",
-          cluster.id(slot)
-              + (" has applied " + node.lastApplied() + " of " + applied)
-              + (" and persisted " + durable + " of " + committed)
-              + (" entries that were committed " + timeoutNanos / 1e6 + " ms ago"));
+      throw FailureKind.OVERRUN.mark(
+          simulation.failure(
+              "CALM_KEEPS_UP",
+              cluster.id(slot)
+                  + (" has applied " + node.lastApplied() + " of " + applied)
+                  + (" and persisted " + durable + " of " + committed)
+                  + (" entries that were committed " + timeoutNanos / 1e6 + " ms ago")));
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.cluster.healed;
 
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.resources.HeapWalker;
 import io.bowline.raft.testkit.checks.resources.IdleCostLimits;
@@ -91,8 +92,10 @@ public final class IdleResourceChecks {
       if (excess == null) {
         node.checks().hints().requireDurabilityProof(node.checks().log().last());
       } else if (isLastChance) {
-        throw simulation.failure(
-            "COST_AT_REST", cluster.id(node.slot()) + " does too much work while idle: " + excess);
+        throw FailureKind.OVERRUN.mark(
+            simulation.failure(
+                "COST_AT_REST",
+                cluster.id(node.slot()) + " does too much work while idle: " + excess));
       } else {
         busy.add(node);
       }
@@ -193,7 +196,8 @@ public final class IdleResourceChecks {
       leak = allowed.findLeak(HeapWalker.of(root));
     }
     if (leak != null) {
-      throw simulation.failure("LEAK", "machine " + (slot + 1) + ": " + leak);
+      throw FailureKind.OVERRUN.mark(
+          simulation.failure("LEAK", "machine " + (slot + 1) + ": " + leak));
     }
   }
 }

@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.cluster.process;
 import io.bowline.raft.RaftMetrics;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.NodeCoverage;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
 import io.bowline.raft.testkit.service.ForeignCode;
@@ -81,11 +82,12 @@ public final class CheckingMetricsSink implements RaftMetrics, RaftMetrics.Sink 
   /** The reference log fails a run as soon as replies differ, so any later report is false. */
   private void requireNoDivergence(String name, long value) {
     if (name.equals("bowline.diverged.peers") && value > 0 && !life.isDead()) {
-      throw protocol.fail(
-          "DIVERGENCE_IS_REAL",
-          slot,
-          "reported a diverged replica, although all replies were equal. Check that the reply codec"
-              + " encodes equal replies alike");
+      throw FailureKind.SERVICE.mark(
+          protocol.fail(
+              "DIVERGENCE_IS_REAL",
+              slot,
+              "reported a diverged replica, although all replies were equal. Check that the reply codec"
+                  + " encodes equal replies alike"));
     }
   }
 

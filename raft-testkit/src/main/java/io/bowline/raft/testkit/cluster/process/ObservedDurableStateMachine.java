@@ -4,6 +4,7 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.DurableState;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.calls.StatePersistenceCoverage;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
@@ -213,8 +214,9 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
   }
 
   private SimulationFailure failure(String problem) {
-    return service
-        .simulation()
-        .failure("DURABLE_STATE", Names.id(slot) + " restarted, and " + problem);
+    return FailureKind.SERVICE.mark(
+        service
+            .simulation()
+            .failure("DURABLE_STATE", Names.id(slot) + " restarted, and " + problem));
   }
 }

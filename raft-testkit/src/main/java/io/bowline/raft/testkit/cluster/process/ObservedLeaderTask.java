@@ -4,6 +4,7 @@ import io.bowline.raft.LeaderTask;
 import io.bowline.raft.Leadership;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.LeaderCommands;
 import io.bowline.raft.testkit.checks.coverage.TimeCoverage;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
@@ -63,8 +64,11 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
     try {
       run = Objects.requireNonNull(task.start(new ObservedLeadership(leadership)));
     } catch (AssertionError | NullPointerException broken) {
-      require(false, "could not start a leader task: " + broken);
-      throw broken;
+      if (life.isDead()) {
+        throw broken;
+      }
+      throw FailureKind.SERVICE.mark(
+          protocol.fail("LEADER_TASK", life.slot(), "could not start a leader task: " + broken));
     }
     lastToken = token;
     running = true;

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.cluster.process;
 
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.calls.StatePersistenceCoverage;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
@@ -84,14 +85,15 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
         service.referenceLog().restored(slot, index, replica.stateHash());
       }
       if (replica.stateHash() != hash) {
-        throw service
-            .simulation()
-            .failure(
-                "SNAPSHOT_IS_STATE",
-                "n"
-                    + (slot + 1)
-                    + " restored a state that differs from the snapshot at index "
-                    + index);
+        throw FailureKind.SERVICE.mark(
+            service
+                .simulation()
+                .failure(
+                    "SNAPSHOT_IS_STATE",
+                    "n"
+                        + (slot + 1)
+                        + " restored a state that differs from the snapshot at index "
+                        + index));
       }
     } finally {
       userCode.appliesNoMore();

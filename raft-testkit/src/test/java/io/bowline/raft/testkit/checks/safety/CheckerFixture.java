@@ -18,6 +18,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.messages.MessageSafetyChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
@@ -109,6 +110,16 @@ public final class CheckerFixture {
     assertThat(catchThrowable(wrong))
         .isInstanceOfSatisfying(
             SimulationFailure.class, failure -> assertThat(failure.check()).isEqualTo(check));
+  }
+
+  public static void assertViolation(FailureKind kind, String check, ThrowingCallable wrong) {
+    assertThat(catchThrowable(wrong))
+        .isInstanceOfSatisfying(
+            SimulationFailure.class,
+            failure -> {
+              assertThat(failure.check()).isEqualTo(check);
+              assertThat(FailureKind.of(failure)).isEqualTo(kind);
+            });
   }
 
   /** Builds a batch of commands in one term, each with the one-byte payload {@code content}. */

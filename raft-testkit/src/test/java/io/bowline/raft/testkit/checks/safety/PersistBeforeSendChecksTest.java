@@ -9,6 +9,7 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.simulation.Names;
 import java.io.IOException;
 import java.time.Duration;
@@ -130,7 +131,7 @@ class PersistBeforeSendChecksTest {
     // Sending is allowed briefly, until the rest of the node learns of the failed write.
     group.protocol.sent(1, 0, reply);
     group.simulation.run(Duration.ofMillis(600));
-    assertViolation("FENCE", () -> group.protocol.sent(1, 0, reply));
+    assertViolation(FailureKind.BOWLINE, "FENCE", () -> group.protocol.sent(1, 0, reply));
   }
 
   @Test
@@ -156,7 +157,7 @@ class PersistBeforeSendChecksTest {
 
     group.send(0, heartbeat(0, 1));
     group.simulation.run(Duration.ofMillis(800));
-    assertViolation("STALLED_LEADER", () -> group.send(0, heartbeat(0, 1)));
+    assertViolation(FailureKind.OVERRUN, "STALLED_LEADER", () -> group.send(0, heartbeat(0, 1)));
   }
 
   /** A sole voter sends nothing while its disk is full, but may add a learner right afterwards. */
@@ -173,12 +174,12 @@ class PersistBeforeSendChecksTest {
 
     group.send(0, heartbeat(0, 1));
     group.simulation.run(Duration.ofMillis(800));
-    assertViolation("STALLED_LEADER", () -> group.send(0, heartbeat(0, 1)));
+    assertViolation(FailureKind.OVERRUN, "STALLED_LEADER", () -> group.send(0, heartbeat(0, 1)));
   }
 
   @Test
   void detectsFullLeaderThatOtherVotersCouldReplace() {
-    assertViolation("STALLED_LEADER", this::leadWithFullDisk);
+    assertViolation(FailureKind.OVERRUN, "STALLED_LEADER", this::leadWithFullDisk);
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.FaultFreeCallListener;
 import io.bowline.raft.testkit.checks.calls.FaultFreeCallListener.Kind;
 import io.bowline.raft.testkit.cluster.Cluster;
@@ -117,7 +118,7 @@ class FaultFreeChecksTest {
     enterFaultFreePhase();
     completeReadAfter(FAST_REPLY);
 
-    assertViolation("CALM_IN_TIME", () -> completeReadAfter(HEARTBEAT));
+    assertViolation(FailureKind.OVERRUN, "CALM_IN_TIME", () -> completeReadAfter(HEARTBEAT));
   }
 
   @Test
@@ -125,7 +126,7 @@ class FaultFreeChecksTest {
     enterFaultFreePhase();
     cluster.faultFreePhases().onMessageDropped(follower());
 
-    assertViolation("CALM_IN_TIME", () -> completeReadAfter(HEARTBEAT));
+    assertViolation(FailureKind.OVERRUN, "CALM_IN_TIME", () -> completeReadAfter(HEARTBEAT));
   }
 
   @Test
@@ -134,7 +135,7 @@ class FaultFreeChecksTest {
     startRead(cluster.leaderSlot());
     simulation.run(HEARTBEAT);
 
-    assertViolation("CALM_IN_TIME", cluster.faultFreePhases()::end);
+    assertViolation(FailureKind.OVERRUN, "CALM_IN_TIME", cluster.faultFreePhases()::end);
   }
 
   @Test
@@ -157,7 +158,7 @@ class FaultFreeChecksTest {
       completeReadAfter(Duration.ofMillis(10));
     }
 
-    assertViolation("CALM_MEDIAN", cluster.faultFreePhases()::end);
+    assertViolation(FailureKind.OVERRUN, "CALM_MEDIAN", cluster.faultFreePhases()::end);
   }
 
   @Test
@@ -204,7 +205,8 @@ class FaultFreeChecksTest {
     simulation.run(Duration.ofSeconds(5));
     cluster.node(follower()).crash();
 
-    assertViolation("CALM_KEEPS_UP", () -> simulation.run(Duration.ofSeconds(5)));
+    assertViolation(
+        FailureKind.OVERRUN, "CALM_KEEPS_UP", () -> simulation.run(Duration.ofSeconds(5)));
   }
 
   /** The replica keeps up with the log, and no query reveals the damage that it must heal. */

@@ -4,6 +4,7 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolati
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.resources.HeapWalker;
 import io.bowline.raft.testkit.checks.resources.LeakChecks;
 import io.bowline.raft.testkit.cluster.Cluster;
@@ -74,7 +75,7 @@ class LeakChecksTest {
     ended.add(List.of());
 
     assertThat(leak()).contains("ReadTracker.confirmed has 41 elements, above the limit of 40");
-    assertViolation("LEAK", () -> idleChecks.check(ALL));
+    assertViolation(FailureKind.OVERRUN, "LEAK", () -> idleChecks.check(ALL));
   }
 
   @Test
