@@ -64,7 +64,7 @@ class MixedPlacementTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {ReleasedBuild.LATEST, "848ca5ec", "8074054a", "bf041975"})
+  @ValueSource(strings = {ReleasedBuild.LATEST, "4eb4bbc8", "848ca5ec", "8074054a", "bf041975"})
   void operatorUpgradesAndRollsBackWithEitherCliWhileAnArchiverRuns(String commit)
       throws Exception {
     processes = new MixedProcesses(commit, directory);
@@ -97,7 +97,8 @@ class MixedPlacementTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {ReleasedBuild.LATEST, "848ca5ec", "8074054a", "bf041975", "fd01f100"})
+  @ValueSource(
+      strings = {ReleasedBuild.LATEST, "4eb4bbc8", "848ca5ec", "8074054a", "bf041975", "fd01f100"})
   void mixedHostsPlaceGroupsAndReplaceLostDisksAndThenRollBack(String commit) throws Exception {
     processes = new MixedProcesses(commit, directory);
     startReleasedCluster();

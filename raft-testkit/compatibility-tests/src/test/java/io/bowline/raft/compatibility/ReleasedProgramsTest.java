@@ -29,13 +29,15 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = {"Attachments", "ImportedHost"})
+  @ValueSource(strings = "WrappedStorage")
   void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
     assertWorksWithoutRecompilation(ReleasedBuild.LATEST, program);
   }
 
   @ParameterizedTest
   @CsvSource({
+    "4eb4bbc8, Attachments",
+    "4eb4bbc8, ImportedHost",
     "848ca5ec, Readings",
     "848ca5ec, WireBytes",
     "8074054a, Agenda",
