@@ -43,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A corrupt block may have held any group's vote or acknowledged entries, so no replica keeps
- * its incarnation. A group's only voter continues as a new group, as after a {@link Recovery}.
+ * its incarnation. A group's only voter continues as a new group, as after a {@link Recovery},
+ * unless it has known another member and may have lost the entries that made that one a voter.
  * Every other replica waits to be added again, as after a {@link Renewal}.
  *
  * <p>Not thread-safe; calls block on disk I/O.

@@ -106,13 +106,15 @@ final class HostFixture {
   /** Stores a snapshot of term 3 with the replica's bootstrap record. */
   static void snapshot(RaftStorage storage, long index) throws IOException {
     Membership record = Objects.requireNonNull(storage.identity().founding().record());
+    snapshot(storage, index, new EntryBatch.MembershipAt(EntryId.ZERO, record));
+  }
+
+  static void snapshot(RaftStorage storage, long index, EntryBatch.MembershipAt membership)
+      throws IOException {
+    Membership record = Objects.requireNonNull(storage.identity().founding().record());
     SnapshotMeta meta =
         new SnapshotMeta(
-            new SnapshotId(1, index),
-            new EntryId(index, 3),
-            1000 * index,
-            record,
-            new EntryBatch.MembershipAt(EntryId.ZERO, record));
+            new SnapshotId(1, index), new EntryId(index, 3), 1000 * index, record, membership);
     try (SnapshotWriter writer =
         Objects.requireNonNull(storage.snapshots()).create(meta, SnapshotPace.FREE)) {
       writer.sessions().write(1);

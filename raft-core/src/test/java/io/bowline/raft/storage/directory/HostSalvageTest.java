@@ -9,9 +9,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
+import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
@@ -201,6 +203,44 @@ class HostSalvageTest {
     assertThat(hosts.recover(disk, TARGET, options(List.of())).get(0).refusal())
         .isEqualTo(Reason.MAY_BE_RUNNING);
     assertThat(hosts.recover(disk, TARGET, options(List.of()), "a").get(0).refusal()).isNull();
+  }
+
+  @Test
+  void soleVoterThatMayHavePromotedItsLearnerIsRenewedAndCanBeRecovered() throws IOException {
+    createSoleVoterWithLearner();
+    hosts.append("a", 1, Entries.batch(5, 3, 1, 100));
+
+    assertThat(corruptAndSalvage("learner:2", "5@35@3"))
+        .contains("a keeps entries up to 4@3 and MAY LOSE later ones; renewed");
+    assertThat(hosts.recover(disk, TARGET, options(List.of())).get(0).refusal())
+        .isEqualTo(Reason.MAY_BE_RUNNING);
+    assertThat(hosts.recover(disk, TARGET, options(List.of()), "a").get(0).refusal()).isNull();
+
+    GroupId group = GroupId.of("a");
+    try (SharedLog log = hosts.open(disk, TARGET, 1)) {
+      RaftStorage revived = log.storageProvider(group).resume(CLUSTER, group, id(1), hosts.random);
+      assertThat(revived.identity().founding().isComplete()).isTrue();
+      assertThat(revived.log().last()).isEqualTo(new EntryId(5, 4));
+      assertThat(Entries.texts(revived.read(3, 10_000))).startsWith("3@3:100", "4@3:100");
+    }
+  }
+
+  @Test
+  void soleVoterThatHasALearnerButLosesNothingIsRecovered() throws IOException {
+    createSoleVoterWithLearner();
+
+    assertThat(corruptAndSalvage("learner:2"))
+        .contains("a keeps entries up to 4@3 and loses none; recovered");
+  }
+
+  /** Adds the learner in entry 2, which a snapshot covers, and then appends entries 3 and 4. */
+  private void createSoleVoterWithLearner() throws IOException {
+    Member voter = hosts.create("a", 1).members().get(0);
+    Member learner = Member.voter(id(2), "learner:2").as(Member.Role.LEARNER);
+    Membership grown = Membership.of(voter, learner.named(StorageFixture.OTHER.incarnation()));
+    hosts.append("a", 1, Entries.membership(2, 3, grown));
+    HostFixture.snapshot(hosts.replica("a", 1), 2, new MembershipAt(new EntryId(2, 3), grown));
+    hosts.append("a", 1, Entries.batch(3, 3, 2, 100));
   }
 
   @Test

@@ -219,7 +219,9 @@ public final class SalvagedReplica {
 
   /** Returns whether the replica has known another one that {@code latest} has not removed. */
   public boolean hasPeers(Membership latest) {
-    return peers.stream().anyMatch(peer -> !peer.equals(owner) && latest.removedAt(peer).isEmpty());
+    // A snapshot can list members whose records were all in lost blocks.
+    return latest.members().size() > 1
+        || peers.stream().anyMatch(peer -> !peer.equals(owner) && latest.removedAt(peer).isEmpty());
   }
 
   /** Returns the longest log that provably continues the snapshot, or else starts at index 1. */
