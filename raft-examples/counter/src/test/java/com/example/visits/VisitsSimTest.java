@@ -11,10 +11,11 @@ class VisitsSimTest {
     cluster.run(
         ServiceUnderTest.of(Visits.SERVICE::inMemory)
             .asking(random -> Visits.VISIT.command("ada")) // Generates commands.
-            .reading(Visits.COUNT, random -> "ada") // Generates queries.
             .hashedBy(RocksStateMachine::stateHash)
             .recoveredBy(RocksStateMachine::afterCrash) // Loses unsynced writes.
             // A model: the initial state, the state after a command, and the expected reply.
-            .explainedBy(0L, (n, visit) -> n + 1, (n, visit) -> Visits.VISIT.reply(n)));
+            .explainedBy(0L, (n, visit) -> n + 1, (n, visit) -> Visits.VISIT.reply(n))
+            // Generates queries, and computes the expected reply from the model's state.
+            .reading(Visits.COUNT, random -> "ada", (Long n, String guest) -> n));
   }
 }

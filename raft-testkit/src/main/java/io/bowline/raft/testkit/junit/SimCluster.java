@@ -6,6 +6,7 @@ import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.StateCalls;
 import io.bowline.raft.testkit.checks.calls.DeclarationCheck;
+import io.bowline.raft.testkit.checks.model.QueryModel;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.ArrayList;
@@ -57,6 +58,7 @@ public final class SimCluster {
     used = true;
     // These failures depend on no seed, so they need no replay and no shrinking.
     DeclarationCheck.requireCompatible(application);
+    QueryModel.requireSupported(application);
     upgrades.onRun(customPlan, application);
     RunReport report;
     try {

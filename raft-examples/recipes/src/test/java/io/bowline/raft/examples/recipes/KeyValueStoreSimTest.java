@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.examples.recipes.KeyValueStore.Cas;
 import io.bowline.raft.examples.recipes.KeyValueStore.Result;
 import io.bowline.raft.examples.recipes.KeyValueStore.Since;
+import io.bowline.raft.examples.recipes.KeyValueStore.Value;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.testkit.ServiceUnderTest;
@@ -14,18 +15,20 @@ import org.junit.jupiter.api.Test;
 
 /** Simulates clients that race for one key, and checks their replies against a sequential model. */
 class KeyValueStoreSimTest {
-  /** The model: the store's last revision, the key's revision or 0, and the last command's fate. */
-  private record Key(long last, long revision, boolean swapped) {
+  /** The model: the store's last revision, the key's value, and the last command's fate. */
+  private record Key(long last, Value value, boolean swapped) {
     Key after(Command command) {
       Cas cas = command.request(KeyValueStore.CAS);
-      if (cas.revision() != revision) {
-        return new Key(last, revision, false);
+      if (cas.revision() != value.revision()) {
+        return new Key(last, value, false);
       }
-      return cas.text().isEmpty() ? new Key(last, 0, true) : new Key(last + 1, last + 1, true);
+      return cas.text().isEmpty()
+          ? new Key(last, KeyValueStore.ABSENT, true)
+          : new Key(last + 1, new Value(last + 1, cas.text()), true);
     }
 
     Reply answer(Command command) {
-      return KeyValueStore.CAS.reply(new Result(swapped, revision));
+      return KeyValueStore.CAS.reply(new Result(swapped, value.revision()));
     }
   }
 
@@ -42,7 +45,9 @@ class KeyValueStoreSimTest {
             KeyValueStore.GET,
             random -> new Since("k", 0),
             (since, value) -> new Since("k", value.revision()))
-        .explainedBy(new Key(0, 0, false), Key::after, Key::answer);
+        .explainedBy(new Key(0, KeyValueStore.ABSENT, false), Key::after, Key::answer)
+        .reading(
+            KeyValueStore.GET, random -> new Since("k", 0), (Key key, Since since) -> key.value());
   }
 
   @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)

@@ -22,12 +22,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the outcomes of typed reads and watches, for any service and without a model.
+ * Checks the outcomes of typed reads and watches, for any service. A model, if the test has one,
+ * checks a read first.
  *
  * <p>Whenever a replica runs a handler or opens a view, each pending call of that query is also
  * answered directly from the replica's state. A call's reply must equal the direct answer at the
@@ -76,8 +78,9 @@ public final class TypedQueryChecks {
       QueryType<Q, A> type,
       Q request,
       ReadMode mode,
+      Consumer<Outcome<A>> modelCheck,
       Supplier<CompletableFuture<Outcome<A>>> start) {
-    return new Call<>(caller, type, request, mode, null).run(start);
+    return new Call<>(caller, type, request, mode, null).run(start, modelCheck);
   }
 
   /** Starts a watch with {@code start}, and checks its outcome. */
@@ -87,7 +90,8 @@ public final class TypedQueryChecks {
       Q request,
       Duration maxWait,
       Supplier<CompletableFuture<Outcome<A>>> start) {
-    return new Call<>(caller, type, request, ReadMode.linearizable(), maxWait).run(start);
+    return new Call<>(caller, type, request, ReadMode.linearizable(), maxWait)
+        .run(start, outcome -> {});
   }
 
   /** Records that a replica has applied the command at this index. */
@@ -196,7 +200,8 @@ public final class TypedQueryChecks {
       record.mode = mode;
     }
 
-    CompletableFuture<Outcome<A>> run(Supplier<CompletableFuture<Outcome<A>>> start) {
+    CompletableFuture<Outcome<A>> run(
+        Supplier<CompletableFuture<Outcome<A>>> start, Consumer<Outcome<A>> modelCheck) {
       CompletableFuture<Outcome<A>> started = start.get();
       future = started;
       pending.add(this);
@@ -206,6 +211,7 @@ public final class TypedQueryChecks {
               (outcome, thrown) -> {
                 pending.remove(this);
                 if (!caller.isDead() && !started.isCancelled()) {
+                  modelCheck.accept(outcome);
                   check(outcome, thrown);
                   checked.complete(outcome);
                 }

@@ -7,6 +7,7 @@ import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.calls.TypedQueryChecks;
+import io.bowline.raft.testkit.checks.model.QueryModel;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.QueryWorkload;
 import io.bowline.raft.testkit.simulation.Event;
@@ -17,6 +18,7 @@ import io.bowline.raft.watch.WatchProtocol;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,9 +86,30 @@ public final class TypedQueryWorkload {
     this.target = target;
   }
 
-  /** Starts one read, and returns its outcome once that is checked. */
+  /**
+   * Starts a script's read, and returns its outcome once that is checked. The first workload that
+   * has expected replies for the query supplies them.
+   */
+  @SuppressWarnings("unchecked") // A service uses one pair of types for each query name.
   public <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request, ReadMode mode) {
-    return checks.read(life, type, request, mode, () -> target.read(type, request, mode));
+    for (QueryWorkload<?, ?> workload : service.application().typedQueries()) {
+      if (workload.expected() != null && workload.type().name().equals(type.name())) {
+        return read((QueryWorkload<Q, A>) workload, request, mode);
+      }
+    }
+    return read(new QueryWorkload<>(type, random -> request, null), request, mode);
+  }
+
+  private <Q, A> CompletableFuture<Outcome<A>> read(
+      QueryWorkload<Q, A> workload, Q request, ReadMode mode) {
+    QueryType<Q, A> type = workload.type();
+    QueryModel<?, ?, ?> model = service.referenceLog().queryModel();
+    Consumer<Outcome<A>> modelCheck =
+        model == null || workload.expected() == null
+            ? outcome -> {}
+            : outcome -> model.check(workload, request, mode, outcome);
+    return checks.read(
+        life, type, request, mode, modelCheck, () -> target.read(type, request, mode));
   }
 
   /** Starts one watch, and returns its outcome once that is checked. */
@@ -143,7 +166,7 @@ public final class TypedQueryWorkload {
         random.nextInt(4) == 0 ? Duration.ofMillis(random.nextInt(2_000)) : WatchProtocol.MAX_WAIT;
     CompletableFuture<Outcome<A>> call =
         next == null
-            ? read(workload.type(), request, checks.nextMode(random))
+            ? read(workload, request, checks.nextMode(random))
             : await(workload.type(), request, maxWait);
     var unused =
         call.thenAccept(
