@@ -29,7 +29,7 @@ import net.jqwik.api.domains.DomainContext;
 @Domain(RaftDomain.class)
 @Domain(DomainContext.Global.class)
 class CountersProperties {
-  @Property(tries = 8, seed = "11", edgeCases = EdgeCasesMode.NONE)
+  @Property(tries = 20, edgeCases = EdgeCasesMode.NONE)
   void everyReplyEqualsTheRunningTotal(
       @ForAll FaultSchedule faults,
       @ForAll("increments") List<Command> increments,

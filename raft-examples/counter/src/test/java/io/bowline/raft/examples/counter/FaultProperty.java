@@ -10,10 +10,9 @@ import net.jqwik.api.Property;
 
 /**
  * Marks a jqwik property that runs a simulated cluster. It makes few tries, because each is a full
- * simulation. The seed is fixed so that every build tests the same faults; remove it to try new
- * ones.
+ * simulation. In this project's build, {@link PinnedSeedHook} chooses the seed.
  */
-@Property(tries = 8, seed = "2026", edgeCases = EdgeCasesMode.NONE)
+@Property(tries = 20, edgeCases = EdgeCasesMode.NONE)
 @Pictured
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
