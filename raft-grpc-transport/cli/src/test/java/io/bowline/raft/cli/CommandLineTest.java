@@ -78,7 +78,7 @@ class CommandLineTest {
         commandLine
             .matcher(Files.readString(page))
             .results()
-            .forEach(match -> commands.add(match.group(1)));
+            .forEach(match -> commands.add(expandVariables(match.group(1))));
       }
     }
 
@@ -88,6 +88,15 @@ class CommandLineTest {
             command ->
                 assertThat("bowline " + command)
                     .startsWith(parse(command.split(" +")).qualifiedName()));
+  }
+
+  /** Gives each shell variable of the runbooks a value of the right type. */
+  private static String expandVariables(String command) {
+    return command
+        .replace("$SELECT", "--group orders")
+        .replace("$ADDRESS", "host1:7000")
+        .replace("$APPLIED", "42")
+        .replaceAll("[$\"]", "");
   }
 
   @Test
