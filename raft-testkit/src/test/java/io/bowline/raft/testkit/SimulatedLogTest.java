@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,5 +35,29 @@ class SimulatedLogTest {
 
     assertThat(processLog).containsExactly("the host's own");
     assertThat(trace).containsPattern("INFO node n1, group \\w+, term 0: started");
+  }
+
+  @Test
+  void checkOfACorruptDiskLogsNothingToTheProcess() {
+    SimulatedCluster cluster = SimulatedCluster.of(3);
+    var store =
+        cluster.serve(() -> new SampleStore(SampleStore.Bug.NONE), Codec.utf8(), Codec.utf8());
+    NodeId node = cluster.leader();
+    for (int snapshots = 0; snapshots < 2; snapshots++) {
+      store.write("a1");
+      cluster.snapshot(node);
+    }
+    var files = cluster.cluster().protocol().node(cluster.cluster().slot(node)).snapshotFiles();
+    files.get(1).damage(0, new byte[] {1}, true); // The header of the newest snapshot.
+    List<String> processLog = new ArrayList<>();
+    GuardedLogger.Diversion before =
+        GuardedLogger.divert((level, text) -> processLog.add(text.get()));
+    try {
+      cluster.settle();
+    } finally {
+      GuardedLogger.divert(before);
+    }
+
+    assertThat(processLog).isEmpty();
   }
 }
