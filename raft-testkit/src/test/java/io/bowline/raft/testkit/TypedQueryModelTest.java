@@ -14,6 +14,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.Request;
@@ -32,6 +33,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the comparison of typed queries with a model, and with a restored snapshot. */
 class TypedQueryModelTest {
@@ -133,6 +135,15 @@ class TypedQueryModelTest {
   void wrongReplyFailsARandomRun() {
     assertThat(failure(PLAN, checked(Bug.WRONG_REPLY)))
         .hasMessageMatching("MODEL broken.*times.* of 2 .* was answered -1; .* expects \\d+");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  void randomRunAccusesTheService(Bug bug) {
+    SimulationFailure failure = failure(PLAN, checked(bug));
+
+    assertThat(failure).hasMessageContaining("times");
+    assertThat(FailureKind.of(failure)).isEqualTo(FailureKind.SERVICE);
   }
 
   @Test

@@ -45,7 +45,8 @@ public final class PictureHook implements AroundPropertyHook, AroundTryHook {
       if (!repeats) {
         return TryExecutionResult.falsified(
             new AssertionError(
-                Repetition.DOES_NOT_REPEAT + "\nthis time " + failed.getMessage(), failed));
+                Repetition.DOES_NOT_REPEAT + "\nthis time " + failed.campaignFailure.message(),
+                failed));
       }
     }
     return result;

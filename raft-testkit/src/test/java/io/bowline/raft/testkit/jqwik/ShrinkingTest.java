@@ -35,8 +35,8 @@ class ShrinkingTest {
         NestedTestRun.run(ShrinkingExamples.Drawn.class).message().lines().toList();
 
     assertThat(lines.get(0)).startsWith("MODEL broken").contains("was answered 5");
-    assertThat(lines.get(1)).startsWith("picture ").endsWith("Drawn.echoes-1.html");
-    assertThat(Files.readString(Path.of(lines.get(1).substring("picture ".length()).strip())))
+    assertThat(lines.get(3)).startsWith("picture ").endsWith("Drawn.echoes-1.html");
+    assertThat(Files.readString(Path.of(lines.get(3).substring("picture ".length()).strip())))
         .contains("was answered 5");
   }
 

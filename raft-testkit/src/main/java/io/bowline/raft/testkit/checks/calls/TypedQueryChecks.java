@@ -6,6 +6,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.SerialCodec;
@@ -274,13 +275,14 @@ public final class TypedQueryChecks {
       if (expected == null
           || expected.getKey() != lastCommand
           || !expected.getValue().contains(encode(done.reply()))) {
-        throw simulation.failure(
-            "READ_IS_STATE",
-            record
-                + " returned "
-                + done
-                + ", which is not the state at that index. A handler must be deterministic, and"
-                + " later commands must not change a view");
+        throw FailureKind.SERVICE.mark(
+            simulation.failure(
+                "READ_IS_STATE",
+                record
+                    + " returned "
+                    + done
+                    + ", which is not the state at that index. A handler must be deterministic, and"
+                    + " later commands must not change a view"));
       }
     }
 
