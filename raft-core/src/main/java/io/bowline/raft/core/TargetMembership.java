@@ -297,7 +297,8 @@ final class TargetMembership {
                         + address
                         + ": give '"
                         + id
-                        + "' an address of its own"));
+                        + "' an address of its own. If members have swapped addresses, move them "
+                        + "in one change; see docs/operations/members.md#change-an-address"));
   }
 
   private void replace(MemberChange.Replace replace) {

@@ -13,9 +13,11 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
+import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -28,6 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 
 /** Tests restarting nodes with member lists that differ from their stored membership. */
@@ -49,11 +53,15 @@ class ChangedMemberListTest {
 
   /** Opens a host on a free port. */
   private RaftHost host(String id) throws RaftException {
+    return host(id, "127.0.0.1:0");
+  }
+
+  private RaftHost host(String id, String address) throws RaftException {
     RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
             .node(NodeId.of(id))
-            .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
+            .transport(GrpcTransport.builder().plaintext().listen(address).build())
             .open();
     hosts.add(host);
     return host;
@@ -158,5 +166,60 @@ class ChangedMemberListTest {
     assertThatThrownBy(() -> group(now).bootstrapOrResume(Membership.of(member(now))))
         .isInstanceOf(RaftException.class)
         .hasMessageContaining("was created with the member list [n1 VOTER, n9 VOTER]");
+  }
+
+  /** Each member takes the next one's address, so a follower always has the leader's. */
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void membersThatExchangedAddressesServeClientsAndMoveInOneChange(int size) throws Exception {
+    for (int i = 0; i < size; i++) {
+      host("n" + i);
+    }
+    List<RaftHost> before = List.copyOf(hosts);
+    List<String> addresses = before.stream().map(RaftHost::address).toList();
+    StableLeader.start(before, host -> group(host).config(StableLeader.config().build()));
+    StableLeader.close(before);
+    hosts.clear();
+    for (int i = 0; i < size; i++) {
+      host("n" + i, addresses.get((i + 1) % size));
+    }
+    Membership list =
+        Membership.of(hosts.stream().map(host -> member(host)).toArray(Member[]::new));
+    List<RaftNode<String, Long>> nodes = new ArrayList<>();
+    List<MemberChange> moves = new ArrayList<>();
+    for (RaftHost host : hosts) {
+      nodes.add(group(host).resume(list));
+      moves.add(new MemberChange.Move(host.node(), host.address()));
+    }
+    await().until(() -> nodes.stream().anyMatch(ChangedMemberListTest::hasCommitted));
+
+    for (String address : addresses) {
+      try (var client =
+          nodes
+              .get(0)
+              .clientBuilder()
+              .addresses(List.of(address))
+              .timeout(Polling.TIMEOUT)
+              .open()) {
+        assertThat(client.submitAndWait("x")).isInstanceOf(Outcome.Committed.class);
+      }
+    }
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(nodes)
+                    .anySatisfy(
+                        node ->
+                            assertThat(node.admin().forced().change(moves.subList(0, 1)).join())
+                                .asString()
+                                .contains("members.md#change-an-address")));
+    await()
+        .untilAsserted(
+            () -> {
+              nodes.forEach(node -> node.admin().forced().change(moves).join());
+              Membership stored = nodes.get(0).status().join().membership();
+              assertThat(hosts)
+                  .allMatch(host -> stored.member(host.node()).address().equals(host.address()));
+            });
   }
 }
