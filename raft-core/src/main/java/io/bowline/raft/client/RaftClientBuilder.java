@@ -178,8 +178,8 @@ public final class RaftClientBuilder<C, R> {
   /**
    * Sets whether the client connects only to its {@link #addresses} and {@link #readFrom} node. Use
    * it behind a load balancer or published ports, where the members' own addresses are unreachable.
-   * The client also works there by default, but each try of such an address can cost an {@link
-   * #attemptTimeout}.
+   * The client also works there by default, but it can lose an {@link #attemptTimeout} before it
+   * learns that those addresses are unreachable.
    *
    * @param value true to ignore the addresses that nodes report; false by default
    * @return this builder
