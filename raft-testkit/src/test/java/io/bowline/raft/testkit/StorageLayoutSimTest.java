@@ -13,6 +13,7 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,27 @@ class StorageLayoutSimTest {
     assertThat(diary.copies("")).containsExactly("rain", "rain", "rain");
     assertThat(cluster.cluster().node(0).disk().list(Names.DIRECTORY).contains("ballot"))
         .isEqualTo(layout == StorageLayout.GROUP_DIRECTORY);
+  }
+
+  /**
+   * A group directory writes a block in pieces of 1 MiB. The later pieces can look like
+   * preallocation or a segment footer.
+   */
+  @ParameterizedTest
+  @EnumSource
+  void largeCommandIsDurableWhateverItsBytes(StorageLayout layout) {
+    for (String unit : List.of("\0\0\0\0", "SEAL", "EALS", "ALSE", "LSEA")) {
+      SimulatedCluster cluster = SimulatedCluster.of(1).withLayout(layout);
+      var diary = cluster.serve(DIARY);
+      String command = "rain" + unit.repeat(((1 << 20) + 100) / unit.length());
+      diary.write(command);
+
+      cluster.strike(new NodeFault.PowerCutOfAll(0));
+      cluster.heal();
+      cluster.settle();
+
+      assertThat(diary.copies("")).containsExactly(command.trim());
+    }
   }
 
   @Test

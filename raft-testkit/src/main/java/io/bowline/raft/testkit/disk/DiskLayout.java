@@ -69,7 +69,8 @@ public sealed interface DiskLayout permits GroupDirectoryFiles, HostDirectoryFil
    * Examines the bytes {@code [from, to)} that were just written, during a storage call that saves
    * either the term and vote or entries.
    *
-   * @return where the bytes of that call end, or {@code from} if the write is unrelated to it
+   * @return where the bytes of that call end, or {@code from} if the write is unrelated to it. A
+   *     block can end after {@code to}, if it ends with zeros or is written in pieces
    */
   long endOfOwnWrite(SimulatedFile file, long from, long to, Incarnation owner, boolean isBallot);
 

@@ -23,6 +23,9 @@ final class GroupDirectoryFiles implements DiskLayout {
   private static final int SYNC = 4;
   private static final int HEADER_BYTES = 128;
 
+  /** Byte offset of the length of the entries in a block's header. */
+  private static final int LENGTH_OFFSET = 92;
+
   /**
    * Byte offset of the epoch field in a log segment's header. Each block repeats the epoch, so
    * blocks left over from an earlier use of the file can be recognized.
@@ -72,7 +75,16 @@ final class GroupDirectoryFiles implements DiskLayout {
   @Override
   public long endOfOwnWrite(
       SimulatedFile file, long from, long to, Incarnation owner, boolean isBallot) {
-    return to;
+    long end = from;
+    while (!isBallot && end < to) {
+      long at = end + Math.floorMod(-end, SimulatedFile.SECTOR);
+      ByteBuffer header = file.bytes(at, HEADER_BYTES);
+      if (at >= to || header.limit() < HEADER_BYTES) {
+        break;
+      }
+      end = header.getInt(0) == MAGIC ? at + HEADER_BYTES + header.getInt(LENGTH_OFFSET) : at + 1;
+    }
+    return Math.max(end, to);
   }
 
   @Override

@@ -155,7 +155,11 @@ public final class SimulatedFile {
    */
   public void damage(long from, byte[] bytes, boolean flips) {
     for (int i = 0; i < bytes.length; i++) {
-      Page page = pageAt((int) ((from + i) / PAGE));
+      int number = (int) ((from + i) / PAGE);
+      Page page = pageAt(number);
+      if (page == null && from + i < size) {
+        page = newPage(number, new byte[PAGE]); // Zeros can be corrupted too.
+      }
       if (page != null) {
         int at = (int) ((from + i) % PAGE);
         page.writableCache()[at] = (byte) (flips ? page.cache[at] ^ bytes[i] : bytes[i]);

@@ -12,6 +12,10 @@ import java.nio.ByteBuffer;
 public final class SerialCodec<C> implements Codec<C> {
   private final Simulation simulation;
   private final Codec<C> plain;
+
+  /** Whether large commands consist of zeros, like free space in a log. True in one run in four. */
+  private final boolean padsWithZeros;
+
   private long serial;
   private int padding;
   private int lastLength;
@@ -21,6 +25,7 @@ public final class SerialCodec<C> implements Codec<C> {
   public SerialCodec(Simulation simulation, Codec<C> plain) {
     this.simulation = simulation;
     this.plain = plain;
+    this.padsWithZeros = simulation.random("padding").nextInt(4) == 0;
   }
 
   /** Sets the serial number of the next request to encode. */
@@ -78,7 +83,9 @@ public final class SerialCodec<C> implements Codec<C> {
     byte[] content = plain.encode(value);
     lastLength = Long.BYTES + Integer.BYTES + content.length + padding;
     byte[] bytes = new byte[lastLength];
-    fill(bytes, lastLength - padding, serial);
+    if (!padsWithZeros) {
+      fill(bytes, lastLength - padding, serial);
+    }
     padding = 0;
     ByteBuffer.wrap(bytes).putLong(serial).putInt(content.length).put(content);
     return bytes;

@@ -66,6 +66,16 @@ class SimulatedDiskTest {
     return disk.open(FILE);
   }
 
+  @Test
+  void damageReachesAPageThatHasOnlyHeldZeros() throws IOException {
+    DiskFile file = durableFile();
+    file.write(ByteBuffer.allocate(SimulatedFile.PAGE), 0);
+
+    machine.file(FILE).damage(7, new byte[] {'x'}, true);
+
+    assertThat(read(file, 7, 1)).isEqualTo("x");
+  }
+
   /** The durability model would otherwise miss a vote that a node wrote twice and then synced. */
   @Test
   void retriedWriteReportsTheBytesThatItsFailedAttemptLeftInTheCache() throws IOException {
