@@ -73,6 +73,8 @@ class SimulateCommandTest {
         "simulate --minutes 0|--minutes=0.0: must be positive",
         "simulate --minutes many|--minutes",
         "simulate --replay nowhere.plan|--replay=nowhere.plan is neither a seed",
+        "simulate --replay 1 --allow-rare-overruns|omit it with --replay and --summary",
+        "simulate --seeds 1..2 --summary out --allow-rare-overruns|omit it with --replay and --summary",
         "simulate --colour|--colour",
         "paint|paint"
       })
