@@ -77,4 +77,11 @@ jobs:
             **/target/sim/
             **/target/fray-reports/
             **/target/chaos/*/*.log
-            target/simulate/
+
+      # A campaign that passes can still list overruns.
+      - name: Keep the campaign's seeds
+        if: always() && matrix.stage == 'seeds'
+        uses: actions/upload-artifact@v4
+        with:
+          name: campaign
+          path: target/simulate/
