@@ -3,7 +3,6 @@ package io.bowline.raft.testkit.checks.safety;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.disk.DiskLayout;
@@ -137,8 +136,7 @@ public final class WriteOrderChecks {
       // While a write waits for space in a shared log, writes that use the reserve go ahead.
       boolean wasOvertaken = sharesLog && (wasFull || disk.failures() > shortages);
       if (!wasOvertaken && disk.counts().logFsyncs - disk.counts().logFiles > maxFsyncs) {
-        throw FailureKind.OVERRUN.mark(
-            fail("FORCED_ONCE", "a single storage write used more fsyncs than it needs"));
+        throw fail("FORCED_ONCE", "a single storage write used more fsyncs than it needs");
       }
       if (failure == null && hash != 0 && hash != hash(batches)) {
         throw fail("BUFFERS_STAY", "entries were changed while they were written");
