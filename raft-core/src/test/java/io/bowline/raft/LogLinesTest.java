@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,20 +27,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class LogLinesTest {
   @TempDir Path directory;
-  private final LogCapture log = new LogCapture();
-  private ThreeNodeFixture hosts;
+  @AutoClose private final LogCapture log = new LogCapture();
+  @AutoClose private ThreeNodeFixture hosts;
 
   @BeforeEach
   void open() throws RaftException {
     hosts = ThreeNodeFixture.withStableLeader(directory);
     hosts.commit("first");
     hosts.assertConverged();
-  }
-
-  @AfterEach
-  void close() {
-    hosts.close();
-    log.close();
   }
 
   @Test
@@ -128,18 +122,20 @@ class LogLinesTest {
     Files.move(directory.resolve("n3"), directory.resolve("lost"));
     hosts.open(lost, new StateMachineWithHooks());
 
-    assertThat(log.awaitLine("no leader for"))
-        .startsWith("WARN node n1, group g, term ")
-        .contains(
-            "health=no_leader",
-            ": no leader for 5 s: n2 cannot be reached at local:2",
-            "n3 does not count as a member: it has incarnation");
+    // The warning repeats, and an early one can precede the handshake with the new n3.
+    String mismatch = "; n3 does not count as a member: it has incarnation";
     await()
-        .untilAsserted(
-            () ->
-                assertThat(log.lines("if its disk was lost"))
-                    .filteredOn(line -> line.contains("node n1"))
-                    .hasSize(1));
+        .until(
+            () -> {
+              hosts.clock(NodeId.of("n1")).advance(StableLeader.ELECTION_TIMEOUT);
+              return !log.lines(mismatch).isEmpty() && !log.lines("if its disk was lost").isEmpty();
+            });
+
+    assertThat(log.awaitLine(mismatch))
+        .startsWith("WARN node n1, group g, term ")
+        .containsPattern(": no leader for \\d{3,} s: n2 cannot be reached at local:2")
+        .contains("health=no_leader");
+    assertThat(log.lines("if its disk was lost")).singleElement().asString().contains("node n1");
   }
 
   @Test

@@ -60,12 +60,17 @@ final class SingleNodeFixture implements AutoCloseable {
                     halted.add(reason);
                   }
                 });
-    configureStorage.accept(group);
-    node = group.bootstrap(Membership.of(Member.voter(self, "local:1")));
-    OneNodeGroups.awaitServing(node);
-    // The proposal above counts as pending until its callback has returned. Callbacks run in
-    // order, so waiting for a status call ensures that the test starts with no pending proposals.
-    node.status().orTimeout(20, SECONDS).join();
+    try {
+      configureStorage.accept(group);
+      node = group.bootstrap(Membership.of(Member.voter(self, "local:1")));
+      OneNodeGroups.awaitServing(node);
+      // The proposal above counts as pending until its callback has returned. Callbacks run in
+      // order, so waiting for a status call ensures that the test starts with no pending proposals.
+      node.status().orTimeout(20, SECONDS).join();
+    } catch (RaftException | RuntimeException | Error e) {
+      close();
+      throw e;
+    }
   }
 
   static RaftConfig.Builder config() {

@@ -271,16 +271,24 @@ class TransportFailureTest {
   private void bootstrapUnrelatedGroup() throws Exception {
     try (RestartableClusterFixture another =
         new RestartableClusterFixture(root.resolve("another"))) {
-      another.openAll(BOOTSTRAP);
-      committed(another.leader().propose("first"));
+      another.bootstrapWithStableLeader();
+      another.commit("first");
     }
   }
 
   /** Opens all three nodes and waits until n1 is leader and has committed a command. */
   private void startGroup() throws Exception {
     members.openAll(BOOTSTRAP);
-    await().atMost(TIMEOUT).until(() -> members.node("n1").isLeader());
-    committed(members.leader().propose("first"));
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> {
+              // On a busy machine, another node can win despite its longer timeout.
+              if (!members.isLedBy("n1")) {
+                members.leader().admin().transfer(NodeId.of("n1")).join();
+              }
+              return members.isLedBy("n1") && members.tryCommit("first");
+            });
   }
 
   private void awaitInjection() {

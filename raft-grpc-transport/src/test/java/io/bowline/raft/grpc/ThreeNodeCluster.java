@@ -49,6 +49,19 @@ final class ThreeNodeCluster implements AutoCloseable {
       UnaryOperator<RaftHost.Builder> configureHost,
       BiFunction<String, GrpcTransport.Builder, GrpcTransport.Builder> configureTransport)
       throws RaftException {
+    try {
+      openHosts(configureHost, configureTransport);
+      startGroup(directory);
+    } catch (RaftException | RuntimeException | Error e) {
+      close();
+      throw e;
+    }
+  }
+
+  private void openHosts(
+      UnaryOperator<RaftHost.Builder> configureHost,
+      BiFunction<String, GrpcTransport.Builder, GrpcTransport.Builder> configureTransport)
+      throws RaftException {
     for (String id : List.of("n1", "n2", "n3")) {
       GrpcTransport transport =
           configureTransport.apply(id, GrpcTransport.builder().listen("127.0.0.1:0")).build();
@@ -62,6 +75,9 @@ final class ThreeNodeCluster implements AutoCloseable {
                       .transport(transport))
               .open());
     }
+  }
+
+  private void startGroup(Path directory) throws RaftException {
     if (Files.exists(directory.resolve("n1"))) {
       // The default election timeout applies, because three voters must wait for it.
       for (RaftHost host : hosts) {
