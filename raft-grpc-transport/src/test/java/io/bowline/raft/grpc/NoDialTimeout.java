@@ -1,18 +1,25 @@
 package io.bowline.raft.grpc;
 
+import static io.bowline.raft.grpc.Polling.await;
+
 import io.bowline.raft.grpc.internal.client.GrpcClientConnection;
 import io.bowline.raft.grpc.internal.net.DialTimeout;
 import io.bowline.raft.grpc.internal.net.Scheduler;
 import java.lang.reflect.Field;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * A scheduler that runs every task except the dial timeout, which it recognizes by its delay. A
  * handshake can outlast that timeout on a busy machine. A {@code RaftClient} or a node then dials
- * again, but a test that watches a single connection would see it fail.
+ * again, but a test that watches a single connection would see it fail. {@link #expire} runs the
+ * withheld timeouts.
  */
 public final class NoDialTimeout implements Scheduler {
   private final Scheduler delegate;
+  private final Queue<Runnable> withheld = new ConcurrentLinkedQueue<>();
 
   NoDialTimeout(Scheduler delegate) {
     this.delegate = delegate;
@@ -25,6 +32,12 @@ public final class NoDialTimeout implements Scheduler {
 
   /** Builds a client transport without a dial timeout. Its builder has no setting for that. */
   public static GrpcClientTransport clients(GrpcClientTransport.Builder builder) {
+    return clients(builder, NoDialTimeout::new);
+  }
+
+  /** Builds a client transport, and replaces the scheduler of its connections. */
+  static GrpcClientTransport clients(
+      GrpcClientTransport.Builder builder, Function<Scheduler, NoDialTimeout> replace) {
     GrpcClientTransport transport = builder.build();
     try {
       Field field = GrpcClientTransport.class.getDeclaredField("context");
@@ -35,7 +48,7 @@ public final class NoDialTimeout implements Scheduler {
           new GrpcClientConnection.Context(
               context.channels(),
               context.accessControl(),
-              new NoDialTimeout(context.timer()),
+              replace.apply(context.timer()),
               context.maxReplyBytes(),
               context.queueBytes(),
               context.onClosed()));
@@ -55,6 +68,16 @@ public final class NoDialTimeout implements Scheduler {
     // The timeout grows only after it has fired, so it always has its initial value here.
     if (nanos != TimeUnit.SECONDS.toNanos(DialTimeout.INITIAL_SECONDS) || isHandshakeRetry()) {
       delegate.after(nanos, task);
+    } else {
+      withheld.add(task);
+    }
+  }
+
+  /** Waits until that many dials have set their timeouts, and runs those on this thread. */
+  void expire(int dials) {
+    await().until(() -> withheld.size() >= dials);
+    for (int i = 0; i < dials; i++) {
+      withheld.remove().run();
     }
   }
 

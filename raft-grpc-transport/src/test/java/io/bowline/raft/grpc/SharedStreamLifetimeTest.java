@@ -9,6 +9,8 @@ import io.bowline.raft.grpc.internal.net.NettyEventLoops;
 import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.transport.LocalNode;
 import io.grpc.Context;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -65,6 +67,40 @@ class SharedStreamLifetimeTest {
     }
 
     assertServed(connection, events);
+  }
+
+  @Test
+  void clientStreamOutlivesItsDialTimeout() {
+    try (NoDialTimeout timer = new NoDialTimeout(new ManualScheduler());
+        GrpcClientTransport clients =
+            NoDialTimeout.clients(GrpcClientTransport.builder().plaintext(), original -> timer)) {
+      ClientTransport.Connection connection = clients.connect(node.transport.address(), events);
+      await().until(() -> events.opened);
+
+      timer.expire(1);
+
+      assertServed(connection, events);
+    }
+  }
+
+  @Test
+  void peerStreamsOutliveTheirDialTimeouts() throws IOException {
+    // The stopped clock keeps a closed stream from being reopened.
+    NoDialTimeout timer = new NoDialTimeout(new ManualScheduler());
+    GrpcTransport.Builder builder =
+        GrpcTransport.builder().plaintext().listen("127.0.0.1:0").scheduler(timer);
+    LocalNode local =
+        new LocalNode(TestHost.CLUSTER, NodeId.of("n2"), 1, TestHost.MAX_MESSAGE_BYTES);
+    try (TestHost n2 = TestHost.start(builder, local).serve().setPeers(node)) {
+      Message heartbeat = new Message.Heartbeat(n2.id, 1, 1, 1, 0, 0);
+      await().until(() -> !n2.connected.isEmpty() && n2.send(node, heartbeat));
+
+      timer.expire(2); // One stream carries entries, and one all other messages.
+
+      assertThat(n2.send(node, new Message.Heartbeat(n2.id, 2, 1, 1, 0, 0))).isTrue();
+      await().until(() -> node.messages().stream().anyMatch(message -> message.term() == 2));
+      assertThat(n2.closed).isEmpty();
+    }
   }
 
   @Test
