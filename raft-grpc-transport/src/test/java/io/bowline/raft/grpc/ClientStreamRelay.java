@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class ClientStreamRelay implements AutoCloseable {
   final AtomicInteger streams = new AtomicInteger();
   final AtomicInteger requestMessages = new AtomicInteger();
+  final AtomicInteger requestBytes = new AtomicInteger();
   final AtomicInteger replyMessages = new AtomicInteger();
 
   /** Drops the request to share a stream, so that each side takes the other for an old release. */
@@ -78,6 +79,7 @@ final class ClientStreamRelay implements AutoCloseable {
       @Override
       public void onMessage(byte[] bytes) {
         requestMessages.incrementAndGet();
+        requestBytes.addAndGet(bytes.length);
         try {
           ClientBatch.Builder batch = ClientBatch.parseFrom(bytes).toBuilder();
           if (hidesSharing && batch.hasHello()) {

@@ -270,7 +270,15 @@ class SharedClientStreamTest {
     List<Client> clients = connect(relay.address(), 3);
     node.holdAnswers = true;
     LongStream.rangeClosed(1, 50).forEach(id -> clients.get(1).send(id, 8 << 10));
-    await().until(() -> node.requests.get() == REQUEST_SHARE);
+    await()
+        .until(
+            () ->
+                node.requests.get() == REQUEST_SHARE && relay.requestBytes.get() > 50 * (8 << 10));
+    // A client that closes after 100 ms of silence retires the channel as dead. A reply that
+    // follows
+    // its last send proves that the channel is alive, however slowly this test runs.
+    node.holdAnswers = false;
+    clients.get(2).roundTrip();
 
     clients.get(0).connection.close();
     clients.get(1).connection.close();
