@@ -4,10 +4,16 @@
   <parent><groupId>io.bowline</groupId><artifactId>raft-examples</artifactId><version>0.1.0-SNAPSHOT</version></parent>
   <artifactId>raft-examples-peers</artifactId>
   <name>Bowline :: examples :: peers</name>
-  <properties><jraft.libraries>${project.build.directory}/jraft-libraries</jraft.libraries></properties>
+  <properties>
+    <ratis.version>3.3.0</ratis.version>
+    <jraft.libraries>${project.build.directory}/jraft-libraries</jraft.libraries>
+  </properties>
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-bench</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-recipes</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${ratis.version}</version></dependency>
+    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${ratis.version}</version></dependency>
+    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
     <dependency><groupId>io.aeron</groupId><artifactId>aeron-cluster</artifactId><version>1.51.0</version></dependency>
     <dependency><groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>1.4.1</version>
       <exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions></dependency>

@@ -10,6 +10,7 @@ import io.bowline.raft.examples.peers.adapter.EtcdStore;
 import io.bowline.raft.examples.peers.adapter.JRaftCounter;
 import io.bowline.raft.examples.peers.adapter.KeySpace;
 import io.bowline.raft.examples.peers.adapter.PlainReplication;
+import io.bowline.raft.examples.peers.adapter.RatisCounter;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -21,6 +22,7 @@ enum Peer {
   TLS("Bowline with TLS", Kind.COUNTER),
   GROUPS("Bowline, 64 groups", Kind.COUNTER),
   PLAIN("gRPC without Raft", Kind.COUNTER),
+  RATIS("Apache Ratis", Kind.COUNTER),
   JRAFT("SOFAJRaft", Kind.COUNTER),
   AERON("Aeron Cluster", Kind.COUNTER),
   METADATA("Metadata service", Kind.METADATA),
@@ -96,6 +98,7 @@ enum Peer {
       case TLS -> new BowlineCounter(1, certificates);
       case GROUPS -> new BowlineCounter(64, null);
       case PLAIN -> new PlainReplication();
+      case RATIS -> new RatisCounter();
       case JRAFT -> new JRaftCounter();
       case AERON -> new AeronCounter();
       case METADATA -> new BowlineStore(keys);

@@ -1,0 +1,154 @@
+package io.bowline.raft.examples.peers.adapter;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import io.bowline.raft.model.Outcome;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.client.RaftClientConfigKeys;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.retry.RetryPolicies;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.TransactionContext;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.TimeDuration;
+
+/**
+ * A counter on Apache Ratis, with its ordered asynchronous client, and its default gRPC transport,
+ * segmented log and fsync. Its retry cache deduplicates writes. It takes no snapshots.
+ *
+ * <p>Some defaults would slow Ratis in this comparison. A comment explains each changed setting.
+ */
+public final class RatisCounter implements Adapter {
+  private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(0, 1));
+
+  /** The default of 3 s can expire before the JIT compilers have run, and all calls then retry. */
+  private static final TimeDuration REQUEST_TIMEOUT = TimeDuration.valueOf(30, SECONDS);
+
+  private static RaftPeer member(int number, Endpoints endpoints) {
+    return RaftPeer.newBuilder()
+        .setId("n" + (number + 1))
+        .setAddress(endpoints.address(number, 0))
+        .build();
+  }
+
+  private static RaftGroup group(Endpoints endpoints) {
+    return RaftGroup.valueOf(
+        GROUP,
+        IntStream.range(0, Endpoints.SERVERS)
+            .mapToObj(number -> member(number, endpoints))
+            .toList());
+  }
+
+  @Override
+  public AutoCloseable startServer(int number, Path directory, Endpoints endpoints)
+      throws IOException {
+    RaftProperties settings = new RaftProperties();
+    GrpcConfigKeys.Server.setHost(settings, Endpoints.HOST);
+    GrpcConfigKeys.Server.setPort(settings, endpoints.port(number, 0));
+    RaftServerConfigKeys.setStorageDir(settings, List.of(directory.toFile()));
+    // The check after each window must see every acknowledged write.
+    RaftServerConfigKeys.Read.setOption(settings, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
+    // These are Bowline's election timeouts. The default of 150 ms is too short for shared cores.
+    RaftServerConfigKeys.Rpc.setTimeoutMin(settings, TimeDuration.valueOf(1, SECONDS));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(settings, TimeDuration.valueOf(2, SECONDS));
+    // By default, a leader leaves 1 ms between appends, and logs each new commit index as an entry.
+    // Both delay a lone write, and no write's durability depends on them.
+    RaftServerConfigKeys.Log.Appender.setWaitTimeMin(settings, TimeDuration.ZERO);
+    RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
+    RaftServer server =
+        RaftServer.newBuilder()
+            .setServerId(member(number, endpoints).getId())
+            .setGroup(group(endpoints))
+            .setStateMachine(new Counter())
+            .setOption(RaftStorage.StartupOption.FORMAT)
+            .setProperties(settings)
+            .build();
+    server.start();
+    return server;
+  }
+
+  private static final class Counter extends BaseStateMachine {
+    /** Atomic because Ratis runs queries on other threads than the one that applies. */
+    private final AtomicLong count = new AtomicLong();
+
+    @Override
+    public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
+      CompletableFuture<Message> reply = reply(count.incrementAndGet());
+      LogEntryProto entry = transaction.getLogEntry();
+      updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
+      return reply;
+    }
+
+    @Override
+    public CompletableFuture<Message> query(Message request) {
+      return reply(count.get());
+    }
+
+    private static CompletableFuture<Message> reply(long value) {
+      ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES).putLong(0, value);
+      return completedFuture(Message.valueOf(ByteString.copyFrom(bytes)));
+    }
+  }
+
+  @Override
+  public Client connect(Endpoints endpoints) {
+    RaftProperties settings = new RaftProperties();
+    // The client blocks above this limit, by default 100, so raise it to that of the servers.
+    RaftClientConfigKeys.Async.setOutstandingRequestsMax(
+        settings, RaftServerConfigKeys.Write.ELEMENT_LIMIT_DEFAULT);
+    RaftClientConfigKeys.Rpc.setRequestTimeout(settings, REQUEST_TIMEOUT);
+    RaftClient client =
+        RaftClient.newBuilder()
+            .setRaftGroup(group(endpoints))
+            .setProperties(settings)
+            // The default policy retries without a pause, which takes CPU time from an election.
+            .setRetryPolicy(
+                RetryPolicies.retryForeverWithSleep(TimeDuration.valueOf(100, MILLISECONDS)))
+            .build();
+    return new Client() {
+      @Override
+      public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
+        Message command = Message.valueOf(ByteString.copyFrom(Client.payload(bytes)));
+        return () -> client.async().send(command).thenApply(RatisCounter::outcome);
+      }
+
+      @Override
+      public long applied() throws Exception {
+        RaftClientReply reply =
+            client
+                .async()
+                .sendReadOnly(Message.EMPTY)
+                .get(REQUEST_TIMEOUT.getDuration(), REQUEST_TIMEOUT.getUnit());
+        if (!reply.isSuccess()) {
+          throw new IOException("cannot read the counter: " + reply);
+        }
+        return reply.getMessage().getContent().asReadOnlyByteBuffer().getLong();
+      }
+    };
+  }
+
+  private static Outcome<Long> outcome(RaftClientReply reply) {
+    return reply.isSuccess() ? Client.SUCCESS : new Outcome.Unknown<>("the write failed: " + reply);
+  }
+}
