@@ -44,7 +44,7 @@ class ReadmeTest {
       }
     }
 
-    assertThat(blocks).isEqualTo(3);
+    assertThat(blocks).isEqualTo(4);
   }
 
   private static List<String> strippedLines(String text) {
