@@ -5,6 +5,7 @@ import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
 /**
@@ -25,6 +27,9 @@ import java.util.function.LongFunction;
  */
 public final class SingleNodeClient implements ClientTransport.Listener, AutoCloseable {
   private static final long RETRY_NANOS = 20_000_000;
+
+  /** The least time for a step of connecting. A JVM's first connection must also load gRPC. */
+  private static final long MIN_STEP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
   private final CompletableFuture<Boolean> opened = new CompletableFuture<>();
@@ -39,15 +44,23 @@ public final class SingleNodeClient implements ClientTransport.Listener, AutoClo
   /** Connects and completes the handshake, retrying until the timeout expires. */
   public static SingleNodeClient connect(String address, Duration timeout)
       throws TimeoutException, InterruptedException {
+    return connect(address, timeout, refusal -> {});
+  }
+
+  /** Also reports each refused handshake, which shows that the node runs but does not serve. */
+  static SingleNodeClient connect(String address, Duration timeout, Consumer<Refusal> onRefusal)
+      throws TimeoutException, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
-    while (true) {
+    do {
       SingleNodeClient client = new SingleNodeClient(address);
+      long stepNanos = Math.max(deadline - System.nanoTime(), MIN_STEP_NANOS);
       try {
-        client.opened.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-        ClientReply answer =
-            client.handshake().get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+        client.opened.get(stepNanos, TimeUnit.NANOSECONDS);
+        ClientReply answer = client.handshake().get(stepNanos, TimeUnit.NANOSECONDS);
         if (answer instanceof ClientReply.Founded) {
           return client;
+        } else if (answer instanceof ClientReply.Refused refused) {
+          onRefusal.accept(refused.refusal());
         }
         client.close();
         LockSupport.parkNanos(RETRY_NANOS); // the node has not opened the group yet
@@ -58,7 +71,8 @@ public final class SingleNodeClient implements ClientTransport.Listener, AutoClo
         client.close();
         throw e;
       }
-    }
+    } while (deadline - System.nanoTime() > 0);
+    throw new TimeoutException(address + " did not complete a handshake within " + timeout);
   }
 
   private CompletableFuture<ClientReply> handshake() {

@@ -1,0 +1,44 @@
+package io.bowline.raft.examples.counter;
+
+import io.bowline.raft.RaftException;
+import io.bowline.raft.logging.ControlCharacters;
+import java.net.BindException;
+import java.nio.file.NoSuchFileException;
+import picocli.CommandLine;
+
+/** Prints a user's mistake as one line. Any other exception keeps its stack trace. */
+final class ErrorReporter implements CommandLine.IExecutionExceptionHandler {
+  @Override
+  public int handleExecutionException(
+      Exception e, CommandLine command, CommandLine.ParseResult parsed) throws Exception {
+    if (e instanceof RaftException failedStart) {
+      return report(explain(failedStart));
+    } else if (e instanceof IllegalArgumentException) {
+      return report(e.getMessage() + ". See --help");
+    } else if (e instanceof NoSuchFileException missing) {
+      return report(missing.getFile() + " does not exist");
+    }
+    throw e;
+  }
+
+  /** Prints the message, and returns the exit code of a failed command. */
+  static int report(String message) {
+    System.err.println("error: " + ControlCharacters.escape(message));
+    return 1;
+  }
+
+  /** Names this app's flags, because the library's remedies name Java methods. */
+  private static String explain(RaftException e) {
+    if (e.getCause() instanceof BindException bind) {
+      return bind.getMessage() + ". The address comes from --nodes";
+    }
+    return switch (e.reason()) {
+      case NO_DIRECTORY ->
+          "the --data directory holds no node. Check the path, or add --first for a new group"
+              + " or --join for an existing one";
+      case MADE_BY_BOOTSTRAP ->
+          "the --data directory already holds a node. Omit --join, or choose an empty directory";
+      default -> e.getMessage() + ". Check the node's ID and --data";
+    };
+  }
+}
