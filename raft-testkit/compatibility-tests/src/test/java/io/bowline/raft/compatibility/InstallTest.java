@@ -101,6 +101,33 @@ class InstallTest {
   }
 
   @Test
+  void projectOfThePlainRaftPagePassesItsTest(@TempDir Path project) throws Exception {
+    TutorialPage page = TutorialPage.read(PlainRaftPageTest.PAGE);
+    assertThat(page.blocks("xml")).hasSize(1);
+    Files.writeString(project.resolve("pom.xml"), page.blocks("xml").get(0));
+    for (int i = 0; i < PlainRaftPageTest.FILES.size(); i++) {
+      Path file = project.resolve(PlainRaftPageTest.FILES.get(i));
+      Files.createDirectories(file.getParent());
+      Files.writeString(file, page.blocks("java").get(i));
+    }
+
+    for (String line : page.text().lines().filter(text -> text.startsWith("mvn ")).toList()) {
+      List<String> command = new ArrayList<>(List.of(line.split(" ")));
+      command.set(0, BuildCommands.maven());
+      command.add("-Dmaven.repo.local=" + repository);
+      commands.runOrFail(project, command);
+    }
+
+    assertThat(project.resolve("target/surefire-reports/CounterSimTest.txt"))
+        .content()
+        .contains("Tests run: 2, Failures: 0, Errors: 0, Skipped: 0");
+    assertThat(project.resolve("target/dependency").toFile().list())
+        .filteredOn(name -> name.startsWith("raft-"))
+        .containsExactlyInAnyOrder(
+            "raft-core-" + VERSION + ".jar", "raft-grpc-transport-" + VERSION + ".jar");
+  }
+
+  @Test
   void nodeServesAWriteOnTheModulePath() throws Exception {
     commands.runOrFail(
         consumer,

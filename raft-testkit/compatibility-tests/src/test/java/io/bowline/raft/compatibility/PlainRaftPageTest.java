@@ -3,14 +3,12 @@ package io.bowline.raft.compatibility;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.examples.lab.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
@@ -19,13 +17,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles the program in {@code docs/guide/plain-raft.md}, and runs that page's commands. */
+/**
+ * Compiles the program in {@code docs/guide/plain-raft.md}, and runs that page's commands. {@link
+ * InstallTest} builds its POM.
+ */
 class PlainRaftPageTest {
-  private static final Path PAGE = ReleasedBuild.PROJECT_ROOT.resolve("docs/guide/plain-raft.md");
-  private static final Path SOURCES =
-      ReleasedBuild.PROJECT_ROOT.resolve(
-          "raft-examples/recipes/src/main/java/io/bowline/raft/examples/recipes");
-  private static final List<String> FILES = List.of("Counter.java", "CounterClient.java");
+  static final String PAGE = "docs/guide/plain-raft.md";
+
+  /** The files that the page's Java blocks become in the reader's project, in the page's order. */
+  static final List<Path> FILES =
+      List.of(
+          Path.of("src/main/java/Counter.java"),
+          Path.of("src/main/java/CounterClient.java"),
+          Path.of("src/test/java/CounterSimTest.java"));
+
+  private static final Path RECIPES = ReleasedBuild.PROJECT_ROOT.resolve("raft-examples/recipes");
 
   /** Matches the class path entries that the page's project does not depend on. */
   private static final Pattern NOT_A_DEPENDENCY =
@@ -38,9 +44,6 @@ class PlainRaftPageTest {
         if [ "$1" = Counter ]; then exec "$JAVA" $JVM_OPTIONS "$@"; fi
         "$JAVA" $JVM_OPTIONS "$@" 2>>client.log
       }
-      bowline() {
-        "$JAVA" $JVM_OPTIONS -cp "$CLI_PATH" io.bowline.raft.cli.BowlineMain "$@" || echo "failed: $*"
-      }
       """;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -49,23 +52,25 @@ class PlainRaftPageTest {
   @Test
   void pageShowsEachSourceFileWithoutItsPackage() throws IOException {
     List<String> sources = new ArrayList<>();
-    for (String file : FILES) {
-      sources.add(Files.readString(SOURCES.resolve(file)).replaceFirst("package .*\n\n", ""));
+    for (Path file : FILES) {
+      Path folder = RECIPES.resolve(file).resolveSibling("io/bowline/raft/examples/recipes");
+      sources.add(
+          Files.readString(folder.resolve(file.getFileName())).replaceFirst("package .*\n\n", ""));
     }
 
-    assertThat(blocks(Files.readString(PAGE), "java")).startsWith(sources.toArray(String[]::new));
+    assertThat(TutorialPage.read(PAGE).blocks("java")).isEqualTo(sources);
   }
 
   @Test
   @Tag("slow")
   void commandsPrintTheirTotalsAndReplaceAMember() throws Exception {
-    String page = withFreePorts(Files.readString(PAGE));
-    String classPath = compile(blocks(page, "java"));
-    // The compilation replaces the two lines that build the project.
+    TutorialPage page = TutorialPage.read(PAGE).withFreePorts();
+    String classPath = compile(page.blocks("java").subList(0, 2));
+    // The compilation replaces the lines that build the project.
     String commands =
-        String.join("", blocks(page, "sh")).replaceAll("(?m)^(mvn|export CLASSPATH).*\n", "");
+        String.join("", page.blocks("sh")).replaceAll("(?m)^(mvn|export CLASSPATH).*\n", "");
 
-    List<String> output = run(commands, classPath);
+    List<String> output = TutorialPage.run(PROLOGUE + commands, classPath, directory);
 
     List<String> totals =
         Pattern.compile("# (total \\d+)").matcher(commands).results().map(m -> m.group(1)).toList();
@@ -80,18 +85,6 @@ class PlainRaftPageTest {
     }
   }
 
-  private static List<String> blocks(String page, String language) {
-    Pattern block = Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL);
-    return block.matcher(page).results().map(match -> match.group(1)).toList();
-  }
-
-  private static String withFreePorts(String page) {
-    List<Integer> ports = Ports.free(4);
-    return Pattern.compile(":730([1-4])")
-        .matcher(page)
-        .replaceAll(match -> ":" + ports.get(Integer.parseInt(match.group(1)) - 1));
-  }
-
   /** Returns the class path of the compiled program. */
   private String compile(List<String> sources) throws IOException {
     String classPath =
@@ -99,30 +92,12 @@ class PlainRaftPageTest {
             .filter(entry -> !NOT_A_DEPENDENCY.matcher(entry).find())
             .collect(joining(File.pathSeparator, directory + File.pathSeparator, ""));
     List<String> arguments = new ArrayList<>(List.of("-proc:none", "-cp", classPath));
-    for (int i = 0; i < FILES.size(); i++) {
-      arguments.add(Files.writeString(directory.resolve(FILES.get(i)), sources.get(i)).toString());
+    for (int i = 0; i < sources.size(); i++) {
+      Path file = directory.resolve(FILES.get(i).getFileName());
+      arguments.add(Files.writeString(file, sources.get(i)).toString());
     }
     ToolProvider javac = ToolProvider.findFirst("javac").orElseThrow();
     assertThat(javac.run(System.out, System.err, arguments.toArray(String[]::new))).isZero();
     return classPath;
-  }
-
-  private List<String> run(String commands, String classPath) throws Exception {
-    Path output = directory.resolve("output.log");
-    ProcessBuilder builder = new ProcessBuilder("bash", "-c", PROLOGUE + commands + "wait\n");
-    builder.environment().keySet().removeIf(name -> name.startsWith("BOWLINE_"));
-    builder.environment().put("JAVA", System.getProperty("java.home") + "/bin/java");
-    builder.environment().put("JVM_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m");
-    builder.environment().put("CLASSPATH", classPath);
-    builder.environment().put("CLI_PATH", System.getProperty("java.class.path"));
-    builder.directory(directory.toFile()).redirectErrorStream(true).redirectOutput(output.toFile());
-    Process shell = builder.start();
-    try {
-      assertThat(shell.waitFor(5, TimeUnit.MINUTES)).as("logs are in %s", directory).isTrue();
-    } finally {
-      shell.descendants().forEach(ProcessHandle::destroyForcibly);
-      shell.destroyForcibly();
-    }
-    return Files.readAllLines(output);
   }
 }

@@ -3,10 +3,6 @@ package io.bowline.raft.examples.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.StateSnapshot;
-import io.bowline.raft.model.Codec;
-import io.bowline.raft.testkit.ServiceUnderTest;
-import io.bowline.raft.testkit.junit.SimCluster;
-import io.bowline.raft.testkit.junit.SimTest;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -15,15 +11,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the counter of docs/guide/plain-raft.md, whose commands {@code PlainRaftPageTest} runs. */
 class CounterTest {
-  @SimTest(seeds = 2, seconds = 3)
-  void survivesFaults(SimCluster cluster) {
-    cluster.run(
-        ServiceUnderTest.of(Counter::new, Codec.int64(), Codec.int64())
-            .asking(random -> random.nextLong(1, 10))
-            .querying(random -> 0L)
-            .explainedBy(0L, Long::sum, (total, request) -> total));
-  }
-
   @Test
   void snapshotRestoresTheTotalAtTheTimeItWasTaken() throws Exception {
     Counter counter = new Counter();

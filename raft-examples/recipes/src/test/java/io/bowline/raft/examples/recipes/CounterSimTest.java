@@ -1,0 +1,17 @@
+package io.bowline.raft.examples.recipes;
+
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.junit.SimCluster;
+import io.bowline.raft.testkit.junit.SimTest;
+
+class CounterSimTest {
+  @SimTest(seeds = 2, seconds = 3)
+  void survivesFaults(SimCluster cluster) {
+    cluster.run(
+        ServiceUnderTest.of(Counter::new, Codec.int64(), Codec.int64())
+            .asking(random -> random.nextLong(1, 10))
+            .querying(random -> 0L)
+            .explainedBy(0L, Long::sum, (total, request) -> total));
+  }
+}
