@@ -17,10 +17,13 @@ class LocalWriteStateTest {
     assertThat(disk.isStalled(5_200)).isTrue();
 
     disk.onDurable(first, 5_200);
-    disk.onDurable(first, 5_300); // a duplicate is not progress
-
     assertThat(disk.isStalled(5_399)).isFalse();
     assertThat(disk.isStalled(5_400)).isTrue();
+
+    disk.onDurable(first, 5_400); // the disk has finished other work
+    assertThat(disk.durableIndex()).isZero();
+    assertThat(disk.isStalled(5_599)).isFalse();
+    assertThat(disk.isStalled(5_600)).isTrue();
   }
 
   @Test

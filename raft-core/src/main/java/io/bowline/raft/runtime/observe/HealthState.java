@@ -50,18 +50,18 @@ public final class HealthState {
   private static final class StallDetector {
     private boolean pending;
     private long position;
-    private long sinceNanos;
+    private long deadlineNanos;
 
-    void update(boolean pendingNow, long positionNow, long nowNanos) {
+    void update(boolean pendingNow, long positionNow, long nextDeadlineNanos) {
       if (pendingNow && (!pending || positionNow != position)) {
-        sinceNanos = nowNanos;
+        deadlineNanos = nextDeadlineNanos;
         position = positionNow;
       }
       pending = pendingNow;
     }
 
-    boolean isStuck(long nowNanos, long stallTimeoutNanos) {
-      return pending && nowNanos - sinceNanos >= stallTimeoutNanos;
+    boolean isStuck(long nowNanos) {
+      return pending && nowNanos - deadlineNanos >= 0;
     }
   }
 
@@ -122,10 +122,11 @@ public final class HealthState {
 
   /**
    * Records whether a log write is in progress, to detect a stalled disk. {@code number} identifies
-   * the write, so a changed number shows that the disk is making progress.
+   * the write, so a changed number shows that the disk is making progress. The write may take one
+   * stall timeout for each of its {@code fsyncs}.
    */
-  public void recordWriteProgress(boolean inProgress, long number, long nowNanos) {
-    disk.update(inProgress, number, nowNanos);
+  public void recordWriteProgress(boolean inProgress, long number, int fsyncs, long nowNanos) {
+    disk.update(inProgress, number, nowNanos + fsyncs * stallTimeoutNanos);
   }
 
   /**
@@ -133,7 +134,7 @@ public final class HealthState {
    * whether it applied entries, answered reads or captured a snapshot.
    */
   public void recordApplyProgress(boolean isBusy, long iterations, long nowNanos) {
-    apply.update(isBusy, iterations, nowNanos);
+    apply.update(isBusy, iterations, nowNanos + stallTimeoutNanos);
   }
 
   /** Records whether the entries that were committed at startup have been applied. */
@@ -158,7 +159,7 @@ public final class HealthState {
 
   /** Whether the apply stage is stuck, even if another problem takes precedence. */
   public boolean isApplyStuck(long nowNanos) {
-    return apply.isStuck(nowNanos, stallTimeoutNanos);
+    return apply.isStuck(nowNanos);
   }
 
   /** Records whether this node is a leader whose entries do not commit. */
@@ -183,7 +184,7 @@ public final class HealthState {
     if (full) {
       return Problem.DISK_FULL;
     }
-    if (disk.isStuck(nowNanos, stallTimeoutNanos)) {
+    if (disk.isStuck(nowNanos)) {
       return Problem.DISK_STALLED;
     }
     if (isApplyStuck(nowNanos)) {
@@ -209,8 +210,8 @@ public final class HealthState {
     return Math.min(stallDeadline(disk, nowNanos), stallDeadline(apply, nowNanos));
   }
 
-  private long stallDeadline(StallDetector detector, long nowNanos) {
-    boolean mayStall = detector.pending && !detector.isStuck(nowNanos, stallTimeoutNanos);
-    return mayStall ? detector.sinceNanos + stallTimeoutNanos : DeadlineTimer.NEVER;
+  private static long stallDeadline(StallDetector detector, long nowNanos) {
+    boolean mayStall = detector.pending && !detector.isStuck(nowNanos);
+    return mayStall ? detector.deadlineNanos : DeadlineTimer.NEVER;
   }
 }

@@ -83,9 +83,9 @@ class HealthStateTest {
 
   @Test
   void reportsStalledWriteAfterElectionTimeout() {
-    health.recordWriteProgress(true, 3, now);
+    health.recordWriteProgress(true, 3, 1, now);
     advance(TIMEOUT - 1);
-    health.recordWriteProgress(true, 3, now);
+    health.recordWriteProgress(true, 3, 1, now);
     assertThat(health.problem(now)).isNull();
     assertThat(health.nextCheckNanos(now)).isEqualTo(now + 1);
 
@@ -93,7 +93,7 @@ class HealthStateTest {
     assertThat(health.problem(now)).isEqualTo(Problem.DISK_STALLED);
     assertThat(health.nextCheckNanos(now)).isEqualTo(DeadlineTimer.NEVER);
 
-    health.recordWriteProgress(false, 3, now);
+    health.recordWriteProgress(false, 3, 1, now);
     assertThat(health.problem(now)).isNull();
   }
 
@@ -112,7 +112,7 @@ class HealthStateTest {
   @Test
   void consecutiveWritesAreNotAStall() {
     for (int write = 0; write < 10; write++) {
-      health.recordWriteProgress(true, write, now);
+      health.recordWriteProgress(true, write, 1, now);
       advance(TIMEOUT / 2);
     }
 

@@ -1,0 +1,193 @@
+package io.bowline.raft.testkit.groups;
+
+import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.RaftListener;
+import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.groups.DamageCluster.Layout;
+import io.bowline.raft.testkit.groups.DamageCluster.Machine;
+import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.simulation.Simulation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that a slow disk is told from a stalled one. The election timeout is one second. */
+class SlowDiskTest {
+  private final List<SlowDisk> disks = new ArrayList<>();
+  private final List<Boolean> healthReports = new ArrayList<>();
+  private final List<Long> newTerms = new ArrayList<>();
+  private DamageCluster cluster;
+
+  @ParameterizedTest
+  @CsvSource({
+    "GROUP_DIRECTORY, 450, false",
+    "GROUP_DIRECTORY, 450, true",
+    "GROUP_DIRECTORY, 600, false",
+    "GROUP_DIRECTORY, 600, true",
+    "HOST_DIRECTORY, 600, false",
+    "HOST_DIRECTORY, 600, true"
+  })
+  void slowDisksKeepTheLeaderAndStillSave(Layout layout, int fsyncMillis, boolean pauses) {
+    start(layout);
+    disks.forEach(disk -> disk.fsyncMillis = fsyncMillis);
+    Prng random = cluster.simulation.random("pauses");
+
+    long end = cluster.simulation.now() + Duration.ofMinutes(2).toNanos();
+    while (cluster.simulation.now() < end) {
+      cluster.write(GROUP, "x");
+      run(pauses ? random.nextInt(200, 2_000) : 0);
+    }
+
+    assertThat(newTerms).isEmpty();
+    assertThat(healthReports).isEmpty();
+    assertThat(disks).allSatisfy(disk -> assertThat(disk.saves).isBetween(23, 25));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void hungDiskCostsTheLeadershipAfterOneAndAHalfTimeouts(boolean hangsInASave) {
+    start(Layout.GROUP_DIRECTORY);
+    Machine leader = cluster.leader(GROUP);
+    SlowDisk disk = disks.get(leader.slot);
+    writeJustAfterASave(disk);
+    disk.fsyncMillis = 60_000;
+    if (hangsInASave) {
+      awaitSave(disk);
+    }
+
+    cluster.simulation.run(
+        () -> {
+          var unused = leader.node(GROUP).propose("x");
+        });
+    run(1_700);
+
+    assertThat(newTerms).hasSize(1);
+    assertThat(leader.node(GROUP).isLeader()).isFalse();
+  }
+
+  @Test
+  void quiescentReplicaServesAgainAfterAStalledSaveWithoutWakingItsGroup() {
+    start(Layout.GROUP_DIRECTORY);
+    Machine follower = cluster.machines.get((cluster.leader(GROUP).slot + 1) % 3);
+    SlowDisk disk = disks.get(follower.slot);
+    writeJustAfterASave(disk);
+    disk.fsyncMillis = 2_000;
+    awaitSave(disk);
+    List<Message> sent = new ArrayList<>();
+    cluster.network.onSend((group, to, message) -> sent.add(message));
+
+    cluster.get(follower.node(GROUP)::status); // makes the node notice the save
+    run(1_900);
+    assertThat(healthReports).isEmpty();
+    run(200);
+    assertThat(healthReports).containsExactly(false);
+
+    run(2_100);
+    assertThat(healthReports).containsExactly(false, true);
+    assertThat(sent).isEmpty();
+  }
+
+  private void start(Layout layout) {
+    cluster = new DamageCluster(1, layout, 3, 1);
+    cluster.storageOptions = DamageCluster.OPTIONS.withSegmentBytes(1 << 20);
+    cluster.hostOptions = host -> host.quiesceAfter(Duration.ofSeconds(1));
+    cluster.groupOptions = group -> group.listener(new Recorder());
+    for (Machine machine : cluster.machines) {
+      cluster.diskWrapper =
+          disk -> {
+            disks.add(new SlowDisk(disk, machine.slot));
+            return disks.get(machine.slot);
+          };
+      machine.start();
+    }
+    cluster.awaitHealthy();
+    run(10_000);
+    healthReports.clear();
+    newTerms.clear();
+    disks.forEach(disk -> disk.saves = 0);
+  }
+
+  /** Leaves the log idle, with its next save about four seconds away. */
+  private void writeJustAfterASave(SlowDisk disk) {
+    cluster.write(GROUP, "x");
+    awaitSave(disk);
+    cluster.write(GROUP, "x");
+    run(1_000);
+  }
+
+  private void awaitSave(SlowDisk disk) {
+    int before = disk.saves;
+    cluster.await("a save begins", () -> disk.saves > before);
+  }
+
+  private void run(int millis) {
+    cluster.simulation.run(Duration.ofMillis(millis));
+  }
+
+  private final class Recorder implements RaftListener {
+    @Override
+    public void healthChanged(boolean serving) {
+      healthReports.add(serving);
+    }
+
+    @Override
+    public void leadershipGained(long term) {
+      newTerms.add(term);
+    }
+  }
+
+  /** Delays the fsyncs of the log and the vote, and counts the saves of the log's end. */
+  private final class SlowDisk extends ForwardingDisk {
+    private final int slot;
+    int fsyncMillis;
+    int saves;
+
+    SlowDisk(Disk disk, int slot) {
+      super(disk);
+      this.slot = slot;
+    }
+
+    @Override
+    public DiskFile open(Path path) throws IOException {
+      return delayed(path, super.open(path));
+    }
+
+    @Override
+    public DiskFile create(Path path) throws IOException {
+      saves += path.endsWith("identity.tmp") ? 1 : 0;
+      return delayed(path, super.create(path));
+    }
+
+    private DiskFile delayed(Path path, DiskFile file) {
+      return new ForwardingDiskFile(file) {
+        @Override
+        public void force(Completion done) {
+          saves += path.endsWith("ballot") ? 1 : 0;
+          if (fsyncMillis == 0) {
+            file.force(done);
+            return;
+          }
+          Simulation simulation = cluster.simulation;
+          Executor caller = requireNonNull(simulation.running());
+          long due = simulation.now() + Duration.ofMillis(fsyncMillis).toNanos();
+          simulation.world(due, slot, "slow fsync", () -> caller.execute(() -> file.force(done)));
+        }
+      };
+    }
+  }
+}
