@@ -149,8 +149,8 @@ final class AutopilotPlanner {
               + " has a replica from another bootstrap of this group, which may hold writes that this group lacks: see "
               + SeparateGroupDetector.RUNBOOK;
     }
-    // A replica that has joined is added even where it is not wanted, because its host destroys it
-    // only after a removal.
+    // A replica that has joined, also before a renewal, is added even where it is not wanted,
+    // because its host destroys it only after a removal.
     boolean hasJoined = applicant.bootstrapId() != null && obstacle == null;
     Member member = membership.member(id);
     if (member != null) {

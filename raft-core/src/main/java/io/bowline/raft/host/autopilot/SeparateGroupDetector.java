@@ -4,6 +4,7 @@ import io.bowline.raft.host.common.HostMessage.HostReport;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Peer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -64,8 +65,12 @@ final class SeparateGroupDetector {
 
   private boolean isSuspect(NodeId id, GroupController root) {
     HostReport report = host.hosts.reports().get(id);
-    // A replica that has no leader or was removed may not know the current members.
+    // A replica that has no leader, is still joining or was removed may not know the current
+    // members.
     return root.runtime.view().leader() != null
+        && root.runtime
+            .membership()
+            .names(new Peer(host.self, root.runtime.observer().incarnation()))
         && root.runtime.removedAt().isEmpty()
         && report != null
         && report.leaders().containsKey(id)

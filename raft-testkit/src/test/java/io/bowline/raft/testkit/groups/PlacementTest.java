@@ -14,10 +14,14 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.directory.HostRecovery;
+import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.simulation.Prng;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -106,6 +110,65 @@ class PlacementTest {
     cluster.start(3);
     cluster.run(1);
     cluster.hosts.await("n3 is empty", () -> cluster.host(3).host().groups().size() == 1);
+  }
+
+  @Test
+  void renewedReplicaOfAMovedGroupIsDestroyedOnlyOnceTheGroupHasALeader() throws IOException {
+    GroupId group = renewOnThirdHostAndMoveAway();
+    cluster.host(2).crash();
+    cluster.host(4).crash();
+
+    cluster.start(3);
+    cluster.run(90);
+    assertThat(cluster.host(3).runs(group)).isTrue();
+    assertThat(cluster.destroyed).isEmpty();
+
+    cluster.start(2, 4);
+    cluster.hosts.await("n3 has deleted its data", () -> cluster.destroyed.contains(group));
+    assertThat(isPlaced(group)).isTrue();
+  }
+
+  @Test
+  void renewedReplicaWithAnotherBootstrapIdIsKept() throws IOException {
+    GroupId group = renewOnThirdHostAndMoveAway();
+    FoundingId old = requireNonNull(cluster.leaderStatus(group).founding().founding());
+    List.of(1, 2, 4).forEach(host -> cluster.host(host).crash());
+    assertThat(
+            HostRecovery.recover(
+                cluster.host(1).disk.process(),
+                cluster.hosts.directory(group),
+                List.of(group),
+                RecoveryWish.keepingAll("test"),
+                new Prng(2),
+                result -> {}))
+        .allMatch(result -> result.refusal() == null);
+
+    cluster.start(1, 3);
+    cluster.run(90);
+
+    assertThat(cluster.leaderStatus(group).founding().founding()).isNotEqualTo(old);
+    assertThat(cluster.leaderStatus(group).membership().member(Names.id(2))).isNull();
+    assertThat(cluster.host(3).runs(group)).isTrue();
+    assertThat(cluster.destroyed).isEmpty();
+  }
+
+  /** Creates a group, stops and renews n3, and moves the group to n1, n2 and n4. */
+  private GroupId renewOnThirdHostAndMoveAway() throws IOException {
+    GroupId group = placed.get(0);
+    assertThat(create(group).problems()).isEmpty();
+    cluster.hosts.write(group, "first");
+    cluster.start(4);
+    cluster.host(3).crash();
+    Path directory = cluster.hosts.directory(group);
+    assertThat(
+            HostRecovery.renew(
+                cluster.host(3).disk.process(), directory, List.of(), new Prng(1), result -> {}))
+        .hasSize(2)
+        .allMatch(result -> result.refusal() == null);
+    cluster.list(1, 2, 4);
+    cluster.hosts.await(group + " has moved", () -> isPlaced(group));
+    cluster.run(2);
+    return group;
   }
 
   @Test

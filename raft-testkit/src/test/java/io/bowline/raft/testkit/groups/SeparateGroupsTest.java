@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.groups;
 import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
@@ -81,6 +82,30 @@ class SeparateGroupsTest {
   }
 
   @Test
+  void joiningHostDoesNotSuspectTheLeaderOfAnotherRootGroup() {
+    GroupId second = GroupId.of("g1");
+    create(Layout.GROUP_DIRECTORY, 2);
+    formAlone(1);
+    cluster.start(1);
+    cluster.hosts.write(GROUP, "x".repeat(10_000));
+    cluster.start(2, 3);
+    for (Machine machine : cluster.hosts.machines.subList(0, 3)) {
+      machine.attempt(() -> machine.builder(second).open());
+    }
+    cluster.run(15);
+    assertThat(cluster.hosts.get(() -> cluster.host(1).node(second).admin().transfer(Names.id(1))))
+        .isInstanceOf(TransferOutcome.Done.class);
+
+    cluster.hosts.network.dropLargerThan(0, 3, 5_000); // n4 gets heartbeats, but not the log
+    cluster.start(4);
+    cluster.run(60);
+
+    assertThat(cluster.members()).isEqualTo("n1 n2 n3 (n4)");
+    assertThat(cluster.status(4).membership().members()).hasSize(1);
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
   void transfersCrashesAndRemovalsRaiseNoWarning() {
     create(Layout.GROUP_DIRECTORY);
     cluster.form();
@@ -137,7 +162,11 @@ class SeparateGroupsTest {
   }
 
   private void create(Layout layout) {
-    cluster = new AutopilotCluster(layout, 1);
+    create(layout, 1);
+  }
+
+  private void create(Layout layout, int groups) {
+    cluster = new AutopilotCluster(layout, groups);
     cluster.hosts.simulation.observe(
         new RunObserver() {
           @Override
