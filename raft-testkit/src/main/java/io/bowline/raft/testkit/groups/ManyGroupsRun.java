@@ -430,6 +430,8 @@ public final class ManyGroupsRun {
         () ->
             firstProblem(
                 group -> cluster.leaders(group).isEmpty() ? group.id + " has no leader" : null));
+    // A connection can outlive its process by five seconds, and its end rightly wakes its groups.
+    simulation.run(cluster.network::resetDeadConnections);
     requireAllGroupsServe();
     settle();
     simulation.marks().hit(MultiGroupCoverage.REST_WITHOUT_A_MEMBER);

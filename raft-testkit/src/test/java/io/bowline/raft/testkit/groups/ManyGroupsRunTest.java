@@ -67,6 +67,14 @@ class ManyGroupsRunTest {
     assertThatNoException().isThrownBy(new ManyGroupsRun(new Simulation(1))::runWithHungHost);
   }
 
+  /** With this seed, a connection to the killed host would end after the groups have quiesced. */
+  @Test
+  @Tag("slow")
+  void lateResetOfAKilledHostsConnectionIsNoFalseAlarm() {
+    assertThat(run(new Simulation(0x19B3E5C606DL)).marks().seen())
+        .containsKey(MultiGroupCoverage.REST_WITHOUT_A_MEMBER.text());
+  }
+
   @Test
   void sameSeedGivesSameTraceHash() {
     assertThat(run(new Simulation(7)).trace().hash())
