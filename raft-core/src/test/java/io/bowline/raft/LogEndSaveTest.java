@@ -11,6 +11,7 @@ import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.storage.StorageOptions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -179,6 +180,21 @@ class LogEndSaveTest {
       assertPostponedBy(Layout.HOST_DIRECTORY, operation, new IOException("bad sector"));
 
       assertThat(log.lines("cannot record the end of the log")).hasSize(1);
+    }
+  }
+
+  @Test
+  void threadThatCannotStartPostponesTheSave() throws Exception {
+    try (CrashingReplica replica = start(Layout.HOST_DIRECTORY);
+        LogCapture log = new LogCapture()) {
+      writeAndRest(replica);
+      replica.environment.rejecting.add(Stage.MAINTENANCE);
+      replica.environment.advance(3 * PERIOD);
+      assertThat(otherFsyncs).isEmpty();
+
+      replica.environment.rejecting.clear();
+      assertSavesAndServes(replica);
+      assertThat(log.lines("cannot start a thread")).hasSize(1);
     }
   }
 

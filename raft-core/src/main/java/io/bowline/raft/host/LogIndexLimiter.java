@@ -37,7 +37,7 @@ public final class LogIndexLimiter {
 
   public LogIndexLimiter(OpenGroups nodes, NodeEnvironment environment) {
     this.nodes = nodes;
-    this.background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
+    this.background = environment.retryingExecutor(NodeEnvironment.Stage.BACKGROUND);
     this.limitBytes = environment.maxHeapBytes() / HEAP_DIVISOR;
   }
 

@@ -42,7 +42,7 @@ final class LogCompactor {
     this.node = node;
     this.setup = node.setup();
     this.writer = writer;
-    Executor background = setup.environment().executor(Stage.BACKGROUND);
+    Executor background = setup.environment().retryingExecutor(Stage.BACKGROUND);
     this.timer =
         new WakeupTimer(setup.environment(), CHECK_NANOS, () -> background.execute(this::check));
   }

@@ -106,7 +106,7 @@ public final class Autopilot extends Actor {
       HostMessageSender sender,
       ReplacementService replacements,
       ReplicaStore store) {
-    super(environment.executor(NodeEnvironment.Stage.BACKGROUND));
+    super(environment.retryingExecutor(NodeEnvironment.Stage.BACKGROUND));
     this.self = self;
     this.settings = settings;
     this.list = list;

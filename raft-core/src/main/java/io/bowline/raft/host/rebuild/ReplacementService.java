@@ -201,7 +201,7 @@ public final class ReplacementService {
         ? () -> {}
         : environment.schedule(
             environment.nanoTime() + delayNanos,
-            () -> environment.executor(NodeEnvironment.Stage.BACKGROUND).execute(task));
+            () -> environment.retryingExecutor(NodeEnvironment.Stage.BACKGROUND).execute(task));
   }
 
   public void onMessage(NodeId from, HostMessage.Replacement message) {

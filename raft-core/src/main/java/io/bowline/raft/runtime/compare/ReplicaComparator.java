@@ -290,7 +290,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
 
   private void inBackground(Runnable task) {
     if (sender != null) {
-      environment.executor(NodeEnvironment.Stage.BACKGROUND).execute(task);
+      environment.retryingExecutor(NodeEnvironment.Stage.BACKGROUND).execute(task);
     }
   }
 

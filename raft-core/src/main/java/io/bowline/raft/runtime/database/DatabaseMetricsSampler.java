@@ -40,7 +40,7 @@ final class DatabaseMetricsSampler {
         new WakeupTimer(
             environment,
             INTERVAL_NANOS,
-            () -> environment.executor(Stage.BACKGROUND).execute(this::sample));
+            () -> environment.retryingExecutor(Stage.BACKGROUND).execute(this::sample));
   }
 
   /** Samples now, and then periodically unless the state machine has no metrics. */

@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +87,31 @@ public interface NodeEnvironment extends AutoCloseable {
 
   /** Returns the stage's executor. Tasks start in submission order and may run concurrently. */
   Executor executor(Stage stage);
+
+  /**
+   * Like {@link #executor}, but resubmits a rejected task every second. An idle pool rejects tasks
+   * while the process cannot start a thread. Periodic work needs this, because each run schedules
+   * the next, so one lost task would end it for good.
+   */
+  default Executor retryingExecutor(Stage stage) {
+    return task -> executeOrRetry(stage, task, true);
+  }
+
+  private void executeOrRetry(Stage stage, Runnable task, boolean isFirstAttempt) {
+    try {
+      executor(stage).execute(task);
+    } catch (RejectedExecutionException e) {
+      if (isFirstAttempt) {
+        log(NodeEnvironment.class)
+            .warn(
+                e,
+                "cannot start a thread; will retry. Check the process's limit on threads",
+                "stage",
+                stage);
+      }
+      schedule(nanoTime() + 1_000_000_000L, () -> executeOrRetry(stage, task, false));
+    }
+  }
 
   /**
    * The fallback executor for when callbacks block each other or the user's executor rejects them.

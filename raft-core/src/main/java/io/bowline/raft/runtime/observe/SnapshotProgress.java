@@ -170,7 +170,7 @@ public final class SnapshotProgress {
               environment.nanoTime() + LOG_INTERVAL_NANOS,
               () ->
                   environment
-                      .executor(NodeEnvironment.Stage.BACKGROUND)
+                      .retryingExecutor(NodeEnvironment.Stage.BACKGROUND)
                       .execute(this::logProgress));
     }
   }

@@ -6,7 +6,6 @@ import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ScrubStatus;
 import io.bowline.raft.runtime.exec.Actor;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
-import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.storage.StoredFile;
 import java.io.IOException;
@@ -86,7 +85,7 @@ public final class Scrubber extends Actor {
       Supplier<List<ScrubTarget>> targets,
       long bytesPerSecond,
       long pauseNanos) {
-    super(environment.executor(NodeEnvironment.Stage.BACKGROUND));
+    super(environment.retryingExecutor(NodeEnvironment.Stage.BACKGROUND));
     this.environment = environment;
     this.log = environment.log(Scrubber.class);
     this.targets = targets;
@@ -118,7 +117,7 @@ public final class Scrubber extends Actor {
   /** Verifies a file ahead of all others, and repairs it if it is corrupt. Does not block. */
   public void verifySoon(ScrubTarget target, StoredFile file) {
     suspects.putIfAbsent(file.path(), new FileCursor(target, file, 0));
-    wakeOrRetry();
+    wake();
   }
 
   @Override
@@ -251,14 +250,8 @@ public final class Scrubber extends Actor {
               environment.nanoTime() + Math.max(0, nanos),
               () -> {
                 timerFired = true;
-                wakeOrRetry();
+                wake();
               });
-    }
-  }
-
-  private void wakeOrRetry() {
-    if (UserCodeGuard.attempt(this::wake) != null) { // the executor rejected the task
-      wakeAfter(NANOS_PER_SECOND);
     }
   }
 

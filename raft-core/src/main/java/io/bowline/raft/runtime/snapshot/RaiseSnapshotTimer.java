@@ -52,7 +52,7 @@ final class RaiseSnapshotTimer {
   private synchronized void schedule(long delayNanos, long retryNanos) {
     cancel.run();
     if (!stopped) {
-      Executor background = environment.executor(NodeEnvironment.Stage.BACKGROUND);
+      Executor background = environment.retryingExecutor(NodeEnvironment.Stage.BACKGROUND);
       cancel =
           environment.schedule(
               environment.nanoTime() + delayNanos,
