@@ -181,6 +181,16 @@ tests:
     promql_expr_test:
       - {expr: *fired, eval_time: 10m, exp_samples: []}
 
+  - name: BowlineSeveralLeaders stays silent for clusters in two namespaces of one job
+    interval: 1m
+    input_series:
+      - {series: 'bowline_leading{job="pods", namespace="live", node="n1"}', values: 1x10}
+      - {series: 'bowline_serving{job="pods", namespace="live", node="n1"}', values: 1x10}
+      - {series: 'bowline_leading{job="pods", namespace="test", node="n2"}', values: 1x10}
+      - {series: 'bowline_serving{job="pods", namespace="test", node="n2"}', values: 1x10}
+    promql_expr_test:
+      - {expr: *fired, eval_time: 10m, exp_samples: []}
+
   - name: BowlineNoGroupOpen fires when all hosts keep restarting and open no group
     interval: 1m
     input_series:
