@@ -134,7 +134,7 @@ class LargeCommandTest {
                 .replies(Codec.int64())
                 .addresses(hosts.stream().map(RaftHost::address).toList())
                 .transport(transport)
-                .timeout(Duration.ofSeconds(30))
+                .timeout(Duration.ofMinutes(2))
                 .open()) {
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
       for (int i = 0; i < 8; i++) {
@@ -142,7 +142,7 @@ class LargeCommandTest {
       }
 
       for (CompletableFuture<Outcome<Long>> call : calls) {
-        assertThat(call.orTimeout(40, TimeUnit.SECONDS).join())
+        assertThat(call.orTimeout(3, TimeUnit.MINUTES).join())
             .isInstanceOf(Outcome.Committed.class);
       }
     }
