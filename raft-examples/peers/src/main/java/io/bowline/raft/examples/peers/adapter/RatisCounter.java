@@ -72,9 +72,8 @@ public final class RatisCounter implements Adapter {
     // These are Bowline's election timeouts. The default of 150 ms is too short for shared cores.
     RaftServerConfigKeys.Rpc.setTimeoutMin(settings, TimeDuration.valueOf(1, SECONDS));
     RaftServerConfigKeys.Rpc.setTimeoutMax(settings, TimeDuration.valueOf(2, SECONDS));
-    // By default, a leader leaves 1 ms between appends, and logs each new commit index as an entry.
-    // Both delay a lone write, and no write's durability depends on them.
-    RaftServerConfigKeys.Log.Appender.setWaitTimeMin(settings, TimeDuration.ZERO);
+    // By default, a leader logs each new commit index as an entry, which no write's durability
+    // needs. Its pause of 1 ms between appends stays, because that forms batches under load.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
     RaftServer server =
         RaftServer.newBuilder()
