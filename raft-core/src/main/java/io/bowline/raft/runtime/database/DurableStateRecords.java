@@ -122,8 +122,8 @@ final class DurableStateRecords {
 
   private static final String REMEDY =
       "provide the state that belongs to this data directory. Do not delete this one, because it "
-          + "may be the only copy: see docs/operations/members.md#replace-a-database. If no other "
-          + "member has the state, see docs/operations/recover.md#back-up-a-stopped-database";
+          + "may be the only copy: see docs/operations/members.md#replace-a-database. If no majority "
+          + "has intact data, see docs/operations/recover.md#recover-from-a-lost-majority";
 
   private List<StateRecord> load() throws StorageException {
     try {

@@ -44,10 +44,10 @@ public final class RecoverCommand implements Callable<Integer> {
       """
         RECOVERED. Writes that only the other members had are LOST, acknowledged or not.
         Old members and old clients are refused from now on. Never start a majority of the old
-        members again: they would serve as a second group. Start this node with any database that
-        it has, and restart its clients. Once it serves, remove the old replicas of the recovered
-        groups from the other hosts. Keep their host directories, which hold other groups: see
-        docs/operations/recover.md.""";
+        members again: they would serve as a second group. Keep this node's database. Remove the
+        old replicas of the recovered groups from the other hosts, but keep a host directory that
+        holds other groups. Then start the hosts, and restart the clients: see
+        docs/operations/recover.md#recover-from-a-lost-majority.""";
   private static final String AFTER_STOP_BEFORE =
       """
         RECOVERED. The plan above lists the dropped entries and whether any may have been acknowledged.

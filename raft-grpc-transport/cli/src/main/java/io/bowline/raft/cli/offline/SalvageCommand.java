@@ -33,10 +33,10 @@ public final class SalvageCommand implements Callable<Integer> {
   private static final int FAILED = 2;
   private static final String NEXT_STEPS =
       """
-        SALVAGED. For renewed groups that have lost their majority, run bowline recover --lost
-        on the new directory. Then start the host on it, run bowline admin replace-host for the
-        other renewed groups, and restart the clients of recovered groups. Keep every database:
-        if a group refuses to start because of its own, see docs/operations/damaged-log.md.""";
+        SALVAGED. Keep every database. If a group has no majority on other hosts, compare the logs
+        and databases of all its members before you start this host: see
+        docs/operations/recover.md#recover-from-a-lost-majority. Without autopilot, run bowline
+        admin replace-host for the other renewed groups once the host runs.""";
 
   @Parameters(
       index = "0",
