@@ -1,0 +1,326 @@
+package io.bowline.raft.systemtests;
+
+import static io.bowline.raft.systemtests.ShopCluster.NODES;
+import static io.bowline.raft.systemtests.ShopCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.systemtests.BowlineCli.Result;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/**
+ * Runs the blocks of {@code recover.md} and {@code failing-command.md} with the real CLI, and then
+ * checks the rows in every replica's database. Like an operator, it takes the indexes, codes and
+ * IDs from the commands' output.
+ */
+@Isolated
+@Timeout(900)
+class RunbookPagesTest {
+  private static final Comparator<EntryId> UP_TO_DATE =
+      Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index);
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  private Path directory;
+
+  private ShopCluster cluster;
+
+  /** A candidate's log or database, and its last usable entry. */
+  private record Source(RunbookShell shell, EntryId last) {}
+
+  private record Best(Source log, Source database) {}
+
+  @AfterEach
+  void stopCluster() {
+    cluster.close();
+  }
+
+  @Test
+  @Tag("slow")
+  void twoRefusingMembersBesideALaggingOneLoseOnlyTheDamagedEnd() throws Exception {
+    bootstrap(/* hasHostDirectories= */ false);
+    cluster.stop("n3");
+    saveDatabase("n1", "orders");
+    cluster.write("orders", 11, 25);
+    saveDatabase("n2", "orders");
+    cluster.write("orders", 26, 40);
+    cluster.close();
+    cluster.damage("n1", "orders", 38);
+    cluster.damage("n2", "orders", 33);
+    cluster.start("n3");
+    for (String node : List.of("n1", "n2")) {
+      revertDatabase(node, "orders");
+      assertThatThrownBy(() -> cluster.start(node)).hasMessageContaining("damaged-log.md");
+      cluster.stop(node);
+    }
+
+    assertThat(on("n3").attempt(step("1. Stop the hosts", 2).get(0)).output()).contains("orders");
+    stopCopyAndList(NODES);
+    Best best = findBest("orders", NODES, "n1,n2");
+    assertThat(best.log().shell().node).isEqualTo("n1");
+    assertThat(best.database().shell().node).isEqualTo("n2");
+    recover(best);
+    runOn(List.of("n2", "n3"), step("7. Clear away the old group", 1).get(0));
+
+    startNewGroupsAndCheckRows(37);
+  }
+
+  @Test
+  @Tag("long")
+  void groupsInHostDirectoriesRecoverOnDifferentHosts() throws Exception {
+    bootstrap(/* hasHostDirectories= */ true);
+    saveDatabase("n2", "stock");
+    cluster.root("n2").close();
+    cluster.write("orders", 11, 20);
+    cluster.stop("n1");
+    cluster.write("stock", 11, 22);
+    cluster.close();
+    on("n3").run("rm -r $DATA");
+    cluster.damage("n2", "stock", 21);
+    revertDatabase("n2", "stock");
+
+    List<String> candidates = List.of("n1", "n2");
+    stopCopyAndList(candidates);
+    Best orders = findBest("orders", candidates, "n2,n3");
+    Best stock = findBest("stock", candidates, "n2,n3");
+    assertThat(orders.log().shell().node).isEqualTo("n1");
+    assertThat(stock.log().shell().node).isEqualTo("n2");
+    recover(orders);
+    recover(stock);
+    removeOldReplica("n1", "stock");
+    removeOldReplica("n2", "orders");
+
+    startNewGroupsAndCheckRows(20);
+  }
+
+  @Test
+  @Tag("long")
+  void databasesAheadOfTheirLogsKeepEveryWrite() throws Exception {
+    bootstrap(/* hasHostDirectories= */ true);
+    cluster.stop("n1");
+    cluster.write("orders", 11, 20);
+    cluster.write("stock", 11, 20);
+    cluster.close();
+    for (String group : cluster.groups()) {
+      cluster.damage("n2", group, 15);
+      cluster.damage("n3", group, 18);
+    }
+
+    stopCopyAndList(NODES);
+    String backUp = step("6. Prepare the backups", 2).get(0);
+    for (String group : cluster.groups()) {
+      Best best = findBest(group, NODES, "n2,n3");
+      assertThat(best.database().last().index()).isGreaterThan(best.log().last().index());
+      if (best.database().shell().attempt(backUp).output().contains("Give the levels")) {
+        best.database().shell().run(backUp + " 3 1");
+      }
+    }
+    runOn(NODES, step("7. Clear away the old group", 1).get(0));
+    for (String group : cluster.groups()) {
+      on("n1", group).run(step("8. Restore the backups", 1).get(0) + " --host-directory");
+    }
+
+    startNewGroupsAndCheckRows(20);
+  }
+
+  @Test
+  @Tag("long")
+  void droppingACommandKeepsTheEarlierWrites() throws Exception {
+    bootstrap(/* hasHostDirectories= */ false);
+    try (var client = cluster.root("n1").openClient()) {
+      var unused = client.submit(ShopCluster.APPEND, "");
+      await().atMost(TIMEOUT).until(() -> haltMessages().contains("--stop-before"));
+    }
+    String entry = find("--stop-before (\\d+@\\d+)", haltMessages()).group(1);
+
+    List<String> blocks = RunbookShell.blocks("failing-command.md", "Drop the command", 5);
+    runOn(NODES, blocks.get(0));
+    runOn(NODES, blocks.get(1));
+    for (String node : NODES) {
+      // An election after the first halt can give another member a better log than n1.
+      RunbookShell shell = on(node).set("ENTRY", entry);
+      String plan = shell.attempt(blocks.get(2).replace(node, "n1")).output();
+      if (!plan.contains("BETTER_SURVIVOR")) {
+        assertThat(plan).contains("no loss", "Nothing was changed");
+        shell.run(blocks.get(3).replace(node, "n1"));
+        runOn(NODES.stream().filter(other -> !other.equals(node)).toList(), blocks.get(4));
+        break;
+      }
+    }
+
+    startNewGroupsAndCheckRows(10);
+  }
+
+  private void bootstrap(boolean hasHostDirectories) throws Exception {
+    cluster = new ShopCluster(directory.resolve("data"), hasHostDirectories);
+    cluster.bootstrap();
+    for (String group : cluster.groups()) {
+      cluster.write(group, 1, 10);
+    }
+    awaitEqualReplicas();
+  }
+
+  /** Polls in this JVM, which is much cheaper than repeating a page's block. */
+  private void awaitEqualReplicas() {
+    String nodes = String.join(",", cluster.addresses());
+    await()
+        .atMost(TIMEOUT)
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(
+            () -> BowlineCli.bowline("doctor", "--compare-state", "--plaintext", "--nodes", nodes));
+  }
+
+  private void saveDatabase(String node, String group) throws Exception {
+    cluster.stop(node);
+    on(node, group).run("cp -a $DATA/$DB $NODE.flushed");
+    cluster.start(node);
+  }
+
+  /** Has the effect of a crash, in which a database loses the writes since its last flush. */
+  private void revertDatabase(String node, String group) throws Exception {
+    on(node, group).run("rm -r $DATA/$DB; mv $NODE.flushed $DATA/$DB");
+  }
+
+  private String haltMessages() {
+    return NODES.stream()
+        .map(node -> cluster.root(node).status().join().haltedBecause())
+        .toList()
+        .toString();
+  }
+
+  private void stopCopyAndList(List<String> candidates) throws Exception {
+    runOn(candidates, step("1. Stop the hosts", 2).get(1));
+    runOn(candidates, step("2. Copy the files", 1).get(0));
+    if (!cluster.hasHostDirectories) {
+      return;
+    }
+    List<String> blocks = step("3. List each host's groups", 3);
+    for (String node : candidates) {
+      Result listing = on(node).attempt(blocks.get(0));
+      if (listing.exitCode() == 1) {
+        String code = find("--confirm (\\S+)", on(node).attempt(blocks.get(1)).output()).group(1);
+        listing = on(node).set("CODE", code).attempt(blocks.get(2));
+      }
+      assertThat(listing.exitCode()).as(listing.output()).isZero();
+      assertThat(listing.output()).contains(cluster.groups());
+    }
+  }
+
+  private Best findBest(String group, List<String> candidates, String lost) throws Exception {
+    List<String> blocks = step("4. Find the best source", 3);
+    List<Source> logs = new ArrayList<>();
+    List<Source> databases = new ArrayList<>();
+    for (String node : candidates) {
+      RunbookShell shell = on(node, group).set("LOST", lost);
+      String plan = shell.attempt(blocks.get(0)).output();
+      logs.add(new Source(shell, entry("(?:\nlast|usable only up to) +(\\d+)@(\\d+)", plan)));
+      databases.add(
+          new Source(shell, entry("index (\\d+), term (\\d+)", shell.run(blocks.get(1)))));
+    }
+    Comparator<Source> order = Comparator.comparing(Source::last, UP_TO_DATE);
+    return new Best(Collections.max(logs, order), Collections.max(databases, order));
+  }
+
+  private static void recover(Best best) throws Exception {
+    List<String> blocks = step("5. Recover the best log", 3);
+    RunbookShell survivor = best.log().shell();
+    if (!best.database().shell().node.equals(survivor.node)) {
+      survivor.set("BEST", best.database().shell().node).run(blocks.get(0));
+    }
+    survivor.set("APPLIED", Long.toString(best.database().last().index()));
+    String plan = survivor.attempt(blocks.get(1)).output();
+    String options = "";
+    if (plan.contains("DAMAGED")) {
+      options = find(" --give-up \\d+-\\d+", plan).group();
+      plan = survivor.run(blocks.get(1) + options);
+    }
+    assertThat(plan)
+        .containsPattern("keeps +entries up to " + best.log().last().index() + "\n")
+        .contains("Nothing was changed");
+    assertThat(survivor.run(blocks.get(2) + options)).contains("RECOVERED");
+  }
+
+  private void removeOldReplica(String node, String group) throws Exception {
+    List<String> blocks = step("Remove the old replicas", 5);
+    RunbookShell shell = on(node, group);
+    shell.set("OLD_ID", find(group + " .*founding (\\S+)", shell.run(blocks.get(0))).group(1));
+    for (String block : blocks.subList(1, blocks.size())) {
+      shell.run(block);
+    }
+  }
+
+  /** Checks that every replica has the rows up to {@code lastKept}, and then one new row. */
+  private void startNewGroupsAndCheckRows(int lastKept) throws Exception {
+    List<String> blocks = step("Start the new group", 3);
+    runOn(NODES, blocks.get(0));
+    for (String group : cluster.groups()) {
+      cluster.write(group, lastKept + 1, lastKept + 1);
+    }
+    awaitEqualReplicas();
+    for (String group : cluster.groups()) {
+      assertThat(on("n1", group).run(blocks.get(1)).lines())
+          .filteredOn(line -> line.contains(" voter "))
+          .hasSameSizeAs(NODES);
+    }
+    await().atMost(TIMEOUT).untilAsserted(() -> on("n1").run(blocks.get(2)));
+    cluster.close();
+    for (String group : cluster.groups()) {
+      List<String> expected =
+          IntStream.rangeClosed(1, lastKept + 1).mapToObj(n -> ShopCluster.row(group, n)).toList();
+      for (String node : NODES) {
+        String rows =
+            on(node, group).run("jvm io.bowline.raft.rocksdb.DatabaseTool --rows rows $DATA/$DB");
+        assertThat(Pattern.compile("<\\w+-\\d+>").matcher(rows).results().map(MatchResult::group))
+            .as(node)
+            .containsExactlyElementsOf(expected);
+      }
+    }
+  }
+
+  private static List<String> step(String heading, int blockCount) throws IOException {
+    return RunbookShell.blocks("recover.md", heading, blockCount);
+  }
+
+  private RunbookShell on(String node) {
+    return on(node, "orders");
+  }
+
+  private RunbookShell on(String node, String group) {
+    return new RunbookShell(cluster, directory, node, group);
+  }
+
+  private void runOn(List<String> nodes, String block) throws Exception {
+    for (String node : nodes) {
+      on(node).run(block);
+    }
+  }
+
+  private static EntryId entry(String regex, String output) {
+    MatchResult match = find(regex, output);
+    return new EntryId(Long.parseLong(match.group(1)), Long.parseLong(match.group(2)));
+  }
+
+  private static MatchResult find(String regex, String output) {
+    Matcher matcher = Pattern.compile(regex).matcher(output);
+    assertThat(matcher.find()).as("%s in %s", regex, output).isTrue();
+    return matcher;
+  }
+}
