@@ -38,7 +38,7 @@ final class ErrorReporter implements CommandLine.IExecutionExceptionHandler {
               + " or --join for an existing one";
       case MADE_BY_BOOTSTRAP ->
           "the --data directory already holds a node. Omit --join, or choose an empty directory";
-      default -> e.getMessage() + ". Check the node's ID and --data";
+      default -> "cannot start with this ID and --data: " + e.getMessage();
     };
   }
 }
