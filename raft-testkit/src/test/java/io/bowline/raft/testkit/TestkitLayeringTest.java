@@ -44,6 +44,7 @@ class TestkitLayeringTest {
           "",
           "picture",
           "campaign",
+          "report",
           "jqwik",
           "junit",
           "junit.conformance");
