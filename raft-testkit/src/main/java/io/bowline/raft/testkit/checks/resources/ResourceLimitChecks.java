@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.checks.resources;
 
-import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.simulation.Names;
@@ -117,18 +117,20 @@ public final class ResourceLimitChecks {
   /** Checks the timer count and queue length of a running process. Called periodically. */
   public void checkTimersAndQueue(int slot, int timers, int waiting, boolean isPaused) {
     if (timers > MAX_TIMERS) {
-      throw FailureKind.OVERRUN.mark(fail(
-          "TIMERS_BOUND",
-          slot,
-          "has " + timers + " timers scheduled, more than a node should ever need"));
+      throw FailureKind.OVERRUN.mark(
+          fail(
+              "TIMERS_BOUND",
+              slot,
+              "has " + timers + " timers scheduled, more than a node should ever need"));
     }
     if (isPaused || waiting <= SHORT_QUEUE) {
       drainedAt[slot] = simulation.now();
     } else if (simulation.now() - drainedAt[slot] > MAX_BACKLOG_NANOS) {
-      throw FailureKind.OVERRUN.mark(fail(
-          "QUEUE_BOUND",
-          slot,
-          "has " + waiting + " queued tasks, and the queue has not drained for 30 s"));
+      throw FailureKind.OVERRUN.mark(
+          fail(
+              "QUEUE_BOUND",
+              slot,
+              "has " + waiting + " queued tasks, and the queue has not drained for 30 s"));
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.bowline.raft.testkit.checks.resources;
 
-import io.bowline.raft.testkit.checks.FailureKind;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolation;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.commands;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
+import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
@@ -43,7 +43,10 @@ class ResourceLimitChecksTest {
   void detectsUncommittedBytesAboveLimit() {
     bounds.appended(0, commands(1, 5, 10, 1), 0);
 
-    assertViolation(FailureKind.BOWLINE, "UNCOMMITTED_BOUND", () -> bounds.appended(0, commands(11, 5, 40, 1), 0));
+    assertViolation(
+        FailureKind.BOWLINE,
+        "UNCOMMITTED_BOUND",
+        () -> bounds.appended(0, commands(11, 5, 40, 1), 0));
     bounds.appended(0, commands(11, 5, 40, 1), 10); // a single batch may exceed the limit
     bounds.resetUncommitted(0);
     // A no-op entry does not count against the limit on uncommitted bytes.
@@ -101,7 +104,9 @@ class ResourceLimitChecksTest {
   void detectsTooManyTimers() {
     bounds.checkTimersAndQueue(0, ResourceLimitChecks.MAX_TIMERS, 0, false);
 
-    assertViolation(FailureKind.OVERRUN, "TIMERS_BOUND",
+    assertViolation(
+        FailureKind.OVERRUN,
+        "TIMERS_BOUND",
         () -> bounds.checkTimersAndQueue(0, ResourceLimitChecks.MAX_TIMERS + 1, 0, false));
   }
 
@@ -117,7 +122,9 @@ class ResourceLimitChecksTest {
     }
     simulation.run(Duration.ofSeconds(1));
 
-    assertViolation(FailureKind.OVERRUN, "QUEUE_BOUND",
+    assertViolation(
+        FailureKind.OVERRUN,
+        "QUEUE_BOUND",
         () -> bounds.checkTimersAndQueue(0, 0, ResourceLimitChecks.SHORT_QUEUE + 1, false));
     bounds.checkTimersAndQueue(1, 0, ResourceLimitChecks.SHORT_QUEUE + 1, false);
   }
