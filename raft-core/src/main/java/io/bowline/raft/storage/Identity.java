@@ -213,7 +213,8 @@ public record Identity(
       throws StorageException {
     if (!found.equals(wanted)) {
       throw new StorageException(
-          where
+          "the data in "
+              + where
               + " belongs to "
               + what
               + " '"
