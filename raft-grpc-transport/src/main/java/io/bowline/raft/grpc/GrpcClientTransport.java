@@ -226,8 +226,9 @@ public final class GrpcClientTransport implements ClientTransport {
      * TLS.
      *
      * @param current called on a thread of the transport whenever a client connects to a node.
-     *     While it blocks, no new connection opens. A token that is not printable ASCII fails the
-     *     connection attempt and is neither sent nor logged
+     *     While it blocks, no new connection opens, so cache the token: clients dial often during
+     *     an outage. A token that is not printable ASCII fails the connection attempt and is
+     *     neither sent nor logged
      */
     public Builder token(Supplier<String> current) {
       token = current;

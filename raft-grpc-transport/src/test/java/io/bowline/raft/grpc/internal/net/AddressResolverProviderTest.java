@@ -27,23 +27,23 @@ class AddressResolverProviderTest {
   }
 
   @Test
-  void eachAddressOfANameComesFirstAlthoughOtherLookupsRunInStep() {
+  void addressesOfANameComeInEveryOrderAlthoughOtherLookupsRunInStep() {
     AddressResolverProvider.system =
         name ->
             Stream.of("127.0.0.1", "127.0.0.2", "127.0.0.3")
                 .map(InetAddresses::forString)
                 .toArray(InetAddress[]::new);
-    Set<SocketAddress> first = new HashSet<>();
+    Set<List<SocketAddress>> orders = new HashSet<>();
 
-    for (int round = 0; round < 100; round++) {
+    for (int round = 0; round < 200; round++) {
       List<SocketAddress> found = resolve("members.test:1");
       assertThat(found).hasSize(3).doesNotHaveDuplicates();
-      first.add(found.get(0));
+      orders.add(found);
       resolve("127.0.0.4:1");
       resolve("127.0.0.5:1");
     }
 
-    assertThat(first).hasSize(3);
+    assertThat(orders).hasSize(6);
   }
 
   private static List<SocketAddress> resolve(String address) {
