@@ -188,7 +188,7 @@ public final class CheckedCallHistory<C, R> {
     return inFlight;
   }
 
-  /** Returns an upper bound on the bytes of the log entries that the calls have produced. */
+  /** Returns the bytes that the calls take in the log if each is appended once. */
   public long bytes() {
     return bytes;
   }

@@ -32,6 +32,7 @@ public final class ResourceLimitChecks {
   private final ArrayDeque<long[]>[] uncommitted;
   private final long[] uncommittedBytes;
   private final long[] drainedAt;
+  private long appendedBytes;
 
   @SuppressWarnings({"unchecked", "rawtypes"}) // Java cannot create an array of a generic type.
   public ResourceLimitChecks(Simulation simulation, ConfiguredNodeLimits[] settings) {
@@ -49,6 +50,11 @@ public final class ResourceLimitChecks {
     return simulation.failure(check, Names.id(slot) + " " + what);
   }
 
+  /** Returns the bytes of requests that all leaders have appended, including each retry. */
+  public long appendedBytes() {
+    return appendedBytes;
+  }
+
   /** Checks the limit on uncommitted bytes when a leader appends a batch. */
   public void appended(int leader, EntryBatch batch, long committed) {
     committed(leader, committed);
@@ -56,6 +62,7 @@ public final class ResourceLimitChecks {
       return; // No-op and membership entries do not count against the limit.
     }
     long bytes = batch.byteLength();
+    appendedBytes += bytes;
     long before = uncommittedBytes[leader];
     if (before > 0 && before + bytes > settings[leader].maxUncommittedBytes()) {
       throw fail(

@@ -19,7 +19,7 @@ import java.util.Locale;
  * @param electionNanos the largest election timeout
  * @param callNanos the largest call timeout
  * @param pauseNanos time until all paused processes and stopped clocks resume
- * @param bytes total size of all calls
+ * @param bytes total size of all calls, or of the leaders' appends if that is larger
  * @param batchBytes the smallest batch size
  * @param roundTripNanos three fsyncs plus 10 ms per node
  * @param applyNanos the longest time to apply a batch
@@ -72,8 +72,10 @@ public record LivenessBound(
     boolean tight = sessions < SESSIONS_PER_PROCESS * (long) lives;
     long session = tight ? SESSION_EVICTION_NANOS : 0;
     long roundTrip = 3 * forces + 10_000_000L * settings.nodes().size();
-    return new LivenessBound(
-        election, calls, pause, cluster.history().bytes(), batch, roundTrip, apply, session);
+    // A full reply cache makes a client retry its pipeline, and each retry takes another entry.
+    long bytes =
+        Math.max(cluster.history().bytes(), cluster.protocol().resourceLimits().appendedBytes());
+    return new LivenessBound(election, calls, pause, bytes, batch, roundTrip, apply, session);
   }
 
   public long nanos() {
