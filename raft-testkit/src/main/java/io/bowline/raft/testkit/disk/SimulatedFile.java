@@ -242,11 +242,14 @@ public final class SimulatedFile {
   }
 
   private boolean sectorEquals(ByteBuffer source, int from, long position) {
-    Page page = position + SECTOR <= size ? pageAt((int) (position / PAGE)) : null;
-    return page != null
-        && source
-            .slice(source.position() + from, SECTOR)
-            .equals(ByteBuffer.wrap(page.cache, (int) (position % PAGE), SECTOR));
+    if (position + SECTOR > size) {
+      return false;
+    }
+    ByteBuffer sector = source.slice(source.position() + from, SECTOR);
+    Page page = pageAt((int) (position / PAGE));
+    return page == null // A page of zeros is not stored.
+        ? isZero(sector)
+        : sector.equals(ByteBuffer.wrap(page.cache, (int) (position % PAGE), SECTOR));
   }
 
   void write(ByteBuffer source, long position, Prng random) {

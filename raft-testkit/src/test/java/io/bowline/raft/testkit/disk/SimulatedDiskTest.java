@@ -76,6 +76,19 @@ class SimulatedDiskTest {
     assertThat(read(file, 7, 1)).isEqualTo("x");
   }
 
+  /** The durability model would otherwise take the footer for the next entry. */
+  @Test
+  void footerAfterAnEntryThatEndsWithZerosIsNoContent() throws IOException {
+    DiskFile file = durableFile();
+    file.write(ByteBuffer.allocate(SimulatedFile.PAGE), 0);
+    List<Long> contentBytes = new ArrayList<>();
+    machine.watch(path -> true, (written, from, to, bytes) -> contentBytes.add(to - from));
+
+    write(file, 0, "\0".repeat(SimulatedFile.SECTOR) + "SEAL");
+
+    assertThat(contentBytes).containsExactly(0L);
+  }
+
   /** The durability model would otherwise miss a vote that a node wrote twice and then synced. */
   @Test
   void retriedWriteReportsTheBytesThatItsFailedAttemptLeftInTheCache() throws IOException {
