@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /** Runs the CLI of one build in a working directory. Spaces separate a command's arguments. */
 record CliRunner(String classPath, Path directory) {
@@ -50,11 +51,22 @@ record CliRunner(String classPath, Path directory) {
 
   /** Repeats a command until it exits with 0, and returns that run's output. */
   String repeatUntilSuccess(String command) {
+    return repeatUntil(command, result -> result.exitCode() == 0);
+  }
+
+  /** Transfers the leadership to a node, unless that node has won the election itself. */
+  void makeLeader(String node, String options) {
+    repeatUntil(
+        "admin transfer " + node + options,
+        result -> result.exitCode() == 0 || result.output().contains("refused SELF"));
+  }
+
+  private String repeatUntil(String command, Predicate<Result> isDone) {
     return await(command)
         .atMost(MixedProcesses.TIMEOUT)
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofSeconds(2))
-        .until(() -> run(command), result -> result.exitCode() == 0)
+        .until(() -> run(command), isDone)
         .output();
   }
 }

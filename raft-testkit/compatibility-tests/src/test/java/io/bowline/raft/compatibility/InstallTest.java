@@ -251,7 +251,7 @@ class InstallTest {
       }
       CliRunner cli = new CliRunner(cliJar().toString(), directory);
       String target = " --nodes " + addresses.get(2) + " --tls " + ca.issue("admin/operator");
-      cli.repeatUntilSuccess("admin transfer n3" + target);
+      cli.makeLeader("n3", target);
       assertThat(ask.apply("write")).isNotEmpty();
       assertThat(cli.repeatUntilSuccess("doctor" + target)).contains("findings: none");
     }
