@@ -11,6 +11,7 @@ import io.bowline.raft.examples.peers.adapter.JRaftCounter;
 import io.bowline.raft.examples.peers.adapter.KeySpace;
 import io.bowline.raft.examples.peers.adapter.PlainReplication;
 import io.bowline.raft.examples.peers.adapter.RatisCounter;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -23,6 +24,7 @@ enum Peer {
   GROUPS("Bowline, 64 groups", Kind.COUNTER),
   PLAIN("gRPC without Raft", Kind.COUNTER),
   RATIS("Apache Ratis", Kind.COUNTER),
+  RATIS_BATCHED("Apache Ratis, 10 ms between appends", Kind.COUNTER),
   JRAFT("SOFAJRaft", Kind.COUNTER),
   AERON("Aeron Cluster", Kind.COUNTER),
   METADATA("Metadata service", Kind.METADATA),
@@ -98,7 +100,8 @@ enum Peer {
       case TLS -> new BowlineCounter(1, certificates);
       case GROUPS -> new BowlineCounter(64, null);
       case PLAIN -> new PlainReplication();
-      case RATIS -> new RatisCounter();
+      case RATIS -> new RatisCounter(Duration.ofMillis(1)); // Its default.
+      case RATIS_BATCHED -> new RatisCounter(Duration.ofMillis(10));
       case JRAFT -> new JRaftCounter();
       case AERON -> new AeronCounter();
       case METADATA -> new BowlineStore(keys);

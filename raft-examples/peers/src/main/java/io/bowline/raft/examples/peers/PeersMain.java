@@ -37,7 +37,8 @@ final class PeersMain extends Benchmark {
   @Option(
       names = "--systems",
       split = ",",
-      defaultValue = "BOWLINE,GROUPS,PLAIN,RATIS,JRAFT,AERON,METADATA,ETCD,BANK,ETCD_TLS",
+      defaultValue =
+          "BOWLINE,GROUPS,PLAIN,RATIS,RATIS_BATCHED,JRAFT,AERON,METADATA,ETCD,BANK,ETCD_TLS",
       description =
           "The systems to measure. PLAIN is replication without Raft, and BANK is the README's service. TLS, BASELINE and BANK_BASELINE are optional.")
   private Set<Peer> systems = Set.of();

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * machine's speed affects both sides.
  */
 final class Results {
-  private static final Set<Peer> RAFT_PEERS = EnumSet.of(Peer.RATIS, Peer.JRAFT, Peer.AERON);
+  private static final Set<Peer> RAFT_PEERS =
+      EnumSet.of(Peer.RATIS, Peer.RATIS_BATCHED, Peer.JRAFT, Peer.AERON);
   private static final List<Peer> BASELINES =
       Stream.of(Peer.values()).filter(Peer::isBaseline).toList();
 

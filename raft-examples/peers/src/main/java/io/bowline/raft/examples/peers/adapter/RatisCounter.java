@@ -8,6 +8,7 @@ import io.bowline.raft.model.Outcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -45,6 +46,18 @@ public final class RatisCounter implements Adapter {
   /** The default of 3 s can expire before the JIT compilers have run, and all calls then retry. */
   private static final TimeDuration REQUEST_TIMEOUT = TimeDuration.valueOf(30, SECONDS);
 
+  private final Duration appendPause;
+
+  /**
+   * Creates the adapter.
+   *
+   * @param appendPause the least time between two appends to a follower, in whole milliseconds. A
+   *     longer pause forms larger batches under load, but delays a lone write by as much.
+   */
+  public RatisCounter(Duration appendPause) {
+    this.appendPause = appendPause;
+  }
+
   private static RaftPeer member(int number, Endpoints endpoints) {
     return RaftPeer.newBuilder()
         .setId("n" + (number + 1))
@@ -73,8 +86,10 @@ public final class RatisCounter implements Adapter {
     RaftServerConfigKeys.Rpc.setTimeoutMin(settings, TimeDuration.valueOf(1, SECONDS));
     RaftServerConfigKeys.Rpc.setTimeoutMax(settings, TimeDuration.valueOf(2, SECONDS));
     // By default, a leader logs each new commit index as an entry, which no write's durability
-    // needs. Its pause of 1 ms between appends stays, because that forms batches under load.
+    // needs.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
+    RaftServerConfigKeys.Log.Appender.setWaitTimeMin(
+        settings, TimeDuration.valueOf(appendPause.toMillis(), MILLISECONDS));
     RaftServer server =
         RaftServer.newBuilder()
             .setServerId(member(number, endpoints).getId())
