@@ -103,7 +103,16 @@ class MixedClusterTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"4eb4bbc8", "848ca5ec", "8074054a", "bf041975", "fd01f100", "33adec5a"})
+  @ValueSource(
+      strings = {
+        "712cc152",
+        "4eb4bbc8",
+        "848ca5ec",
+        "8074054a",
+        "bf041975",
+        "fd01f100",
+        "33adec5a"
+      })
   @Tag("long")
   void upgradeOfAnOlderDatabaseAndRollbackKeepReplicasEqual(String commit) throws Exception {
     upgradeDatabaseAndRollBack(commit);

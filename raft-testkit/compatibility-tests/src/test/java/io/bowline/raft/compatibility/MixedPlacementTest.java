@@ -64,7 +64,8 @@ class MixedPlacementTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {ReleasedBuild.LATEST, "4eb4bbc8", "848ca5ec", "8074054a", "bf041975"})
+  @ValueSource(
+      strings = {ReleasedBuild.LATEST, "712cc152", "4eb4bbc8", "848ca5ec", "8074054a", "bf041975"})
   void operatorUpgradesAndRollsBackWithEitherCliWhileAnArchiverRuns(String commit)
       throws Exception {
     processes = new MixedProcesses(commit, directory);
@@ -98,7 +99,15 @@ class MixedPlacementTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {ReleasedBuild.LATEST, "4eb4bbc8", "848ca5ec", "8074054a", "bf041975", "fd01f100"})
+      strings = {
+        ReleasedBuild.LATEST,
+        "712cc152",
+        "4eb4bbc8",
+        "848ca5ec",
+        "8074054a",
+        "bf041975",
+        "fd01f100"
+      })
   void mixedHostsPlaceGroupsAndReplaceLostDisksAndThenRollBack(String commit) throws Exception {
     processes = new MixedProcesses(commit, directory);
     startReleasedCluster();

@@ -29,13 +29,14 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = "WrappedStorage")
+  @ValueSource(strings = "PublishedPort")
   void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
     assertWorksWithoutRecompilation(ReleasedBuild.LATEST, program);
   }
 
   @ParameterizedTest
   @CsvSource({
+    "712cc152, WrappedStorage",
     "4eb4bbc8, Attachments",
     "4eb4bbc8, ImportedHost",
     "848ca5ec, Readings",
