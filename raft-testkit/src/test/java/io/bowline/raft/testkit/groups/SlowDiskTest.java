@@ -5,11 +5,13 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.RaftListener;
+import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
@@ -20,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +59,24 @@ class SlowDiskTest {
     assertThat(newTerms).isEmpty();
     assertThat(healthReports).isEmpty();
     assertThat(disks).allSatisfy(disk -> assertThat(disk.saves).isBetween(23, 25));
+  }
+
+  /** Confirms the multiples in {@code configuration.md}: five, and twelve in a host directory. */
+  @ParameterizedTest
+  @CsvSource({"GROUP_DIRECTORY, 195", "HOST_DIRECTORY, 82"})
+  void newSegmentsDoNotStallADiskWithinTheDocumentedLimit(Layout layout, int fsyncMillis) {
+    writeAcrossSegments(layout, fsyncMillis);
+
+    assertThat(newTerms).isEmpty();
+    assertThat(healthReports).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"GROUP_DIRECTORY, 350", "HOST_DIRECTORY, 180"})
+  void newSegmentsStallASlowerDisk(Layout layout, int fsyncMillis) {
+    writeAcrossSegments(layout, fsyncMillis);
+
+    assertThat(healthReports).contains(false);
   }
 
   @ParameterizedTest
@@ -102,11 +123,41 @@ class SlowDiskTest {
     assertThat(sent).isEmpty();
   }
 
+  /**
+   * Fills many segments, so that their starts coincide with saves, with compaction, and in a host
+   * directory with another group's writes.
+   */
+  private void writeAcrossSegments(Layout layout, int fsyncMillis) {
+    start(layout, layout == Layout.HOST_DIRECTORY ? 2 : 1, 64 << 10);
+    for (SlowDisk disk : disks) {
+      disk.fsyncMillis = fsyncMillis;
+      disk.delaysBlockingFsyncs = true;
+    }
+    Prng random = cluster.simulation.random("pauses");
+    for (int i = 0; i < 120; i++) {
+      for (GroupId group : cluster.groups.keySet()) {
+        Machine leader = cluster.leader(group);
+        cluster.simulation.run(
+            () -> {
+              var unused = leader.node(group).propose("x".repeat(15_000));
+            });
+        run(random.nextInt(10 * fsyncMillis));
+      }
+    }
+    cluster.awaitHealthy();
+    assertThat(disks).allSatisfy(disk -> assertThat(disk.renamedSegments).isGreaterThan(20));
+  }
+
   private void start(Layout layout) {
-    cluster = new DamageCluster(1, layout, 3, 1);
-    cluster.storageOptions = DamageCluster.OPTIONS.withSegmentBytes(1 << 20);
+    start(layout, 1, 1 << 20);
+  }
+
+  private void start(Layout layout, int groups, int segmentBytes) {
+    cluster = new DamageCluster(1, layout, 3, groups);
+    cluster.storageOptions = DamageCluster.OPTIONS.withSegmentBytes(segmentBytes);
     cluster.hostOptions = host -> host.quiesceAfter(Duration.ofSeconds(1));
-    cluster.groupOptions = group -> group.listener(new Recorder());
+    SnapshotConfig snapshots = SnapshotConfig.defaults().withEveryLogBytes(segmentBytes);
+    cluster.groupOptions = group -> group.snapshots(snapshots).listener(new Recorder());
     for (Machine machine : cluster.machines) {
       cluster.diskWrapper =
           disk -> {
@@ -157,6 +208,18 @@ class SlowDiskTest {
     int fsyncMillis;
     int saves;
 
+    /** Counts the segments that began as a prepared or reused file. */
+    int renamedSegments;
+
+    /**
+     * A simulated thread cannot block. If this is set, the time of each blocking fsync instead
+     * delays the next asynchronous one, as if the log's writer had waited for it.
+     */
+    boolean delaysBlockingFsyncs;
+
+    private long blockedUntil;
+    private Executor writer;
+
     SlowDisk(Disk disk, int slot) {
       super(disk);
       this.slot = slot;
@@ -173,8 +236,41 @@ class SlowDiskTest {
       return delayed(path, super.create(path));
     }
 
+    @Override
+    public void rename(Path from, Path to) throws IOException {
+      renamedSegments += to.toString().endsWith(".log") ? 1 : 0;
+      super.rename(from, to);
+    }
+
+    @Override
+    public void syncDirectory(Path directory) throws IOException {
+      recordBlockingFsync(directory);
+      super.syncDirectory(directory);
+    }
+
+    private void recordBlockingFsync(Path path) {
+      // The writer shares no lock with a snapshot, or with the removal of a group's old segment.
+      boolean isIndependent =
+          path.toString().contains("snapshots")
+              || (path.endsWith("log") && !Objects.equals(cluster.simulation.running(), writer));
+      if (delaysBlockingFsyncs && !isIndependent) {
+        blockedUntil = endOfNextFsync();
+      }
+    }
+
+    private long endOfNextFsync() {
+      long start = Math.max(cluster.simulation.now(), blockedUntil);
+      return start + Duration.ofMillis(fsyncMillis).toNanos();
+    }
+
     private DiskFile delayed(Path path, DiskFile file) {
       return new ForwardingDiskFile(file) {
+        @Override
+        public void force() throws IOException {
+          recordBlockingFsync(path);
+          file.force();
+        }
+
         @Override
         public void force(Completion done) {
           saves += path.endsWith("ballot") ? 1 : 0;
@@ -184,7 +280,8 @@ class SlowDiskTest {
           }
           Simulation simulation = cluster.simulation;
           Executor caller = requireNonNull(simulation.running());
-          long due = simulation.now() + Duration.ofMillis(fsyncMillis).toNanos();
+          writer = caller;
+          long due = endOfNextFsync();
           simulation.world(due, slot, "slow fsync", () -> caller.execute(() -> file.force(done)));
         }
       };
