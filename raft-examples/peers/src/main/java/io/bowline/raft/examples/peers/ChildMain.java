@@ -6,6 +6,7 @@ import io.bowline.raft.examples.peers.adapter.Adapter;
 import io.bowline.raft.examples.peers.adapter.BowlineServer;
 import io.bowline.raft.examples.peers.adapter.Certificates;
 import io.bowline.raft.examples.peers.adapter.Client;
+import io.bowline.raft.examples.peers.adapter.CounterServer;
 import io.bowline.raft.examples.peers.adapter.Endpoints;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,18 +40,34 @@ final class ChildMain {
       closeAtExit(server);
       serve(
           adapter,
-          resumed -> {
-            if (server instanceof BowlineServer store) {
-              store.restoreLeader();
-            }
-            return "ready=1";
-          });
+          server instanceof CounterServer counter
+              ? handler(counter)
+              : command -> restoreLeader(server, command));
     } else {
       Client client = adapter.connect(endpoints);
       closeAtExit(client);
-      serve(adapter, new LoadDriver(client)::handle);
+      serve(adapter, new LoadDriver(client, new Connections(adapter, endpoints))::handle);
     }
     System.exit(0);
+  }
+
+  private static Function<Report, String> handler(CounterServer server) {
+    LoadDriver threads = new LoadDriver(server.localClient(), null);
+    return command ->
+        command.text("do").equals("run")
+            ? threads.handle(command)
+            : "leads=%s appends=%s entries=%s"
+                .formatted(
+                    server.leads().getAsBoolean(),
+                    server.appends().appends,
+                    server.appends().entries);
+  }
+
+  private static String restoreLeader(AutoCloseable server, Report command) {
+    if (server instanceof BowlineServer store && command.text("do").equals("restoreLeader")) {
+      store.restoreLeader();
+    }
+    return "ready=1";
   }
 
   private static void serve(Adapter adapter, Function<Report, String> handler) throws IOException {

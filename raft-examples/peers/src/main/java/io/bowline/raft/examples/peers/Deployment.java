@@ -13,11 +13,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -165,7 +167,12 @@ final class Deployment implements AutoCloseable {
     Usage before = usage();
     Report result = run(workload, seconds, perSecond);
     double compilerCores = usage().compilerCoresSince(before);
-    double cpuSeconds = settle().serverSeconds() - before.serverSeconds();
+    List<Work> servers = settle().workSince(before);
+    Work leader =
+        servers.stream()
+            .max(Comparator.comparing(Work::leads).thenComparing(Work::cpuSeconds))
+            .orElseThrow();
+    double calls = (double) Math.max(1, result.number("calls"));
     suspend();
     return new Window(
         system,
@@ -173,13 +180,30 @@ final class Deployment implements AutoCloseable {
         round,
         (double) result.number("rate"),
         result.number("p99") / 1e6,
-        cpuSeconds * 1e6 / Math.max(1, result.number("calls")),
+        servers.stream().mapToDouble(Work::cpuSeconds).sum() * 1e6 / calls,
+        leader.cpuSeconds() * 1e6 / calls,
+        leader.systemCalls() / calls,
+        workload.bytes == 0 ? Double.NaN : (double) leader.entries() / leader.appends(),
         result.number("failed"),
         compilerCores);
   }
 
   private Report run(Workload workload, double seconds, long perSecond) throws IOException {
-    return askClient("do=run workload=" + workload + " seconds=" + seconds + " rate=" + perSecond);
+    return ask(
+        workload.shape == Workload.Shape.THREADS ? leader() : Endpoints.SERVERS,
+        "do=run workload=" + workload + " seconds=" + seconds + " rate=" + perSecond);
+  }
+
+  private int leader() throws IOException {
+    for (long began = System.nanoTime(); System.nanoTime() - began < TIMEOUT.toNanos(); ) {
+      for (int number = 0; number < Endpoints.SERVERS; number++) {
+        if (ask(number, "do=status").flag("leads")) {
+          return number;
+        }
+      }
+      Sleeper.seconds(SETTLE_STEP_SECONDS);
+    }
+    throw new IOException("no server leads: see " + log(0));
   }
 
   private Usage settle() throws IOException {
@@ -196,20 +220,55 @@ final class Deployment implements AutoCloseable {
     return usage();
   }
 
-  /** The servers' CPU time without JIT compilation, and that of all JIT compilers. */
-  private record Usage(long atNanos, double serverSeconds, double compilerSeconds) {
+  /**
+   * The work of one server.
+   *
+   * @param leads false if the system's servers do not report it
+   * @param cpuSeconds without JIT compilation
+   */
+  private record Work(
+      boolean leads, double cpuSeconds, long systemCalls, long appends, long entries) {
+    Work since(Work before) {
+      return new Work(
+          leads,
+          cpuSeconds - before.cpuSeconds,
+          systemCalls - before.systemCalls,
+          appends - before.appends,
+          entries - before.entries);
+    }
+  }
+
+  /** The work of each server so far, and the CPU time of all JIT compilers. */
+  private record Usage(long atNanos, List<Work> servers, double compilerSeconds) {
     double compilerCoresSince(Usage before) {
       return (compilerSeconds - before.compilerSeconds) * 1e9 / (atNanos - before.atNanos);
+    }
+
+    List<Work> workSince(Usage before) {
+      return IntStream.range(0, servers.size())
+          .mapToObj(number -> servers.get(number).since(before.servers.get(number)))
+          .toList();
     }
   }
 
   private Usage usage() throws IOException {
-    double servers = 0;
-    double compilers = 0;
-    for (int number = 0; number < processes.size(); number++) {
+    List<Work> servers = new ArrayList<>();
+    double compilers = SystemStats.compilerSeconds(processes.get(Endpoints.SERVERS).pid());
+    for (int number = 0; number < Endpoints.SERVERS; number++) {
       double compiling = SystemStats.compilerSeconds(processes.get(number).pid());
       compilers += compiling;
-      servers += number < Endpoints.SERVERS ? cpuSeconds(number) - compiling : 0;
+      Report status = ask(number, "do=status");
+      long systemCalls = 0;
+      for (long pid : pids(number)) {
+        systemCalls += SystemStats.readAndWriteCalls(pid);
+      }
+      servers.add(
+          new Work(
+              status.flag("leads"),
+              cpuSeconds(number) - compiling,
+              systemCalls,
+              status.number("appends"),
+              status.number("entries")));
     }
     return new Usage(System.nanoTime(), servers, compilers);
   }
@@ -230,14 +289,19 @@ final class Deployment implements AutoCloseable {
   }
 
   private double cpuSeconds(int number) throws IOException {
-    long pid = processes.get(number).pid();
-    double sum = SystemStats.cpuSeconds(pid);
-    if (system.isEtcd()) {
-      for (ProcessHandle etcd : ProcessHandle.of(pid).orElseThrow().children().toList()) {
-        sum += SystemStats.cpuSeconds(etcd.pid());
-      }
+    double sum = 0;
+    for (long pid : pids(number)) {
+      sum += SystemStats.cpuSeconds(pid);
     }
     return sum;
+  }
+
+  /** Returns the process, and the etcd that it has started. */
+  private List<Long> pids(int number) {
+    long pid = processes.get(number).pid();
+    Stream<ProcessHandle> etcd =
+        system.isEtcd() ? ProcessHandle.of(pid).orElseThrow().children() : Stream.empty();
+    return Stream.concat(Stream.of(pid), etcd.map(ProcessHandle::pid)).toList();
   }
 
   /** Suspends a store until the next {@link #measure}. */

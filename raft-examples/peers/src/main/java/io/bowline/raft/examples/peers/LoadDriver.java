@@ -1,26 +1,37 @@
 package io.bowline.raft.examples.peers;
 
+import static java.util.Objects.requireNonNull;
+
 import io.bowline.raft.examples.bench.load.ClosedLoop;
 import io.bowline.raft.examples.bench.measure.Sleeper;
 import io.bowline.raft.examples.fixtures.Pacer;
 import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.examples.peers.Workload.Shape;
 import io.bowline.raft.examples.peers.adapter.Client;
 import io.bowline.raft.examples.peers.adapter.StoreClient;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Generates the load in a system's client process. After every load it checks that the replicated
- * state counts each acknowledged write, and that the watchers received each change once.
+ * Generates the load in a system's client process, or in its leader's. After every load it checks
+ * that the replicated state counts each acknowledged write, that each read of a counter returned
+ * the current count, and that the watchers received each change once.
  */
 final class LoadDriver {
   private static final double TIMEOUT_SECONDS = 60;
@@ -35,12 +46,24 @@ final class LoadDriver {
 
   private static final int OUTSTANDING_BATCHES = 8;
 
+  private static final double RETRY_SECONDS = 0.01;
+  private static final Outcome<Long> FAILURE = new Outcome.Unknown<>("the call threw");
+
+  /** Keeps its threads between windows, so that a window does not pay for starting them. */
+  private final Executor threads = Executors.newFixedThreadPool(Workload.THREADS_WRITE.outstanding);
+
   private final Client client;
+
+  /** Null in a server's process. */
+  private final @Nullable Connections connections;
+
+  private final LongAdder wrongReads = new LongAdder();
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
 
-  LoadDriver(Client client) {
+  LoadDriver(Client client, @Nullable Connections connections) {
     this.client = client;
+    this.connections = connections;
   }
 
   /** Runs a command. A failure ends the process, and leaves the cause in its log. */
@@ -85,11 +108,20 @@ final class LoadDriver {
   private String run(Report command) throws Exception {
     Workload workload = Workload.valueOf(command.text("workload"));
     double seconds = Double.parseDouble(command.text("seconds"));
+    wrongReads.reset();
     acknowledged.reset();
     failed.reset();
+    List<Client> clients =
+        workload.shape == Shape.CONNECTIONS
+            ? requireNonNull(connections).open(workload)
+            : List.of(client);
+    if (workload.readsCounter()) {
+      // Raise the count, so that an earlier count is a wrong answer.
+      client.writes(Workload.SMALL_1.bytes).get().exceptionally(failure -> FAILURE).join();
+    }
     long appliedBefore = applied();
     Supplier<CompletableFuture<Outcome<Long>>> call =
-        workload.bytes == 0 ? ((StoreClient) client)::read : client.writes(workload.bytes);
+        oneAtATime(clients.stream().map(each -> calls(each, workload, appliedBefore)).toList());
     LongAdder events = new LongAdder();
 
     boolean watched = workload == Workload.WATCHED_PUT;
@@ -98,7 +130,8 @@ final class LoadDriver {
       String result;
       if (workload.isPaced()) {
         result = measurePaced(call, (int) command.number("rate"), seconds);
-
+      } else if (workload.shape == Shape.THREADS) {
+        result = measureThreads(call, workload.outstanding, seconds);
       } else {
         // A watched write counts when its watcher has it, so a store gains nothing by delaying it.
         ClosedLoop loop = new ClosedLoop(call);
@@ -112,10 +145,76 @@ final class LoadDriver {
             "%d writes were applied, but %s calls were acknowledged and %s failed"
                 .formatted(applied, acknowledged, failed));
       }
+      if (wrongReads.sum() > 0) {
+        throw new IOException(wrongReads + " reads did not return the count " + appliedBefore);
+      }
       if (watched) {
         await("the watchers have " + applied + " changes", () -> events.sum() == applied);
       }
       return result + " calls=" + acknowledged + " failed=" + failed;
+    }
+  }
+
+  private Supplier<CompletableFuture<Outcome<Long>>> calls(
+      Client caller, Workload workload, long count) {
+    if (!workload.readsCounter()) {
+      return workload.bytes == 0 ? caller::read : caller.writes(workload.bytes);
+    }
+    return () ->
+        caller
+            .read()
+            .whenComplete(
+                (outcome, failure) -> {
+                  if (outcome instanceof Outcome.Committed<Long> done && done.reply() != count) {
+                    wrongReads.increment();
+                  }
+                });
+  }
+
+  /** Gives each call to an idle client, unless there is only one client. */
+  private static <T> Supplier<CompletableFuture<T>> oneAtATime(
+      List<Supplier<CompletableFuture<T>>> clients) {
+    if (clients.size() == 1) {
+      return clients.get(0);
+    }
+    Queue<Supplier<CompletableFuture<T>>> idle = new ConcurrentLinkedQueue<>(clients);
+    return () -> {
+      Supplier<CompletableFuture<T>> next = idle.remove();
+      return next.get().whenComplete((outcome, failure) -> idle.add(next));
+    };
+  }
+
+  private String measureThreads(
+      Supplier<CompletableFuture<Outcome<Long>>> call, int count, double seconds)
+      throws IOException {
+    Recorder latencies = new Recorder(3);
+    AtomicBoolean running = new AtomicBoolean(true);
+    CountDownLatch stopped = new CountDownLatch(count);
+    for (int i = 0; i < count; i++) {
+      threads.execute(
+          () -> {
+            while (running.get()) {
+              callAndWait(call, latencies);
+            }
+            stopped.countDown();
+          });
+    }
+    Sleeper.seconds(LEAD_IN * seconds);
+    latencies.reset();
+    String result = format(rateOf(acknowledged, seconds), latencies.getIntervalHistogram());
+    running.set(false);
+    await("all calls have completed", () -> stopped.getCount() == 0);
+    return result;
+  }
+
+  private void callAndWait(Supplier<CompletableFuture<Outcome<Long>>> call, Recorder latencies) {
+    long began = System.nanoTime();
+    if (call.get().exceptionally(failure -> FAILURE).join() instanceof Outcome.Committed) {
+      latencies.recordValue(System.nanoTime() - began);
+      acknowledged.increment();
+    } else {
+      failed.increment();
+      Sleeper.seconds(RETRY_SECONDS);
     }
   }
 

@@ -23,7 +23,8 @@ enum Peer {
   TLS("Bowline with TLS", Kind.COUNTER),
   GROUPS("Bowline, 64 groups", Kind.COUNTER),
   PLAIN("gRPC without Raft", Kind.COUNTER),
-  RATIS("Apache Ratis", Kind.COUNTER),
+  RATIS_EAGER("Apache Ratis, 0 ms between appends", Kind.COUNTER),
+  RATIS("Apache Ratis, 1 ms between appends", Kind.COUNTER),
   RATIS_BATCHED("Apache Ratis, 10 ms between appends", Kind.COUNTER),
   JRAFT("SOFAJRaft", Kind.COUNTER),
   AERON("Aeron Cluster", Kind.COUNTER),
@@ -71,6 +72,10 @@ enum Peer {
     return this == ETCD || this == ETCD_TLS;
   }
 
+  boolean isRatis() {
+    return this == RATIS_EAGER || this == RATIS || this == RATIS_BATCHED;
+  }
+
   boolean usesTls() {
     return this == TLS || kind == Kind.BANK;
   }
@@ -80,7 +85,7 @@ enum Peer {
         switch (kind) {
           case COUNTER -> counterWorkloads();
           case METADATA -> EnumSet.range(Workload.PUT, Workload.PACED_GET);
-          case BANK -> EnumSet.range(Workload.DEPOSIT_1, Workload.DEPOSIT_1024);
+          case BANK -> EnumSet.range(Workload.DEPOSIT_1, Workload.DEPOSIT_CONNECTIONS);
         });
   }
 
@@ -89,6 +94,9 @@ enum Peer {
         EnumSet.range(this == GROUPS ? Workload.SMALL_1024 : Workload.SMALL_1, Workload.LARGE_1024);
     if (this != BOWLINE) {
       all.remove(Workload.SMALL_16);
+    }
+    if (this != GROUPS && this != PLAIN && this != AERON) {
+      all.addAll(EnumSet.range(Workload.CONNECTIONS_WRITE, Workload.THREADS_READ));
     }
     return all;
   }
@@ -100,6 +108,7 @@ enum Peer {
       case TLS -> new BowlineCounter(1, certificates);
       case GROUPS -> new BowlineCounter(64, null);
       case PLAIN -> new PlainReplication();
+      case RATIS_EAGER -> new RatisCounter(Duration.ZERO);
       case RATIS -> new RatisCounter(Duration.ofMillis(1)); // Its default.
       case RATIS_BATCHED -> new RatisCounter(Duration.ofMillis(10));
       case JRAFT -> new JRaftCounter();

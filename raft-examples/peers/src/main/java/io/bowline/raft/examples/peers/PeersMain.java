@@ -38,7 +38,7 @@ final class PeersMain extends Benchmark {
       names = "--systems",
       split = ",",
       defaultValue =
-          "BOWLINE,GROUPS,PLAIN,RATIS,RATIS_BATCHED,JRAFT,AERON,METADATA,ETCD,BANK,ETCD_TLS",
+          "BOWLINE,GROUPS,PLAIN,RATIS_EAGER,RATIS,RATIS_BATCHED,JRAFT,AERON,METADATA,ETCD,BANK,ETCD_TLS",
       description =
           "The systems to measure. PLAIN is replication without Raft, and BANK is the README's service. TLS, BASELINE and BANK_BASELINE are optional.")
   private Set<Peer> systems = Set.of();
@@ -61,6 +61,12 @@ final class PeersMain extends Benchmark {
 
   @Option(names = "--rounds", description = "Windows for each system and workload.")
   private int rounds = 5;
+
+  @Option(
+      names = "--baseline-rounds",
+      description =
+          "Rounds for a baseline and for Bowline, if more than --rounds. A difference below a tenth needs about 15.")
+  private int baselineRounds;
 
   @Option(names = "--seconds", description = "Length of a window.")
   private double seconds = 2;
@@ -99,6 +105,7 @@ final class PeersMain extends Benchmark {
   @Override
   protected int run() throws IOException {
     require(rounds > 0, "--rounds is " + rounds + ": use at least 1");
+    require(baselineRounds >= 0, "--baseline-rounds is " + baselineRounds + ": use at least 0");
     require(seconds > 0 && seconds <= 60, "--seconds is " + seconds + ": use over 0, at most 60");
     require(rate >= 0, "--rate is " + rate + ": use at least 0");
     require(warmup >= 0, "--warmup is " + warmup + ": use at least 0");
@@ -147,7 +154,7 @@ final class PeersMain extends Benchmark {
       }
       // The paced workloads come last, because their rate depends on the others' results.
       for (boolean paced : List.of(false, true)) {
-        for (int round = 1; round <= rounds; round++) {
+        for (int round = 1; round <= Math.max(rounds, baselineRounds); round++) {
           for (Workload workload : Workload.values()) {
             if (workload.isPaced() == paced) {
               measureAll(workload, round);
@@ -184,9 +191,17 @@ final class PeersMain extends Benchmark {
     return system.workloads().stream().filter(workloads::contains).toList();
   }
 
+  private int roundsOf(Peer system) {
+    boolean hasBaseline = running.stream().anyMatch(other -> other.system.isBaseline());
+    return hasBaseline && (system.isBaseline() || system == system.kind.reference())
+        ? Math.max(rounds, baselineRounds)
+        : rounds;
+  }
+
   private void measureAll(Workload workload, int round) throws IOException {
     for (Deployment deployment : running) {
-      if (workloadsOf(deployment.system).contains(workload)) {
+      if (round <= roundsOf(deployment.system)
+          && workloadsOf(deployment.system).contains(workload)) {
         attempt(deployment, () -> measure(deployment, workload, round));
       }
     }
@@ -206,7 +221,7 @@ final class PeersMain extends Benchmark {
             Locale.ROOT,
             "round %d of %d, %s: %,.0f calls/s",
             round,
-            rounds,
+            roundsOf(deployment.system),
             workload.title,
             window.rate()));
   }

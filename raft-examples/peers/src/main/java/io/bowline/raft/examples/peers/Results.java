@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  */
 final class Results {
   private static final Set<Peer> RAFT_PEERS =
-      EnumSet.of(Peer.RATIS, Peer.RATIS_BATCHED, Peer.JRAFT, Peer.AERON);
+      EnumSet.of(Peer.RATIS_EAGER, Peer.RATIS, Peer.RATIS_BATCHED, Peer.JRAFT, Peer.AERON);
   private static final List<Peer> BASELINES =
       Stream.of(Peer.values()).filter(Peer::isBaseline).toList();
 
@@ -41,18 +41,19 @@ final class Results {
   void printFigures(Peer.Kind kind) {
     Peer own = kind.reference();
     System.out.printf(
-        "%n| Workload | System | Calls/s | %s / system | p99 ms | Mean server CPU us/call | JIT cores"
-            + " | Failed |%n|---|---|--:|--:|--:|--:|--:|--:|%n",
-        own.title);
+        "%n| Workload | System | Calls/s | %1$s / system | p99 ms | Mean server CPU us/call"
+            + " | Leader CPU us/call | Leader CPU: %1$s / system | Leader reads and writes/call"
+            + " | Entries/append | JIT cores | Failed |%n|---|---|%2$s%n",
+        own.title, "--:|".repeat(10));
     for (Workload workload : Workload.values()) {
       for (Peer system : Peer.values()) {
         List<Window> all = of(system, workload);
         if (system.kind == kind && !all.isEmpty()) {
           System.out.printf(
               Locale.ROOT,
-              "| %s | %s | %s | %s | %s | %.1f | %.2f | %d |%n",
+              "| %s | %s | %s | %s | %s | %.1f | %.1f | %s | %.2f | %s | %.2f | %d |%n",
               workload.title,
-              system.title,
+              system.title + (isBestRatis(system, workload) ? " (best setting)" : ""),
               range("%,.0f", all.stream().map(Window::rate).toList()),
               system == own || workload.isPaced()
                   ? ""
@@ -60,11 +61,25 @@ final class Results {
               range("%.1f", all.stream().map(Window::p99Millis).toList()),
               // A median would leave out compactions, which follow only a few of the windows.
               all.stream().mapToDouble(Window::cpuMicros).average().orElseThrow(),
+              median(all, Window::leaderCpuMicros),
+              system == own
+                  ? ""
+                  : range("%.2f", ratios(own, system, workload, Window::leaderCpuMicros)),
+              median(all, Window::leaderSystemCalls),
+              range(
+                  "%.1f",
+                  all.stream().map(Window::entriesPerAppend).filter(Double::isFinite).toList()),
               median(all, Window::compilerCores),
               all.stream().mapToLong(Window::failed).sum());
         }
       }
     }
+  }
+
+  private boolean isBestRatis(Peer system, Workload workload) {
+    return system.isRatis()
+        && Stream.of(Peer.values())
+            .noneMatch(other -> other.isRatis() && rate(other, workload) > rate(system, workload));
   }
 
   /** Prints the targets whose systems were measured. */
@@ -80,6 +95,10 @@ final class Results {
       printCostTarget("p99", Peer.METADATA, Peer.ETCD, workload, Window::p99Millis);
     }
     printRateTarget(Peer.BOWLINE, Peer.PLAIN, Workload.SMALL_1, 0.85);
+    for (Workload workload : EnumSet.range(Workload.CONNECTIONS_WRITE, Workload.THREADS_READ)) {
+      printRateTarget(
+          Peer.BOWLINE, Peer.JRAFT, workload, workload.shape == Workload.Shape.THREADS ? 1.2 : 1);
+    }
     printWorstCell();
     printRateTarget(Peer.GROUPS, Peer.BOWLINE, Workload.SMALL_1024, 0.35);
     printRateTarget(Peer.GROUPS, Peer.BOWLINE, Workload.LARGE_1024, 0.5);
@@ -125,12 +144,13 @@ final class Results {
       }
     }
     cells.stream()
+        .filter(cell -> cell.workload().shape == Workload.Shape.ONE_CLIENT)
         .filter(cell -> !cell.ratios().isEmpty())
         .min(Comparator.comparing(cell -> PerformanceTargetChecker.median(cell.ratios())))
         .ifPresent(
             worst ->
                 printTarget(
-                    "Bowline / the best peer, worst cell (%s, %s)"
+                    "Bowline / the best peer, worst cell with one client (%s, %s)"
                         .formatted(worst.peer().title, worst.workload().title),
                     worst.ratios(),
                     1.5,

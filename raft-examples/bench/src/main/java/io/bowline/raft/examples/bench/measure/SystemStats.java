@@ -80,8 +80,20 @@ public final class SystemStats {
 
   /** Returns the bytes that a process has written to storage so far. */
   public static long writtenBytes(long pid) throws IOException {
+    return sumOfIoCounters(pid, "write_bytes:");
+  }
+
+  /**
+   * Returns a process's system calls of the {@code read} and {@code write} families so far. Linux
+   * keeps no such count of others, such as {@code recv}, {@code send} and {@code futex}.
+   */
+  public static long readAndWriteCalls(long pid) throws IOException {
+    return sumOfIoCounters(pid, "sysc");
+  }
+
+  private static long sumOfIoCounters(long pid, String prefix) throws IOException {
     return Files.readAllLines(Path.of("/proc/" + pid + "/io")).stream()
-        .filter(line -> line.startsWith("write_bytes:"))
+        .filter(line -> line.startsWith(prefix))
         .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
         .sum();
   }

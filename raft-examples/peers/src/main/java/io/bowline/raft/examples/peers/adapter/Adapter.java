@@ -10,7 +10,7 @@ public interface Adapter {
   /** Starts a server without waiting for the others. The process exits after closing it. */
   AutoCloseable startServer(int number, Path directory, Endpoints endpoints) throws Exception;
 
-  /** Opens the client. The servers may still be starting. */
+  /** Opens a client with its own connections. The servers may still be starting. */
   Client connect(Endpoints endpoints) throws Exception;
 
   /** Tells this process whether its system waits while others are measured. */

@@ -3,6 +3,7 @@ package io.bowline.raft.examples.peers.adapter;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.bench.cluster.CommandCounter;
 import io.bowline.raft.examples.fixtures.OpenSslCa;
@@ -15,7 +16,9 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.transport.Transport;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,24 +40,62 @@ import org.jspecify.annotations.Nullable;
  */
 public record BowlineCounter(int groups, @Nullable Certificates certificates) implements Adapter {
   static final ClusterId CLUSTER = ClusterId.of("peers");
+  private static final byte[] QUERY = new byte[0];
 
   @Override
   public AutoCloseable startServer(int number, Path directory, Endpoints endpoints)
       throws RaftException {
-    RaftHost host = hostBuilder(number, endpoints, certificates).open();
     if (groups == 1) {
-      counter(host, group(0)).directory(directory).bootstrapOrResume(members(endpoints));
-    } else {
-      Map<GroupId, Membership> all = new TreeMap<>();
-      IntStream.range(0, groups).forEach(i -> all.put(group(i), members(endpoints)));
-      var unused =
-          host.directory(directory, StorageOptions.defaults(), BowlineCounter::counter)
-              .bootstrapOrResumeAll(all, opened -> {});
+      return startOneGroup(number, directory, endpoints);
     }
+    RaftHost host = hostBuilder(number, endpoints, certificates).open();
+    Map<GroupId, Membership> all = new TreeMap<>();
+    IntStream.range(0, groups).forEach(i -> all.put(group(i), members(endpoints)));
+    var unused =
+        host.directory(directory, StorageOptions.defaults(), BowlineCounter::counter)
+            .bootstrapOrResumeAll(all, opened -> {});
     return host;
   }
 
+  private CounterServer startOneGroup(int number, Path directory, Endpoints endpoints)
+      throws RaftException {
+    AppendCounter appends = new AppendCounter();
+    RaftHost host =
+        hostBuilder(number, appends.observe(transport(number, endpoints, certificates))).open();
+    RaftNode<byte[], Long> node =
+        counter(host, group(0)).directory(directory).bootstrapOrResume(members(endpoints));
+    return new CounterServer(node::isLeader, new LocalClient(node), appends, host::close);
+  }
+
+  private record LocalClient(RaftNode<byte[], Long> node) implements Client {
+    @Override
+    public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
+      byte[] payload = Client.payload(bytes);
+      return () -> node.propose(payload);
+    }
+
+    @Override
+    public CompletableFuture<Outcome<Long>> read() {
+      return node.read(QUERY);
+    }
+
+    /** Also works after this server has lost its leadership. */
+    @Override
+    public long applied() {
+      return node.read(QUERY, ReadMode.anyMember()).join().orElseThrow();
+    }
+  }
+
   static RaftHost.Builder hostBuilder(
+      int number, Endpoints endpoints, @Nullable Certificates certificates) {
+    return hostBuilder(number, transport(number, endpoints, certificates));
+  }
+
+  private static RaftHost.Builder hostBuilder(int number, Transport transport) {
+    return RaftHost.builder().cluster(CLUSTER).node(node(number)).transport(transport);
+  }
+
+  private static Transport transport(
       int number, Endpoints endpoints, @Nullable Certificates certificates) {
     GrpcTransport.Builder transport = GrpcTransport.builder().listen(endpoints.address(number, 0));
     if (certificates == null) {
@@ -62,7 +103,7 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
     } else {
       transport.tls(OpenSslCa.tls(certificates.ofServer(number)));
     }
-    return RaftHost.builder().cluster(CLUSTER).node(node(number)).transport(transport.build());
+    return transport.build();
   }
 
   static GrpcClientTransport.Builder clientTransport(@Nullable Certificates certificates) {
@@ -115,8 +156,13 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
       }
 
       @Override
+      public CompletableFuture<Outcome<Long>> read() {
+        return clients.get(0).query(QUERY);
+      }
+
+      @Override
       public long applied() {
-        var counts = clients.stream().map(client -> client.query(new byte[0])).toList();
+        var counts = clients.stream().map(client -> client.query(QUERY)).toList();
         long sum = 0;
         for (CompletableFuture<Outcome<Long>> count : counts) {
           if (!(count.join() instanceof Outcome.Committed<Long> done)) {

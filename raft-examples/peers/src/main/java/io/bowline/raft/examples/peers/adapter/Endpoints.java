@@ -42,7 +42,7 @@ public record Endpoints(List<Integer> ports) {
   }
 
   /** Returns every server's address in slot 0. */
-  List<String> addresses() {
+  public List<String> addresses() {
     return IntStream.range(0, SERVERS).mapToObj(server -> address(server, 0)).toList();
   }
 }

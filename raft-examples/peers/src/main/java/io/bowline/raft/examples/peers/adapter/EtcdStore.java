@@ -19,7 +19,6 @@ import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -30,6 +29,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -114,27 +114,35 @@ public record EtcdStore(KeySpace keys, String program, @Nullable Certificates ce
   }
 
   private static final class Caller implements StoreClient {
+    /** The leader that any client of this process found in its latest {@link #applied}. */
+    private static final AtomicInteger LEADER = new AtomicInteger();
+
     private final KeySpace keys;
-    private final List<ManagedChannel> channels = new ArrayList<>();
-    private volatile KVGrpc.KVStub leader;
+
+    /** One for each server. A channel connects at its first call. */
+    private final List<KVGrpc.KVStub> stubs = new ArrayList<>();
 
     Caller(KeySpace keys, Endpoints endpoints, ChannelCredentials credentials) {
       this.keys = keys;
       for (int number = 0; number < Endpoints.SERVERS; number++) {
-        channels.add(
-            NettyChannelBuilder.forAddress(
-                    Endpoints.HOST, endpoints.port(number, CLIENT_SLOT), credentials)
-                .directExecutor()
-                .build());
+        stubs.add(
+            KVGrpc.newStub(
+                NettyChannelBuilder.forAddress(
+                        Endpoints.HOST, endpoints.port(number, CLIENT_SLOT), credentials)
+                    .directExecutor()
+                    .build()));
       }
-      leader = KVGrpc.newStub(channels.get(0));
+    }
+
+    private KVGrpc.KVStub leader() {
+      return stubs.get(LEADER.get());
     }
 
     @Override
     public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
       return () ->
           Caller.<PutResponse>call(
-              reply -> leader.put(put(keys.randomKey(), bytes), reply), any -> true);
+              reply -> leader().put(put(keys.randomKey(), bytes), reply), any -> true);
     }
 
     private static PutRequest put(String key, int bytes) {
@@ -152,13 +160,13 @@ public record EtcdStore(KeySpace keys, String program, @Nullable Certificates ce
             RequestOp.newBuilder().setRequestPut(put(keys.key(number), keys.valueBytes())));
       }
       return Caller.<TxnResponse>call(
-          reply -> leader.txn(puts.build(), reply), TxnResponse::getSucceeded);
+          reply -> leader().txn(puts.build(), reply), TxnResponse::getSucceeded);
     }
 
     @Override
     public CompletableFuture<Outcome<Long>> read() {
       return Caller.<RangeResponse>call(
-          reply -> leader.range(get(keys.randomKey()), reply),
+          reply -> leader().range(get(keys.randomKey()), reply),
           found ->
               found.getKvsCount() == 1 && found.getKvs(0).getValue().size() == keys.valueBytes());
     }
@@ -183,17 +191,17 @@ public record EtcdStore(KeySpace keys, String program, @Nullable Certificates ce
 
     @Override
     public long applied() {
-      for (ManagedChannel channel : channels) {
+      for (int number = 0; number < stubs.size(); number++) {
         StatusResponse status =
-            MaintenanceGrpc.newBlockingStub(channel)
+            MaintenanceGrpc.newBlockingStub(stubs.get(number).getChannel())
                 .withWaitForReady()
                 .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .status(StatusRequest.getDefaultInstance());
         if (status.getLeader() == status.getHeader().getMemberId()) {
-          leader = KVGrpc.newStub(channel);
+          LEADER.set(number);
         }
       }
-      return KVGrpc.newBlockingStub(leader.getChannel())
+      return KVGrpc.newBlockingStub(leader().getChannel())
           .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
           .range(get("none"))
           .getHeader()
@@ -204,7 +212,7 @@ public record EtcdStore(KeySpace keys, String program, @Nullable Certificates ce
     public AutoCloseable watch(LongAdder events) throws IOException, InterruptedException {
       CountDownLatch created = new CountDownLatch(KeySpace.DIRECTORIES);
       StreamObserver<WatchRequest> stream =
-          WatchGrpc.newStub(leader.getChannel())
+          WatchGrpc.newStub(leader().getChannel())
               .watch(
                   new Receiver<WatchResponse>(
                       response -> {

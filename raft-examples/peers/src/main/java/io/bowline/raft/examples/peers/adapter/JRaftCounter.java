@@ -15,6 +15,7 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.RaftGroupService;
 import com.alipay.sofa.jraft.RouteTable;
 import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.entity.Task;
@@ -26,6 +27,7 @@ import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
 import com.alipay.sofa.jraft.rpc.impl.cli.CliClientServiceImpl;
+import com.alipay.sofa.jraft.util.BytesUtil;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import io.bowline.raft.model.Outcome;
@@ -36,11 +38,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
  * A counter on SOFAJRaft, with its default RocksDB log and Bolt transport, and with fsyncs for both
- * the log and the vote. It has no sessions and takes no snapshots.
+ * the log and the vote. It has no sessions and takes no snapshots. Reads use its default read
+ * index, without a lease.
  *
  * <p>Three settings make it faster than its own counter example: requests bypass Hessian, they are
  * handled on the network thread, and the write buffers hold all outstanding requests.
@@ -56,7 +61,7 @@ public final class JRaftCounter implements Adapter {
   private static final String GROUP = "counter";
   private static final int TIMEOUT_MILLIS = 10_000;
 
-  /** Asks for the count through the log. Every write is longer. */
+  /** Asks for the count. Every write is longer. */
   private static final Frame QUERY = new Frame(new byte[1]);
 
   /** A request or a reply. A reply holds the count, which is negative after a failure. */
@@ -75,6 +80,9 @@ public final class JRaftCounter implements Adapter {
       return ByteBuffer.wrap(bytes).getLong();
     }
   }
+
+  /** The leader that any client found in its latest {@link Client#applied}. */
+  private final AtomicReference<Endpoint> leader = new AtomicReference<>();
 
   public JRaftCounter() {
     CustomSerializerManager.registerCustomSerializer(Frame.class.getName(), new FrameSerializer());
@@ -103,19 +111,20 @@ public final class JRaftCounter implements Adapter {
     RaftGroupService service =
         new RaftGroupService(
             GROUP, JRaftUtils.getPeerId(endpoints.address(number, 0)), options, rpc);
-    rpc.registerProcessor(new Processor(service.start(false), counter));
+    LocalClient local = new LocalClient(service.start(false), counter);
+    rpc.registerProcessor(new Processor(local));
     rpc.init(null);
-    return service::shutdown;
+    return new CounterServer(local.node()::isLeader, local, new AppendCounter(), service::shutdown);
   }
 
   private static final class Counter extends StateMachineAdapter {
-    /** Used only by the thread that applies, which also runs the closures of successful tasks. */
-    private long count;
+    /** Written only by the thread that applies. Reads can complete on other threads. */
+    private volatile long count;
 
     @Override
     public void onApply(Iterator entries) {
-      for (; entries.hasNext(); entries.next()) {
-        count += entries.getData().remaining() > QUERY.bytes.length ? 1 : 0;
+      for (long applied = count; entries.hasNext(); entries.next()) {
+        count = ++applied;
         Closure done = entries.done();
         if (done != null) {
           done.run(Status.OK());
@@ -124,13 +133,59 @@ public final class JRaftCounter implements Adapter {
     }
   }
 
-  private record Processor(Node node, Counter counter) implements RpcProcessor<Frame> {
+  private record LocalClient(Node node, Counter counter) implements Client {
+    /** Passes on the count after the write, or -1 after a failure. */
+    void write(byte[] command, LongConsumer done) {
+      node.apply(new Task(ByteBuffer.wrap(command), status -> done.accept(count(status))));
+    }
+
+    /** Passes on the current count, or -1 after a failure. */
+    void readCount(LongConsumer done) {
+      node.readIndex(
+          BytesUtil.EMPTY_BYTES,
+          new ReadIndexClosure() {
+            @Override
+            public void run(Status status, long index, byte[] context) {
+              done.accept(count(status));
+            }
+          });
+    }
+
+    private long count(Status status) {
+      return status.isOk() ? counter.count : -1;
+    }
+
+    @Override
+    public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
+      byte[] payload = Client.payload(bytes);
+      return () -> {
+        CompletableFuture<Outcome<Long>> result = new CompletableFuture<>();
+        write(payload, count -> result.complete(outcome(count)));
+        return result;
+      };
+    }
+
+    @Override
+    public CompletableFuture<Outcome<Long>> read() {
+      CompletableFuture<Outcome<Long>> result = new CompletableFuture<>();
+      readCount(count -> result.complete(outcome(count)));
+      return result;
+    }
+  }
+
+  private static Outcome<Long> outcome(long count) {
+    return count >= 0 ? Client.success(count) : new Outcome.Unknown<>("the node failed the call");
+  }
+
+  private record Processor(LocalClient local) implements RpcProcessor<Frame> {
     @Override
     public void handleRequest(RpcContext call, Frame request) {
-      node.apply(
-          new Task(
-              ByteBuffer.wrap(request.bytes),
-              status -> call.sendResponse(Frame.of(status.isOk() ? counter.count : -1))));
+      LongConsumer reply = count -> call.sendResponse(Frame.of(count));
+      if (request.bytes.length == QUERY.bytes.length) {
+        local.readCount(reply);
+      } else {
+        local.write(request.bytes, reply);
+      }
     }
 
     @Override
@@ -154,23 +209,27 @@ public final class JRaftCounter implements Adapter {
       @Override
       public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
         Frame request = new Frame(Client.payload(bytes));
-        Endpoint leader = routes.selectLeader(GROUP).getEndpoint();
-        return () -> write(leader, request);
+        return () -> call(request);
       }
 
-      private CompletableFuture<Outcome<Long>> write(Endpoint leader, Frame request) {
+      @Override
+      public CompletableFuture<Outcome<Long>> read() {
+        return call(QUERY);
+      }
+
+      private CompletableFuture<Outcome<Long>> call(Frame request) {
         CompletableFuture<Outcome<Long>> result = new CompletableFuture<>();
         try {
           service
               .getRpcClient()
               .invokeAsync(
-                  leader,
+                  leader.get(),
                   request,
                   (reply, failure) ->
                       result.complete(
-                          reply instanceof Frame frame && frame.count() >= 0
-                              ? SUCCESS
-                              : new Outcome.Unknown<>("the write failed: " + failure)),
+                          reply instanceof Frame frame
+                              ? outcome(frame.count())
+                              : new Outcome.Unknown<>("the call failed: " + failure)),
                   TIMEOUT_MILLIS);
         } catch (InterruptedException | RemotingException e) {
           result.completeExceptionally(e);
@@ -180,14 +239,11 @@ public final class JRaftCounter implements Adapter {
 
       @Override
       public long applied() throws Exception {
-        if (routes.refreshLeader(service, GROUP, TIMEOUT_MILLIS).isOk()) {
-          Endpoint leader = routes.selectLeader(GROUP).getEndpoint();
-          Object reply = service.getRpcClient().invokeSync(leader, QUERY, TIMEOUT_MILLIS);
-          if (reply instanceof Frame frame && frame.count() >= 0) {
-            return frame.count();
-          }
+        if (!routes.refreshLeader(service, GROUP, TIMEOUT_MILLIS).isOk()) {
+          throw new IOException("SOFAJRaft has no leader");
         }
-        throw new IOException("SOFAJRaft has no leader");
+        leader.set(routes.selectLeader(GROUP).getEndpoint());
+        return Client.super.applied();
       }
     };
   }

@@ -20,8 +20,10 @@ import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -32,13 +34,16 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.TimeDuration;
 
 /**
  * A counter on Apache Ratis, with its ordered asynchronous client, and its default gRPC transport,
  * segmented log and fsync. Its retry cache deduplicates writes. It takes no snapshots.
  *
- * <p>Some defaults would slow Ratis in this comparison. A comment explains each changed setting.
+ * <p>Some defaults would slow Ratis in this comparison. A comment explains each changed setting. To
+ * try another server setting, pass it as a system property, such as {@code
+ * --jvm=-Draft.server.threadpool.client.size=0}.
  */
 public final class RatisCounter implements Adapter {
   private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(0, 1));
@@ -88,8 +93,23 @@ public final class RatisCounter implements Adapter {
     // By default, a leader logs each new commit index as an entry, which no write's durability
     // needs.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
+    // A composed append runs on the JDK's default executor. With fewer than three cores, JDK 17
+    // starts a thread for each.
+    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(settings, false);
+    // Each request waits for a thread of this pool, which by default has no limit.
+    RaftServerConfigKeys.ThreadPool.setClientSize(settings, 1);
+    // By default, the log fsyncs after 128 entries even if more are queued. It still fsyncs before
+    // every acknowledgement.
+    RaftServerConfigKeys.Log.setForceSyncNum(settings, 4_096);
+    // The appenders then read the log without waiting for its writer.
+    RaftServerConfigKeys.Log.setReadLockEnabled(settings, false);
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(
         settings, TimeDuration.valueOf(appendPause.toMillis(), MILLISECONDS));
+    for (String name : System.getProperties().stringPropertyNames()) {
+      if (name.startsWith("raft.")) {
+        settings.set(name, System.getProperty(name));
+      }
+    }
     RaftServer server =
         RaftServer.newBuilder()
             .setServerId(member(number, endpoints).getId())
@@ -99,7 +119,42 @@ public final class RatisCounter implements Adapter {
             .setProperties(settings)
             .build();
     server.start();
-    return server;
+    RaftServer.Division division = server.getDivision(GROUP);
+    return new CounterServer(
+        () -> division.getInfo().isLeader(),
+        new LocalClient(server, ClientId.randomId(), new AtomicLong()),
+        new AppendCounter(),
+        () -> IOUtils.cleanup(null, server));
+  }
+
+  private record LocalClient(RaftServer server, ClientId id, AtomicLong callIds) implements Client {
+    @Override
+    public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
+      Message command = command(bytes);
+      return () -> submit(RaftClientRequest.writeRequestType(), command);
+    }
+
+    @Override
+    public CompletableFuture<Outcome<Long>> read() {
+      return submit(RaftClientRequest.readRequestType(), Message.EMPTY);
+    }
+
+    private CompletableFuture<Outcome<Long>> submit(RaftClientRequest.Type type, Message message) {
+      RaftClientRequest request =
+          RaftClientRequest.newBuilder()
+              .setClientId(id)
+              .setServerId(server.getId())
+              .setGroupId(GROUP)
+              .setCallId(callIds.incrementAndGet())
+              .setType(type)
+              .setMessage(message)
+              .build();
+      try {
+        return server.submitClientRequestAsync(request).thenApply(RatisCounter::outcome);
+      } catch (IOException e) {
+        return CompletableFuture.failedFuture(e);
+      }
+    }
   }
 
   private static final class Counter extends BaseStateMachine {
@@ -143,26 +198,24 @@ public final class RatisCounter implements Adapter {
     return new Client() {
       @Override
       public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
-        Message command = Message.valueOf(ByteString.copyFrom(Client.payload(bytes)));
+        Message command = command(bytes);
         return () -> client.async().send(command).thenApply(RatisCounter::outcome);
       }
 
       @Override
-      public long applied() throws Exception {
-        RaftClientReply reply =
-            client
-                .async()
-                .sendReadOnly(Message.EMPTY)
-                .get(REQUEST_TIMEOUT.getDuration(), REQUEST_TIMEOUT.getUnit());
-        if (!reply.isSuccess()) {
-          throw new IOException("cannot read the counter: " + reply);
-        }
-        return reply.getMessage().getContent().asReadOnlyByteBuffer().getLong();
+      public CompletableFuture<Outcome<Long>> read() {
+        return client.async().sendReadOnly(Message.EMPTY).thenApply(RatisCounter::outcome);
       }
     };
   }
 
+  private static Message command(int bytes) {
+    return Message.valueOf(ByteString.copyFrom(Client.payload(bytes)));
+  }
+
   private static Outcome<Long> outcome(RaftClientReply reply) {
-    return reply.isSuccess() ? Client.SUCCESS : new Outcome.Unknown<>("the write failed: " + reply);
+    return reply.isSuccess()
+        ? Client.success(reply.getMessage().getContent().asReadOnlyByteBuffer().getLong())
+        : new Outcome.Unknown<>("the call failed: " + reply);
   }
 }
