@@ -3,7 +3,9 @@ package io.bowline.raft.grpc.internal.client;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.model.ClientRequest;
 import java.util.List;
+import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -12,10 +14,11 @@ import org.jspecify.annotations.Nullable;
  * supplier. If that blocked the client's event loop, no call of the client could time out.
  * Thread-safe.
  */
-public final class DeferredConnection implements ClientTransport.Connection {
+public final class DeferredConnection implements ClientTransport.Connection, Runnable {
   private final ThreadPoolExecutor executor;
   private final ClientTransport.Listener listener;
-  private final Runnable task;
+  private final Dialer dialer;
+  private final long queuedAtNanos = System.nanoTime();
   private volatile ClientTransport.@Nullable Connection delegate;
   private volatile boolean closed;
 
@@ -23,7 +26,7 @@ public final class DeferredConnection implements ClientTransport.Connection {
       ThreadPoolExecutor executor, ClientTransport.Listener listener, Dialer dialer) {
     this.executor = executor;
     this.listener = listener;
-    this.task = () -> dial(dialer);
+    this.dialer = dialer;
   }
 
   /** Opens the real connection. */
@@ -32,15 +35,38 @@ public final class DeferredConnection implements ClientTransport.Connection {
     void dial(Consumer<ClientTransport.Connection> beforeEvents);
   }
 
+  /**
+   * The queue of an executor without core threads, which takes its tasks with a timed poll. Dials
+   * are served in order, except in a long and old queue. There the newest goes first, because the
+   * oldest would be closed by its client before or soon after it gets its token.
+   */
+  @SuppressWarnings("serial")
+  public static final class DialQueue extends LinkedBlockingDeque<Runnable> {
+    /** With default settings, a client counts a dial of this age as failed, and queues another. */
+    private static final long OLD_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int LONG_QUEUE = 4;
+
+    @Override
+    public @Nullable Runnable poll(long timeout, TimeUnit unit) throws InterruptedException {
+      boolean isBacklogged =
+          size() >= LONG_QUEUE
+              && peekFirst() instanceof DeferredConnection oldest
+              && System.nanoTime() - oldest.queuedAtNanos >= OLD_NANOS;
+      return isBacklogged ? pollLast(timeout, unit) : pollFirst(timeout, unit);
+    }
+  }
+
   /** Queues the dial on the executor and returns at once. */
   public static DeferredConnection start(
       ThreadPoolExecutor executor, ClientTransport.Listener listener, Dialer dialer) {
     DeferredConnection connection = new DeferredConnection(executor, listener, dialer);
-    executor.execute(connection.task);
+    executor.execute(connection);
     return connection;
   }
 
-  private void dial(Dialer dialer) {
+  @Override
+  public void run() {
     try {
       dialer.dial(connection -> delegate = connection);
     } catch (Throwable e) {
@@ -72,7 +98,7 @@ public final class DeferredConnection implements ClientTransport.Connection {
     ClientTransport.Connection connection = delegate;
     if (connection != null) {
       connection.close();
-    } else if (executor.remove(task)) {
+    } else if (executor.remove(this)) {
       listener.closed("closed while it waited for the token supplier");
     }
   }
