@@ -31,6 +31,8 @@ module io.bowline.raft {
       io.bowline.raft.grpc,
       io.bowline.raft.rocksdb,
       io.bowline.raft.testkit;
+  exports io.bowline.raft.overload to
+      io.bowline.raft.testkit;
   exports io.bowline.raft.threads to
       io.bowline.raft.grpc,
       io.bowline.raft.rocksdb;

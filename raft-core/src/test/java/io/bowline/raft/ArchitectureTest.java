@@ -39,6 +39,8 @@ class ArchitectureTest {
 
   @ArchTest static final ArchRule watchUsesModelOnly = mayUse(RAFT + ".watch", RAFT + ".model");
 
+  @ArchTest static final ArchRule overloadUsesNothing = mayUse(RAFT + ".overload");
+
   @ArchTest static final ArchRule loggingUsesNothing = mayUse(RAFT + ".logging");
 
   @ArchTest static final ArchRule threadsUseNothing = mayUse(RAFT + ".threads");
@@ -153,6 +155,7 @@ class ArchitectureTest {
           RAFT + ".model",
           RAFT + ".transport",
           RAFT + ".logging",
+          RAFT + ".overload",
           RAFT + ".threads",
           RAFT + ".watch");
 
@@ -174,6 +177,7 @@ class ArchitectureTest {
           RAFT + ".bootstrap",
           RAFT + ".logging",
           RAFT + ".model",
+          RAFT + ".overload",
           RAFT + ".storage",
           RAFT + ".storage.snapshot",
           RAFT + ".threads",

@@ -80,6 +80,64 @@ class RaftClientWatchTest extends RaftClientTestBase {
     assertThat(other).isNotDone();
   }
 
+  /** Lets a command wait until the client leaves its node, and serves it on the next connection. */
+  private ScriptedConnection leaveForSilence(RaftClient<String, String> caller) {
+    outcomes.add(caller.submit("x"));
+    time.advance(ATTEMPT.plusMillis(200));
+    ScriptedConnection next = nodes.last().open();
+    next.done(next.lastCommand(), 10, "");
+    return next;
+  }
+
+  @Test
+  void connectionThatTheClientLeftStaysOpenUntilItsLastWatchEnds() {
+    leader.answersProbes = true;
+    CompletableFuture<Outcome<String>> watch = register("a");
+
+    ScriptedConnection next = leaveForSilence(client);
+    time.advance(TIMEOUT.multipliedBy(2));
+    assertThat(leader.closedByClient).isFalse();
+    assertThat(reads(next)).isZero();
+
+    notifyWithAnswer("a", 10);
+    time.advance(ATTEMPT);
+    assertThat(watch.getNow(null).orElseThrow()).isEqualTo("1");
+    assertThat(leader.closedByClient).isTrue();
+  }
+
+  @Test
+  void atMostTwoConnectionsToAnAddressStayOpenForWatches() {
+    nodes.connections.clear();
+    RaftClient<String, String> watcher = builder().addresses(List.of("a")).open();
+    outcomes.add(watcher.submit("x"));
+    ScriptedConnection current = nodes.last().open();
+    current.openSession(9);
+    current.done(current.lastCommand(), 10, "");
+    for (int watches : new int[] {2, 1, 3}) {
+      for (int i = 0; i < watches; i++) {
+        outcomes.add(watcher.await(GET, "key", WAIT));
+        current.reply(registered(current.lastRequest()));
+      }
+      current = leaveForSilence(watcher);
+    }
+
+    time.advance(ATTEMPT.dividedBy(2).plus(ATTEMPT));
+
+    assertThat(nodes.connections.subList(0, 3))
+        .extracting(connection -> connection.closedByClient)
+        .containsExactly(false, true, false);
+    assertThat(reads(current)).isEqualTo(1);
+  }
+
+  @Test
+  void readAfterANoticeMayWaitForTheWholeTimeout() {
+    outcomes.add(register("a"));
+
+    leader.reply(WatchProtocol.notice("a"));
+
+    assertThat(leader.lastRequest().timeoutNanos()).isEqualTo(TIMEOUT.toNanos());
+  }
+
   private void notifyWithAnswer(String key, long index) {
     Payload query = Payload.of(GET.requests().encode(key));
     Payload reply = Payload.of(GET.replies().encode("1"));

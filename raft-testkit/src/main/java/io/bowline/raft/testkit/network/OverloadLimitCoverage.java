@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.overload.LimitNames;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import io.bowline.raft.testkit.simulation.Marks;
@@ -34,15 +35,24 @@ public enum OverloadLimitCoverage implements Mark {
 
   private static final Map<String, Mark> LIMITS =
       Map.of(
-          "maxUncommittedBytes", LIMIT_UNCOMMITTED_BYTES,
-          "maxPendingProposals", LIMIT_PENDING_PROPOSALS,
-          "maxMailboxItems", LIMIT_MAILBOX_ITEMS,
-          "maxWaitingReads", LIMIT_WAITING_READS,
-          "maxInFlight", LIMIT_CLIENT_CALLS,
-          "maxInFlightBytes", LIMIT_CLIENT_BYTES,
-          "maxSessions", LIMIT_SESSIONS,
-          "maxRepliesPerSession", LIMIT_SESSION_REPLIES,
-          "maxReplyBytes", LIMIT_SESSION_REPLIES);
+          "maxUncommittedBytes",
+          LIMIT_UNCOMMITTED_BYTES,
+          "maxPendingProposals",
+          LIMIT_PENDING_PROPOSALS,
+          "maxMailboxItems",
+          LIMIT_MAILBOX_ITEMS,
+          "maxWaitingReads",
+          LIMIT_WAITING_READS,
+          "maxInFlight",
+          LIMIT_CLIENT_CALLS,
+          "maxInFlightBytes",
+          LIMIT_CLIENT_BYTES,
+          "maxSessions",
+          LIMIT_SESSIONS,
+          LimitNames.MAX_REPLIES_PER_SESSION,
+          LIMIT_SESSION_REPLIES,
+          LimitNames.MAX_REPLY_BYTES,
+          LIMIT_SESSION_REPLIES);
 
   // The field is immutable, although its type is not, because it comes from List.of.
   @SuppressWarnings("ImmutableEnumChecker")

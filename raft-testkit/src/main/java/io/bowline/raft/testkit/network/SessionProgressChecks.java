@@ -4,6 +4,7 @@ import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.overload.LimitNames;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.List;
 import java.util.Set;
@@ -22,7 +23,8 @@ final class SessionProgressChecks {
    */
   private static final int MAX_REFUSALS = 3;
 
-  private static final Set<String> SESSION_LIMITS = Set.of("maxReplyBytes", "maxRepliesPerSession");
+  private static final Set<String> SESSION_LIMITS =
+      Set.of(LimitNames.MAX_REPLY_BYTES, LimitNames.MAX_REPLIES_PER_SESSION);
 
   private final Simulation simulation;
   private final int client;

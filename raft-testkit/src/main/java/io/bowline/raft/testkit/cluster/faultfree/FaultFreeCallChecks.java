@@ -4,6 +4,7 @@ import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.overload.LimitNames;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.FaultFreeCallListener;
 import io.bowline.raft.testkit.checks.calls.InFlightCallCounter;
@@ -251,7 +252,8 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
     if (client >= cluster.size() + settings.clients().size()) {
       return;
     }
-    long[] refusedAt = over.limit().equals("maxReplyBytes") ? replyCacheFullAt : overloadedAt;
+    long[] refusedAt =
+        over.limit().equals(LimitNames.MAX_REPLY_BYTES) ? replyCacheFullAt : overloadedAt;
     refusedAt[client] = simulation.now();
     refusalCauses.overloaded(client);
     if (!cluster.faultFreePhases().isActive()) {
@@ -353,7 +355,7 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
   private boolean isAllowedSessionFailure(Outcome<?> outcome) {
     if (outcome instanceof Outcome.Unknown<?> unknown) {
       return unknown.reason().contains(Refusal.Overloaded.class.getSimpleName())
-          && !unknown.reason().contains("maxReplyBytes");
+          && !unknown.reason().contains(LimitNames.MAX_REPLY_BYTES);
     }
     return outcome instanceof Outcome.NotCommitted<?> not
         && not.refusal() instanceof Refusal.SessionExpired
@@ -377,13 +379,17 @@ final class FaultFreeCallChecks implements FaultFreePhaseListener, FaultFreeCall
     if (over.limit().equals("maxSessions")) {
       return sessionLimitReachable();
     }
+    // This limit outlasts the fault that started it, and no count of calls predicts a wait.
+    if (over.limit().equals(LimitNames.QUEUE_MILLIS)) {
+      return true;
+    }
     // Judge this refusal by how many calls the client may have in flight, not by how many it has
     // now, because later calls can complete before the refused one.
-    if (over.limit().equals("maxRepliesPerSession")) {
+    if (over.limit().equals(LimitNames.MAX_REPLIES_PER_SESSION)) {
       return callerSlot >= cluster.size() && client(callerSlot).maxInFlight() > over.allowed();
     }
     // Count one extra reply per session, because each session keeps its last reply for retries.
-    if (over.limit().equals("maxReplyBytes")) {
+    if (over.limit().equals(LimitNames.MAX_REPLY_BYTES)) {
       boolean passes = callerSlot >= cluster.size() && client(callerSlot).maxInFlight() > 1;
       long maxReplies = calls + sessions() + (passes ? group().maxRepliesPerSession() : 0);
       return maxReplies * cluster.referenceLog().longestReply() > over.allowed();

@@ -72,7 +72,7 @@ public record LivenessBound(
     boolean tight = sessions < SESSIONS_PER_PROCESS * (long) lives;
     long session = tight ? SESSION_EVICTION_NANOS : 0;
     long roundTrip = 3 * forces + 10_000_000L * settings.nodes().size();
-    // A full reply cache makes a client retry its pipeline, and each retry takes another entry.
+    // Each retry of a command can take another entry.
     long bytes =
         Math.max(cluster.history().bytes(), cluster.protocol().resourceLimits().appendedBytes());
     return new LivenessBound(election, calls, pause, bytes, batch, roundTrip, apply, session);

@@ -2,7 +2,6 @@ package io.bowline.raft.testkit.cluster.healed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.settings.ClientSettings;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
@@ -20,32 +19,25 @@ class LivenessBoundTest {
   @Test
   void allowsForTheEntriesOfRetriedCommands() {
     ClusterSettings defaults = ClusterSettings.faultFree(3, 1);
-    GroupSettings usual = defaults.group();
-    GroupSettings smallReplyCache =
-        new GroupSettings(
-            usual.sessionLifetimeNanos(),
-            usual.maxSessions(),
-            usual.maxRepliesPerSession(),
-            /* maxReplyBytes= */ 1_024,
-            usual.leaseBoundNanos(),
-            usual.featureLevel());
     ClusterSettings settings =
         new ClusterSettings(
             defaults.network(),
             defaults.nodes(),
             List.of(PIPELINING_CLIENT),
-            smallReplyCache,
+            defaults.group(),
             /* onlyCommands= */ true,
             /* neighbour= */ false);
     Simulation simulation = new Simulation(1);
     Cluster cluster = new Cluster(simulation, settings, new Ledger());
     cluster.start();
-    simulation.run(Duration.ofSeconds(4));
+    // Broken connections make the client send its pipeline again.
+    cluster.network().rates().resets = 0.15;
+    simulation.run(Duration.ofSeconds(8));
 
     long callBytes = cluster.history().bytes();
     int calls = cluster.history().calls().size();
     long entries = cluster.protocol().commitIndex();
-    assertThat(entries).isGreaterThan(2L * calls);
-    assertThat(LivenessBound.of(cluster, settings).bytes()).isGreaterThan(2 * callBytes);
+    assertThat(entries).isGreaterThan(calls * 5L / 4);
+    assertThat(LivenessBound.of(cluster, settings).bytes()).isGreaterThan(callBytes * 5 / 4);
   }
 }
