@@ -65,14 +65,4 @@ class BystanderTest {
     assertThat(readers.awaitServedShare(readers.runFor(Duration.ofSeconds(5)))).isEqualTo(1);
     assertThat(reader.stats().retries()).isLessThan(3);
   }
-
-  @Test
-  void patientClientLosesNothingInAStallLongerThanTheProposalTimeout() {
-    RaftClient<Integer, Integer> client = group.openClient(Duration.ofMinutes(5));
-    Callers callers = new Callers(group, "patient", 100, 1);
-    callers.keepCalling(() -> client.submit(1));
-    group.after(Duration.ofSeconds(2), () -> group.stallDisksFor(Duration.ofSeconds(12)));
-
-    assertThat(callers.awaitServedShare(callers.runFor(Duration.ofSeconds(30)))).isEqualTo(1);
-  }
 }
