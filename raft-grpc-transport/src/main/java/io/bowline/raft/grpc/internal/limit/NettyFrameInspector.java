@@ -289,6 +289,11 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     }
   }
 
+  /** Closes the connection on its event loop, and logs the reason. Thread-safe. */
+  void closeLater(String reason) {
+    execute(() -> connection.close(reason));
+  }
+
   @Override
   public Runnable schedule(long nanos, Runnable task) {
     try {

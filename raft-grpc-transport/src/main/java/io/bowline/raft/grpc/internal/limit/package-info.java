@@ -13,6 +13,7 @@
  * Permits per known address            64; refill 20/s               Closed before TLS
  * Permits of all known addresses       256; refill 100/s             Closed before TLS
  * Time for a handshake                 5 s                           Closed
+ * Wait for the TLS thread              1 s, if 8 others wait         Closed
  * Bytes before the first handshake     64 KiB                        Closed
  * Streams without a handshake          1,024 per connection          Stream refused
  * Streams with unread replies          128 per connection            Further streams refused

@@ -16,8 +16,6 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
@@ -34,15 +32,14 @@ public final class NettyEventLoops {
 
   public final EventLoopGroup acceptor;
   public final EventLoopGroup workers;
-  public final ExecutorService handshakes;
+  public final TlsHandshakeThread handshakes;
   private volatile boolean closed;
 
   public NettyEventLoops(ThrottledWarnings warnings) {
     this.acceptor = group(1, threads("bowline-grpc-acceptor", warnings));
     this.workers =
         group(Runtime.getRuntime().availableProcessors(), threads("bowline-grpc", warnings));
-    this.handshakes =
-        Executors.newSingleThreadExecutor(threads("bowline-grpc-handshakes", warnings));
+    this.handshakes = new TlsHandshakeThread(threads("bowline-grpc-handshakes", warnings));
   }
 
   /** Netty logs the error that ends an event loop, and never restarts the loop. */
@@ -100,6 +97,6 @@ public final class NettyEventLoops {
     closed = true;
     acceptor.shutdownGracefully(0, 5, TimeUnit.SECONDS);
     workers.shutdownGracefully(1, 5, TimeUnit.SECONDS);
-    handshakes.shutdown();
+    handshakes.close();
   }
 }
