@@ -45,6 +45,20 @@ class FollowerProgressTest {
   }
 
   @Test
+  void onlyAnOverdueBatchAboveTheWindowIsReportedAsSlowAndOnlyOnce() {
+    peer.onMatched(0, 1_000);
+    send(1, 2_000);
+    assertThat(peer.takeSlowEntryBytes(2_000)).isZero();
+    peer.onMatched(1, 2_100);
+    peer.onSendRequested();
+    peer.onSent(2, 4_000_000, 3_000);
+
+    assertThat(peer.takeSlowEntryBytes(2_999)).isZero();
+    assertThat(peer.takeSlowEntryBytes(3_000)).isEqualTo(4_000_000);
+    assertThat(peer.takeSlowEntryBytes(3_000)).isZero();
+  }
+
+  @Test
   void retransmitTimeoutDoublesUpToThreeTimesAndResetsOnAckOrReconnect() {
     for (long times : new long[] {1, 2, 4, 8, 8}) {
       send(1, 2_000);

@@ -219,6 +219,13 @@ class ArchiveCheckTest {
   }
 
   @Test
+  void folderWithoutAManifestTakesItsFirstTermFromItsOldestBackup() throws IOException {
+    disk.lose(fixture.files("MANIFEST").get(0));
+
+    assertThat(fixture.archive().firstTerm()).isEqualTo(3);
+  }
+
+  @Test
   void lostLaterBackupFailsUntilItIsReplacedAndAcknowledged() throws IOException {
     fixture.appendUpTo(12, 2_000);
     disk.lose(fixture.backUp(12, 2_000).file());
