@@ -46,7 +46,8 @@ final class Demo implements Callable<Integer> {
   @Parameters(
       paramLabel = "FILE",
       arity = "0..*",
-      description = "Text files to count (default: up to 1 MiB of this project's files).")
+      description =
+          "UTF-8 or UTF-16 files to count (default: up to 1 MiB of this project's files).")
   List<Path> files = new ArrayList<>();
 
   @Option(

@@ -3,6 +3,7 @@ package io.bowline.raft.examples.counter;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.logging.ControlCharacters;
 import java.net.BindException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import picocli.CommandLine;
 
@@ -16,7 +17,9 @@ final class ErrorReporter implements CommandLine.IExecutionExceptionHandler {
     } else if (e instanceof IllegalArgumentException) {
       return report(e.getMessage() + ". See --help");
     } else if (e instanceof NoSuchFileException missing) {
-      return report(missing.getFile() + " does not exist");
+      return report(missing.getFile() + " does not exist: check the path");
+    } else if (e instanceof FileSystemException unusable) {
+      return report("cannot use " + unusable.getMessage() + ": check the path and its permissions");
     }
     throw e;
   }

@@ -36,7 +36,8 @@ class CounterCommandLineTest {
     "serve n9 --data n9 --first, n9 is not listed in --nodes",
     "serve n1 --data n1 --first --join, use only one of --hosts",
     "get apples --nodes n3=127.0.0.1, is not host:port",
-    "demo missing.txt, missing.txt does not exist"
+    "demo missing.txt, missing.txt does not exist",
+    "demo ., . is a folder"
   })
   void wrongArgumentIsExplained(String arguments, String explanation) throws Exception {
     assertThat(errorOf(arguments)).contains(explanation);
