@@ -16,13 +16,13 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
@@ -50,7 +50,14 @@ final class LoadDriver {
   private static final Outcome<Long> FAILURE = new Outcome.Unknown<>("the call threw");
 
   /** Keeps its threads between windows, so that a window does not pay for starting them. */
-  private final Executor threads = Executors.newFixedThreadPool(Workload.THREADS_WRITE.outstanding);
+  private static final Executor THREADS =
+      Executors.newFixedThreadPool(
+          Workload.THREADS_WRITE.outstanding,
+          task -> {
+            Thread thread = new Thread(task, "caller");
+            thread.setDaemon(true);
+            return thread;
+          });
 
   private final Client client;
 
@@ -120,8 +127,8 @@ final class LoadDriver {
       client.writes(Workload.SMALL_1.bytes).get().exceptionally(failure -> FAILURE).join();
     }
     long appliedBefore = applied();
-    Supplier<CompletableFuture<Outcome<Long>>> call =
-        oneAtATime(clients.stream().map(each -> calls(each, workload, appliedBefore)).toList());
+    List<Supplier<CompletableFuture<Outcome<Long>>>> calls =
+        clients.stream().map(each -> calls(each, workload, appliedBefore)).toList();
     LongAdder events = new LongAdder();
 
     boolean watched = workload == Workload.WATCHED_PUT;
@@ -129,13 +136,19 @@ final class LoadDriver {
     try (watchers) {
       String result;
       if (workload.isPaced()) {
-        result = measurePaced(call, (int) command.number("rate"), seconds);
+        result = measurePaced(calls.get(0), (int) command.number("rate"), seconds);
       } else if (workload.shape == Shape.THREADS) {
-        result = measureThreads(call, workload.outstanding, seconds);
+        result = measureThreads(calls.get(0), workload.outstanding, seconds);
       } else {
+        // Each client has its own loop. A callback must not call another client, because Ratis's
+        // clients run callbacks under a lock, and would deadlock.
+        List<ClosedLoop> loops = calls.stream().map(ClosedLoop::new).toList();
         // A watched write counts when its watcher has it, so a store gains nothing by delaying it.
-        ClosedLoop loop = new ClosedLoop(call);
-        result = measure(loop, watched ? events : loop.committed, workload, seconds);
+        LongSupplier done =
+            watched
+                ? events::sum
+                : () -> loops.stream().mapToLong(loop -> loop.committed.sum()).sum();
+        result = measure(loops, done, workload.outstanding / loops.size(), seconds);
       }
       long applied = applied() - appliedBefore;
       long missing = workload.bytes == 0 ? -applied : acknowledged.sum() - applied;
@@ -171,19 +184,6 @@ final class LoadDriver {
                 });
   }
 
-  /** Gives each call to an idle client, unless there is only one client. */
-  private static <T> Supplier<CompletableFuture<T>> oneAtATime(
-      List<Supplier<CompletableFuture<T>>> clients) {
-    if (clients.size() == 1) {
-      return clients.get(0);
-    }
-    Queue<Supplier<CompletableFuture<T>>> idle = new ConcurrentLinkedQueue<>(clients);
-    return () -> {
-      Supplier<CompletableFuture<T>> next = idle.remove();
-      return next.get().whenComplete((outcome, failure) -> idle.add(next));
-    };
-  }
-
   private String measureThreads(
       Supplier<CompletableFuture<Outcome<Long>>> call, int count, double seconds)
       throws IOException {
@@ -191,7 +191,7 @@ final class LoadDriver {
     AtomicBoolean running = new AtomicBoolean(true);
     CountDownLatch stopped = new CountDownLatch(count);
     for (int i = 0; i < count; i++) {
-      threads.execute(
+      THREADS.execute(
           () -> {
             while (running.get()) {
               callAndWait(call, latencies);
@@ -201,7 +201,7 @@ final class LoadDriver {
     }
     Sleeper.seconds(LEAD_IN * seconds);
     latencies.reset();
-    String result = format(rateOf(acknowledged, seconds), latencies.getIntervalHistogram());
+    String result = format(rateOf(acknowledged::sum, seconds), latencies.getIntervalHistogram());
     running.set(false);
     await("all calls have completed", () -> stopped.getCount() == 0);
     return result;
@@ -218,16 +218,22 @@ final class LoadDriver {
     }
   }
 
-  private String measure(ClosedLoop loop, LongAdder done, Workload workload, double seconds)
+  private String measure(
+      List<ClosedLoop> loops, LongSupplier done, int outstandingEach, double seconds)
       throws IOException {
-    loop.start(workload.outstanding);
+    loops.forEach(loop -> loop.start(outstandingEach));
     Sleeper.seconds(LEAD_IN * seconds);
-    loop.measure(true);
+    loops.forEach(loop -> loop.measure(true));
     double rate = rateOf(done, seconds);
-    loop.measure(false);
-    drain(loop);
-    count(loop);
-    return format(rate, loop.latencies());
+    loops.forEach(loop -> loop.measure(false));
+    loops.forEach(ClosedLoop::stop);
+    Histogram latencies = new Histogram(3);
+    for (ClosedLoop loop : loops) {
+      drain(loop);
+      count(loop);
+      latencies.add(loop.latencies());
+    }
+    return format(rate, latencies);
   }
 
   private String measurePaced(
@@ -256,17 +262,17 @@ final class LoadDriver {
       pacer.start();
       Sleeper.seconds(LEAD_IN * seconds);
       latencies.reset();
-      rate = rateOf(acknowledged, seconds);
+      rate = rateOf(acknowledged::sum, seconds);
     }
     await("all calls have completed", () -> acknowledged.sum() + failed.sum() == sent.sum());
     return format(rate, latencies.getIntervalHistogram());
   }
 
-  private static double rateOf(LongAdder count, double seconds) {
-    long before = count.sum();
+  private static double rateOf(LongSupplier count, double seconds) {
+    long before = count.getAsLong();
     long began = System.nanoTime();
     Sleeper.seconds(seconds);
-    return (count.sum() - before) / secondsSince(began);
+    return (count.getAsLong() - before) / secondsSince(began);
   }
 
   private static String format(double rate, Histogram latencies) {

@@ -25,7 +25,7 @@ enum Peer {
   PLAIN("gRPC without Raft", Kind.COUNTER),
   RATIS_EAGER("Apache Ratis, 0 ms between appends", Kind.COUNTER),
   RATIS("Apache Ratis, 1 ms between appends", Kind.COUNTER),
-  RATIS_BATCHED("Apache Ratis, 10 ms between appends", Kind.COUNTER),
+  RATIS_BATCHED("Apache Ratis, 10 ms between appends, tuned", Kind.COUNTER),
   JRAFT("SOFAJRaft", Kind.COUNTER),
   AERON("Aeron Cluster", Kind.COUNTER),
   METADATA("Metadata service", Kind.METADATA),
@@ -108,9 +108,9 @@ enum Peer {
       case TLS -> new BowlineCounter(1, certificates);
       case GROUPS -> new BowlineCounter(64, null);
       case PLAIN -> new PlainReplication();
-      case RATIS_EAGER -> new RatisCounter(Duration.ZERO);
-      case RATIS -> new RatisCounter(Duration.ofMillis(1)); // Its default.
-      case RATIS_BATCHED -> new RatisCounter(Duration.ofMillis(10));
+      case RATIS_EAGER -> new RatisCounter(Duration.ZERO, false);
+      case RATIS -> new RatisCounter(Duration.ofMillis(1), false); // Its default.
+      case RATIS_BATCHED -> new RatisCounter(Duration.ofMillis(10), true);
       case JRAFT -> new JRaftCounter();
       case AERON -> new AeronCounter();
       case METADATA -> new BowlineStore(keys);

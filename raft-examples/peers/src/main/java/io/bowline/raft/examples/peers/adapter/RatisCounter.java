@@ -41,6 +41,10 @@ import org.apache.ratis.util.TimeDuration;
  * A counter on Apache Ratis, with its ordered asynchronous client, and its default gRPC transport,
  * segmented log and fsync. Its retry cache deduplicates writes. It takes no snapshots.
  *
+ * <p>Its linearizable reads confirm the leadership only once for each commit index (see {@code
+ * ReadIndexHeartbeats}). A window without writes therefore costs it no round trip to a follower,
+ * whereas Bowline and SOFAJRaft confirm every batch of reads.
+ *
  * <p>Some defaults would slow Ratis in this comparison. A comment explains each changed setting. To
  * try another server setting, pass it as a system property, such as {@code
  * --jvm=-Draft.server.threadpool.client.size=0}.
@@ -52,15 +56,18 @@ public final class RatisCounter implements Adapter {
   private static final TimeDuration REQUEST_TIMEOUT = TimeDuration.valueOf(30, SECONDS);
 
   private final Duration appendPause;
+  private final boolean tuned;
 
   /**
    * Creates the adapter.
    *
    * @param appendPause the least time between two appends to a follower, in whole milliseconds. A
    *     longer pause forms larger batches under load, but delays a lone write by as much.
+   * @param tuned whether to add three settings that suit large batches
    */
-  public RatisCounter(Duration appendPause) {
+  public RatisCounter(Duration appendPause, boolean tuned) {
     this.appendPause = appendPause;
+    this.tuned = tuned;
   }
 
   private static RaftPeer member(int number, Endpoints endpoints) {
@@ -96,13 +103,16 @@ public final class RatisCounter implements Adapter {
     // A composed append runs on the JDK's default executor. With fewer than three cores, JDK 17
     // starts a thread for each.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(settings, false);
-    // Each request waits for a thread of this pool, which by default has no limit.
-    RaftServerConfigKeys.ThreadPool.setClientSize(settings, 1);
-    // By default, the log fsyncs after 128 entries even if more are queued. It still fsyncs before
-    // every acknowledgement.
-    RaftServerConfigKeys.Log.setForceSyncNum(settings, 4_096);
-    // The appenders then read the log without waiting for its writer.
-    RaftServerConfigKeys.Log.setReadLockEnabled(settings, false);
+    if (tuned) {
+      // Each request waits for a thread of this pool, which by default has no limit.
+      RaftServerConfigKeys.ThreadPool.setClientSize(settings, 1);
+      // By default, the log fsyncs after 128 entries even if more are queued. It still fsyncs
+      // before
+      // every acknowledgement.
+      RaftServerConfigKeys.Log.setForceSyncNum(settings, 4_096);
+      // The appenders then read the log without waiting for its writer.
+      RaftServerConfigKeys.Log.setReadLockEnabled(settings, false);
+    }
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(
         settings, TimeDuration.valueOf(appendPause.toMillis(), MILLISECONDS));
     for (String name : System.getProperties().stringPropertyNames()) {

@@ -1,0 +1,71 @@
+package io.bowline.raft.examples.peers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.examples.peers.adapter.Client;
+import io.bowline.raft.model.Outcome;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+class LoadDriverTest {
+  /** A counter whose writes add {@code step}, and whose reads lag by {@code lag}. */
+  private record Counter(AtomicLong count, int step, int lag) implements Client {
+    Counter(int step, int lag) {
+      this(new AtomicLong(), step, lag);
+    }
+
+    @Override
+    public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
+      return () -> reply(count.addAndGet(step));
+    }
+
+    @Override
+    public CompletableFuture<Outcome<Long>> read() {
+      return reply(count.get() - lag);
+    }
+
+    @Override
+    public long applied() {
+      return count.get();
+    }
+
+    private static CompletableFuture<Outcome<Long>> reply(long count) {
+      // Another thread replies, so that the callers block as they do on a real server.
+      return CompletableFuture.supplyAsync(() -> Client.success(count));
+    }
+  }
+
+  private static Report run(Counter counter, Workload workload) {
+    Report command = Report.parse("do=run seconds=0.05 workload=" + workload);
+    Report result;
+    do { // On a busy machine, a short window can end before its first call.
+      result = Report.parse(new LoadDriver(counter, null).handle(command));
+    } while (result.number("calls") == 0);
+    return result;
+  }
+
+  @Test
+  void threadsReportEveryAppliedWrite() {
+    Counter counter = new Counter(1, 0);
+
+    assertThat(run(counter, Workload.THREADS_WRITE).number("calls")).isEqualTo(counter.applied());
+  }
+
+  @Test
+  void windowFailsIfAcknowledgedWritesAreLost() {
+    assertThatThrownBy(() -> run(new Counter(0, 0), Workload.THREADS_WRITE))
+        .rootCause()
+        .hasMessageStartingWith("0 writes were applied");
+  }
+
+  @Test
+  void windowFailsIfReadsAreStale() {
+    assertThatThrownBy(() -> run(new Counter(1, 1), Workload.THREADS_READ))
+        .rootCause()
+        .hasMessageContaining("reads did not return the count");
+  }
+}
