@@ -106,26 +106,27 @@ class RaftClientWatchTest extends RaftClientTestBase {
   }
 
   @Test
-  void atMostTwoConnectionsToAnAddressStayOpenForWatches() {
+  void atMostEightConnectionsToAnAddressStayOpenForWatches() {
     nodes.connections.clear();
     RaftClient<String, String> watcher = builder().addresses(List.of("a")).open();
     outcomes.add(watcher.submit("x"));
     ScriptedConnection current = nodes.last().open();
     current.openSession(9);
     current.done(current.lastCommand(), 10, "");
-    for (int watches : new int[] {2, 1, 3}) {
+    for (int watches : new int[] {2, 2, 2, 1, 2, 2, 2, 2, 3}) {
       for (int i = 0; i < watches; i++) {
         outcomes.add(watcher.await(GET, "key", WAIT));
         current.reply(registered(current.lastRequest()));
       }
+      current.answersProbes = true;
       current = leaveForSilence(watcher);
     }
 
     time.advance(ATTEMPT.dividedBy(2).plus(ATTEMPT));
 
-    assertThat(nodes.connections.subList(0, 3))
-        .extracting(connection -> connection.closedByClient)
-        .containsExactly(false, true, false);
+    assertThat(nodes.connections)
+        .filteredOn(connection -> connection.closedByClient)
+        .containsExactly(nodes.connections.get(3));
     assertThat(reads(current)).isEqualTo(1);
   }
 
