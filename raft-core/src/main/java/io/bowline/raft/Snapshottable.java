@@ -31,7 +31,9 @@ public interface Snapshottable {
    * or are refused, and other groups are unaffected.
    *
    * @param state the snapshot data, valid only during the call. The stream ends with the state, and
-   *     checksums are verified before bytes are returned
+   *     checksums are verified before bytes are returned. A {@code read} may return only a part of
+   *     the requested bytes, and {@code available} may return 0 before the end, so use {@code
+   *     readNBytes} or {@code DataInputStream.readFully}
    * @throws Exception to halt the node. If the stream itself threw, however, the snapshot file is
    *     corrupt and this method is called again with another snapshot. That call must also discard
    *     any partially restored state

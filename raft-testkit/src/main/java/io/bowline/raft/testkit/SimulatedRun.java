@@ -297,7 +297,8 @@ public final class SimulatedRun {
     try {
       runOrThrow();
     } catch (SimulationFailure seen) {
-      failure = seen;
+      boolean hasRestored = StateCalls.of(simulation.marks().seen()).restores() > 0;
+      failure = hasRestored ? SnapshotRoundTrip.explain(seen, cluster.service()) : seen;
     }
     cluster.recordCoverage();
     return report(simulation, failure, settings.initialMemberCount(), settings.clients().size());
