@@ -214,7 +214,13 @@ public record RunPlan(
     return new RunPlan(seed, nodes, clients, areas, schedule, limit, length, layout, upgrade);
   }
 
-  /** Returns a copy with the given virtual duration, or a random duration if {@code null}. */
+  /**
+   * Returns a copy with the given virtual duration, or a random duration if {@code null}.
+   *
+   * <p>For random faults, choose at least 20 seconds. A calm period without faults takes up to 12
+   * seconds of each run, so a run of 6 seconds or less rarely has any fault. A given schedule gets
+   * no such period.
+   */
   public RunPlan withLength(@Nullable Duration time) {
     return new RunPlan(seed, nodes, clients, areas, schedule, maxOperations, time, layout, upgrade);
   }

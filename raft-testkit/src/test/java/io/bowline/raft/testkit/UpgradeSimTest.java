@@ -234,7 +234,7 @@ class UpgradeSimTest {
 
     assertThat(output)
         .contains("lacksOption DID NOT TEST", "lacksOddSeed DID NOT TEST")
-        .doesNotContain("isComplete");
+        .doesNotContain("isComplete DID NOT TEST");
   }
 
   @Test

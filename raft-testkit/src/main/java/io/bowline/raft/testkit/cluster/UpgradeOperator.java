@@ -150,7 +150,7 @@ public final class UpgradeOperator {
   /** Restarts a running node. A stopped one gets the version when its fault ends. */
   private void deploy(SimulatedNode node, boolean outdated) {
     boolean wasUp = node.isUp();
-    node.crash();
+    node.exit();
     service.install(node.slot(), outdated);
     String action = outdated ? "the operator rolls back " : "the operator upgrades ";
     simulation.observer().logged(simulation.now(), "INFO", action + cluster.id(node.slot()));

@@ -26,21 +26,19 @@ final class SeedInvocation
   private final RunPlan plan;
   private final FailureReport failure;
   private final AtomicBoolean failed;
-  private final StateCallTotals totals;
   private final SimCluster cluster;
 
   SeedInvocation(
       RunPlan plan,
       FailureReport failure,
       AtomicBoolean failed,
-      StateCallTotals totals,
+      RunTotals totals,
       UpgradeRunTracker upgrades,
       PendingTimerTracker timers) {
     this.plan = plan;
     this.failure = failure;
     this.failed = failed;
-    this.totals = totals;
-    this.cluster = new SimCluster(plan, failure, upgrades, timers);
+    this.cluster = new SimCluster(plan, failure, totals, upgrades, timers);
   }
 
   @Override
@@ -77,7 +75,6 @@ final class SeedInvocation
   public void afterTestExecution(ExtensionContext context) {
     for (StateCalls calls : cluster.stateCalls()) {
       context.publishReportEntry("bowline.stateCalls", calls.toString());
-      totals.add(calls);
     }
     if (context.getExecutionException().orElse(null) instanceof TestAbortedException) {
       return; // An unmet assumption skips only this seed.

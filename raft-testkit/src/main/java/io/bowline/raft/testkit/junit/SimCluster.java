@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit.junit;
 
+import static java.util.Objects.requireNonNull;
+
 import io.bowline.raft.testkit.Application;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.RunReport;
@@ -20,14 +22,20 @@ public final class SimCluster {
   private final RunPlan plan;
   private final FailureReport failure;
   private final List<StateCalls> stateCalls = new ArrayList<>();
+  private final RunTotals totals;
   private final UpgradeRunTracker upgrades;
   private final PendingTimerTracker timers;
   private boolean used;
 
   SimCluster(
-      RunPlan plan, FailureReport failure, UpgradeRunTracker upgrades, PendingTimerTracker timers) {
+      RunPlan plan,
+      FailureReport failure,
+      RunTotals totals,
+      UpgradeRunTracker upgrades,
+      PendingTimerTracker timers) {
     this.plan = plan;
     this.failure = failure;
+    this.totals = totals;
     this.upgrades = upgrades;
     this.timers = timers;
   }
@@ -64,6 +72,7 @@ public final class SimCluster {
     try {
       SimulatedRun run = new SimulatedRun(customPlan, RunObserver.NONE, application);
       report = run.run();
+      totals.add(customPlan, requireNonNull(run.recordedPlan().length()), report);
       run.timeUntilPendingTimer().ifPresent(timers::onPendingTimer);
     } catch (RuntimeException | AssertionError thrown) {
       throw failure.of(customPlan, application, FailureReport.UNCAUGHT, 0, thrown);

@@ -75,12 +75,20 @@ public @interface SimTest {
    */
   String schedule() default "";
 
-  /** The maximum number of client operations. Unlimited by default. */
+  /**
+   * The maximum number of client operations. Unlimited by default. A low limit can end the workload
+   * before the first fault.
+   */
   long operations() default Long.MAX_VALUE;
 
   /**
    * The duration of the workload and fault injection in seconds of virtual time, after which all
    * faults end. With 0, each seed chooses 10 to 40 seconds.
+   *
+   * <p>For random faults, keep the default, or choose at least 20. A calm period without faults
+   * takes up to 12 seconds of each run, so a run of 6 seconds or less rarely has any fault. The
+   * test prints a warning if all its runs were calm throughout. A {@link #schedule} gets no such
+   * period.
    */
   int seconds() default 0;
 

@@ -6,6 +6,8 @@ import java.util.List;
 
 /** Rare network events that a large batch of simulation runs must provoke at least once. */
 public enum NetworkCoverage implements Mark {
+  /** A fault blocked the path between two machines, before the network was healed. */
+  PATH_BLOCKED(FaultArea.NETWORK),
   /** A connection broke. */
   CONNECTION_BROKE(FaultArea.NETWORK),
   /** A transport reported that a peer's process seems to have exited. */

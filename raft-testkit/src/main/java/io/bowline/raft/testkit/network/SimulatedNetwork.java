@@ -237,6 +237,11 @@ public final class SimulatedNetwork {
     if (healed && add) {
       return;
     }
+    simulation.marks().hitIf(add, NetworkCoverage.PATH_BLOCKED);
+    countBlock(from, to, add);
+  }
+
+  private void countBlock(int from, int to, boolean add) {
     boolean before = isBlocked(from, to);
     blocked[from][to] = Math.max(0, blocked[from][to] + (add ? 1 : -1));
     if (isBlocked(from, to) == before) {
@@ -259,9 +264,7 @@ public final class SimulatedNetwork {
    * #heal}.
    */
   public void blockPermanently(int from, int to) {
-    healed = false;
-    block(from, to, true);
-    healed = true;
+    countBlock(from, to, true);
     blocked[from][to] = Integer.MAX_VALUE / 2;
   }
 

@@ -9,6 +9,8 @@ import java.util.List;
  * that it was tested.
  */
 public enum NodeCoverage implements Mark {
+  /** A fault killed a node's process or cut its power, before the cluster was healed. */
+  NODE_CRASHED(FaultArea.NODE),
   /** The leader's process was killed. */
   LEADER_CRASHED(FaultArea.NODE),
   /** The leader's machine lost its power. */
