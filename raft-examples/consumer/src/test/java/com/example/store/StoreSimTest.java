@@ -7,7 +7,7 @@ import io.bowline.raft.testkit.junit.SimTest;
 
 /** Tests the store in the simulator, with injected faults. */
 class StoreSimTest {
-  @SimTest(seeds = 2, nodes = 3, seconds = 3)
+  @SimTest(seeds = 2, nodes = 3, clients = 2)
   void writeReturnsPreviousValue(SimCluster cluster) {
     cluster.run(
         ServiceUnderTest.of(Store::new, Codec.utf8(), Codec.utf8())

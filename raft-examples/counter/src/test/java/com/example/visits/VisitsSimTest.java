@@ -6,7 +6,7 @@ import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 
 class VisitsSimTest {
-  @SimTest(seeds = 3, nodes = 3, seconds = 5)
+  @SimTest(seeds = 5, nodes = 3, clients = 2)
   void countsEachVisitOnceUnderRandomFaults(SimCluster cluster) {
     cluster.run(
         ServiceUnderTest.of(Visits.SERVICE::inMemory)

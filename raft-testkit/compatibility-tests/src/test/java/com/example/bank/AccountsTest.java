@@ -46,7 +46,7 @@ class AccountsTest {
   }
 
   @Tag("long")
-  @SimTest(upgrade = true, nodes = 3, clients = 1, seconds = 5)
+  @SimTest(upgrade = true, nodes = 3, clients = 1)
   void survivesItsRelease(SimCluster cluster) {
     var released =
         ServiceUnderTest.of(Accounts.SERVICE::inMemory)

@@ -33,7 +33,7 @@ class DeclaredWalletTest {
 
   private Service<Command, Reply> version = VERSION_1;
 
-  @SimTest(upgrade = true, seeds = 4, nodes = 3, clients = 2, seconds = 5)
+  @SimTest(upgrade = true, seeds = 4, nodes = 3, clients = 2)
   void version2AgreesWithVersion1(SimCluster cluster) {
     var released =
         ServiceUnderTest.of(WalletV1.SERVICE::inMemory)
@@ -46,7 +46,7 @@ class DeclaredWalletTest {
             .upgradedFrom(released));
   }
 
-  @SimTest(upgrade = true, seeds = 2, nodes = 3, clients = 2, seconds = 5)
+  @SimTest(upgrade = true, seeds = 2, nodes = 3, clients = 2)
   void version3AgreesWithVersion2(SimCluster cluster) {
     var released =
         ServiceUnderTest.of(WalletV2.SERVICE::inMemory)

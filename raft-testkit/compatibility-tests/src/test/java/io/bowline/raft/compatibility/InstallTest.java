@@ -120,7 +120,7 @@ class InstallTest {
 
     assertThat(project.resolve("target/surefire-reports/CounterSimTest.txt"))
         .content()
-        .contains("Tests run: 2, Failures: 0, Errors: 0, Skipped: 0");
+        .contains("Tests run: 5, Failures: 0, Errors: 0, Skipped: 0");
     assertThat(project.resolve("target/dependency").toFile().list())
         .filteredOn(name -> name.startsWith("raft-"))
         .containsExactlyInAnyOrder(

@@ -66,7 +66,7 @@ class EtcdServiceSimTest {
         .recoveredBy(RocksStateMachine::afterCrash);
   }
 
-  @SimTest(seeds = 1, seconds = 2, operations = 100)
+  @SimTest(seeds = 1, firstSeed = 6, nodes = 3, clients = 2)
   @Tag("slow")
   void historyExplainsTheKeysUnderFaults(SimCluster simulation) {
     simulation.run(

@@ -39,7 +39,7 @@ class BookingsTest {
     return () -> {};
   }
 
-  @SimTest(seeds = 2, seconds = 3, operations = 200)
+  @SimTest(seeds = 2, firstSeed = 5, nodes = 3, clients = 2)
   void survivesFaults(SimCluster cluster) {
     cluster.run(
         ServiceUnderTest.of(Bookings.SERVICE::inMemory)

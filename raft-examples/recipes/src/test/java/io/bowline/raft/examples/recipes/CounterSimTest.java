@@ -6,7 +6,7 @@ import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 
 class CounterSimTest {
-  @SimTest(seeds = 2, seconds = 3)
+  @SimTest(seeds = 5)
   void survivesFaults(SimCluster cluster) {
     cluster.run(
         ServiceUnderTest.of(Counter::new, Codec.int64(), Codec.int64())

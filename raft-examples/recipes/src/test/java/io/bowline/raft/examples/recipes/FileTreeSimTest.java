@@ -1,5 +1,7 @@
 package io.bowline.raft.examples.recipes;
 
+import static io.bowline.raft.examples.recipes.RecipeSimulations.FIRST_SEED;
+import static io.bowline.raft.examples.recipes.RecipeSimulations.SEEDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.examples.recipes.FileTree.Link;
@@ -46,7 +48,7 @@ class FileTreeSimTest {
             tree -> assertThat(tree.<List<String>>inspect(FileTreeSimTest::orphans)).isEmpty());
   }
 
-  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  @SimTest(seeds = SEEDS, firstSeed = FIRST_SEED, nodes = 3, clients = 2)
   @Tag("long")
   void everyPathHasParentDirectory(SimCluster cluster) {
     cluster.run(service(new FileTree()));

@@ -1,5 +1,7 @@
 package io.bowline.raft.examples.recipes;
 
+import static io.bowline.raft.examples.recipes.RecipeSimulations.FIRST_SEED;
+import static io.bowline.raft.examples.recipes.RecipeSimulations.SEEDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.examples.recipes.KeyValueStore.Cas;
@@ -50,7 +52,7 @@ class KeyValueStoreSimTest {
             KeyValueStore.GET, random -> new Since("k", 0), (Key key, Since since) -> key.value());
   }
 
-  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  @SimTest(seeds = SEEDS, firstSeed = FIRST_SEED, nodes = 3, clients = 2)
   void repliesMatchSequentialModel(SimCluster cluster) {
     cluster.run(service(new KeyValueStore()));
   }

@@ -1,5 +1,7 @@
 package io.bowline.raft.examples.recipes;
 
+import static io.bowline.raft.examples.recipes.RecipeSimulations.FIRST_SEED;
+import static io.bowline.raft.examples.recipes.RecipeSimulations.SEEDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -46,7 +48,7 @@ class LedgerSimTest {
                     .doesNotHaveDuplicates());
   }
 
-  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS)
+  @SimTest(seeds = SEEDS, firstSeed = FIRST_SEED, nodes = 3, clients = 2)
   void theSumNeverChangesAndNobodyIsOverdrawn(SimCluster cluster) {
     cluster.run(service(new Ledger()));
   }

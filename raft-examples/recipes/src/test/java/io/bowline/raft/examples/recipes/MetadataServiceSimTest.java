@@ -72,7 +72,7 @@ class MetadataServiceSimTest {
     return null;
   }
 
-  @SimTest(seeds = 2, seconds = 3)
+  @SimTest(seeds = 2, firstSeed = 5, nodes = 3, clients = 2)
   void historyExplainsTheValuesUnderFaults(SimCluster cluster) {
     cluster.run(
         service()

@@ -18,7 +18,7 @@ class PresenceSimTest {
     return ServiceUnderTest.of(Presence::new).hashedBy(presence -> presence.workers.hashCode());
   }
 
-  @SimTest(seeds = 2, seconds = 3)
+  @SimTest(seeds = 2, firstSeed = 5, nodes = 3, clients = 2)
   void survivesFaults(SimCluster cluster) {
     cluster.run(
         service()

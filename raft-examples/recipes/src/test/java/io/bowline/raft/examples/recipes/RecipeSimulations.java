@@ -11,7 +11,6 @@ import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.service.ClientCall;
 import io.bowline.raft.testkit.simulation.RunObserver;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
@@ -24,9 +23,10 @@ final class RecipeSimulations {
    * Number of simulation runs per recipe. This many are enough to detect the deliberately broken
    * state machine that each test also runs.
    */
-  static final int SEEDS = 4;
+  static final int SEEDS = 3;
 
-  static final int SECONDS = 6;
+  /** The seeds from this one on have crashes, and need fewer calls than the first three. */
+  static final int FIRST_SEED = 4;
 
   private RecipeSimulations() {}
 
@@ -55,8 +55,8 @@ final class RecipeSimulations {
 
   /** Returns the failure message of the first seed that fails. */
   static String firstFailure(ServiceUnderTest<Command, Reply, ?> broken) {
-    return LongStream.rangeClosed(1, SEEDS)
-        .mapToObj(seed -> RunPlan.of(seed).withLength(Duration.ofSeconds(SECONDS)))
+    return LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS)
+        .mapToObj(seed -> RunPlan.of(seed).withNodes(3).withClients(2))
         .map(plan -> new SimulatedRun(plan, RunObserver.NONE, broken).run().failure())
         .filter(Objects::nonNull)
         .map(failure -> String.valueOf(failure.getMessage()))

@@ -1,5 +1,7 @@
 package io.bowline.raft.examples.recipes;
 
+import static io.bowline.raft.examples.recipes.RecipeSimulations.FIRST_SEED;
+import static io.bowline.raft.examples.recipes.RecipeSimulations.SEEDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.examples.recipes.Scheduler.Done;
@@ -59,7 +61,7 @@ class SchedulerSimTest {
             });
   }
 
-  @SimTest(seeds = RecipeSimulations.SEEDS, seconds = RecipeSimulations.SECONDS, operations = 400)
+  @SimTest(seeds = SEEDS, firstSeed = FIRST_SEED, nodes = 3, clients = 2)
   void eachJobAttemptGoesToOneWorkerAndNoJobCompletesTwice(SimCluster cluster) {
     cluster.run(service(new Scheduler()));
   }
