@@ -75,6 +75,8 @@ public final class Mailbox implements LogWriter.Listener {
   /** A task to run on the Raft stage. */
   record Task(Runnable task) implements Item {}
 
+  private static final int FULL_BATCH_REQUESTS = 64;
+
   private final ConcurrentLinkedQueue<Item> items = new ConcurrentLinkedQueue<>();
   private final AtomicInteger callerItems = new AtomicInteger();
   private final AtomicInteger messages = new AtomicInteger();
@@ -279,6 +281,14 @@ public final class Mailbox implements LogWriter.Listener {
       polledBytes += received.entryBytes();
     }
     return item;
+  }
+
+  /**
+   * Whether the queued requests may wait for more: they are too few for a full batch, and so far
+   * from the limit that waiting causes no refusal.
+   */
+  boolean hasFewRequests() {
+    return callerItems.get() < Math.min(FULL_BATCH_REQUESTS, config.maxMailboxItems() / 4);
   }
 
   boolean isEmpty() {
