@@ -50,6 +50,7 @@ final class NodeLoop extends Actor {
   private final Runnable publishMetrics;
   private final Executor callbacks;
   private final Runnable runInline = this::wakeOnCallingThread;
+  private final Runnable wakeInline = this::wakeInline;
 
   /** Work that needs the Raft core, and arrived before it. It is held until the core starts. */
   private final List<Runnable> early = new ArrayList<>();
@@ -125,6 +126,16 @@ final class NodeLoop extends Actor {
       DeferredWakeups.run(runInline);
     } else {
       wake();
+    }
+  }
+
+  /**
+   * Like {@link #wakeInline}, for a client's requests. If other client connections are busy too,
+   * the calling thread first reads those that are ready, so that their requests form one batch.
+   */
+  void wakeInlineAfterReads() {
+    if (!mailbox.hasFewRequests() || !DeferredWakeups.tryDeferPastReads(wakeInline)) {
+      wakeInline();
     }
   }
 

@@ -2,7 +2,9 @@ package io.bowline.raft.threads;
 
 import java.util.Iterator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,15 +22,29 @@ public final class DeferredWakeups {
   private final Set<Runnable> deferred = new LinkedHashSet<>();
   private int depth;
 
+  /** The actions that await the end of the event loop's pass. If any, a task will run them. */
+  private final Set<Runnable> afterPass = new LinkedHashSet<>();
+
+  /** Identifies the client connection that this thread read last. */
+  private int lastConnection;
+
+  /** The event loop, while this thread reads one of several busy client connections. */
+  private @Nullable Executor sharedLoop;
+
   private DeferredWakeups() {}
 
-  /** Runs the work on this thread, deferring wake-ups until it finishes. */
-  public static void run(Runnable work) {
+  private static DeferredWakeups current() {
     DeferredWakeups current = CURRENT.get();
     if (current == null) {
       current = new DeferredWakeups();
       CURRENT.set(current);
     }
+    return current;
+  }
+
+  /** Runs the work on this thread, deferring wake-ups until it finishes. */
+  public static void run(Runnable work) {
+    DeferredWakeups current = current();
     current.depth++;
     try {
       work.run();
@@ -52,6 +68,46 @@ public final class DeferredWakeups {
     }
     current.deferred.add(wake);
     return true;
+  }
+
+  /**
+   * Like {@link #run}, for one read of a client's connection. If this thread's previous such read
+   * was of another connection, several are busy, and the work may use {@link #tryDeferPastReads}.
+   *
+   * @param eventLoop runs a task on this thread, after it has read all connections that are ready
+   */
+  public static void runClientRead(Object connection, Executor eventLoop, Runnable work) {
+    DeferredWakeups current = current();
+    int id = System.identityHashCode(connection); // A reference would retain a closed connection.
+    current.sharedLoop = id == current.lastConnection ? null : eventLoop;
+    current.lastConnection = id;
+    try {
+      run(work);
+    } finally {
+      current.sharedLoop = null;
+    }
+  }
+
+  /**
+   * If this thread is reading one of several busy client connections, postpones the action until it
+   * has read the others that are ready, and returns true. An action that is postponed several times
+   * runs once.
+   */
+  public static boolean tryDeferPastReads(Runnable action) {
+    DeferredWakeups current = CURRENT.get();
+    if (current == null || current.sharedLoop == null) {
+      return false;
+    } else if (current.afterPass.isEmpty()) {
+      current.sharedLoop.execute(() -> run(current::endPass));
+    }
+    current.afterPass.add(action);
+    return true;
+  }
+
+  private void endPass() {
+    List<Runnable> actions = List.copyOf(afterPass);
+    afterPass.clear();
+    actions.forEach(Runnable::run);
   }
 
   /** Returns whether this thread is inside {@link #run}. */

@@ -107,6 +107,10 @@ public final class AcceptedConnection {
     return closed;
   }
 
+  boolean isFromClient() {
+    return pool == admission.clients;
+  }
+
   void startHelloTimeout() {
     cancelTimeout =
         socket.schedule(

@@ -139,6 +139,9 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (throttled) {
       held.add((ByteBuf) message);
+    } else if (connection.isFromClient()) {
+      DeferredWakeups.runClientRead(
+          this, context.executor(), () -> scan(context, (ByteBuf) message));
     } else {
       DeferredWakeups.run(() -> scan(context, (ByteBuf) message));
     }
