@@ -46,6 +46,10 @@ final class CoreDriver {
     return core.replicatedTimeAt(nowNanos);
   }
 
+  long readsWaitUntil() {
+    return core.readsWaitUntil();
+  }
+
   boolean isCommitStalled() {
     return core.isCommitStalled();
   }
