@@ -35,9 +35,15 @@ class ReadWakeupTest {
     answerRound();
     int replication = lastSent(Message.AppendEntries.class).replication();
     receive(new Message.AppendReply(OTHER.id(), 1, replication, true, 1, 1, List.of()));
+    // Let the timers of the election and its entry expire, because each would run the loop.
+    for (int i = 0; i < 30; i++) {
+      environment.advance(100 * MILLI);
+      answerRound();
+    }
     node.offerRead();
     environment.run();
     assertThat(node.outcomes).isEmpty();
+    assertThat(environment.untilNextTimer()).isEqualTo(100 * MILLI);
   }
 
   private void receive(Message message) {
