@@ -6,15 +6,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.systemtests.BowlineCli.Result;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -38,6 +43,13 @@ class RunbookPagesTest {
   private static final Comparator<EntryId> UP_TO_DATE =
       Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index);
 
+  private static final List<String> TWO_CANDIDATES = List.of("n1", "n2");
+
+  private static final String TABLES = "jvm io.bowline.raft.rocksdb.DatabaseTool --tables ";
+
+  /** Stands for the page's {@code /archive}, relative to the shell's directory. */
+  private static final String ARCHIVE = "archive";
+
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
 
@@ -46,7 +58,12 @@ class RunbookPagesTest {
   /** A candidate's log or database, and its last usable entry. */
   private record Source(RunbookShell shell, EntryId last) {}
 
-  private record Best(Source log, Source database) {}
+  /** The best log, and the databases that the page does not leave out. */
+  private record Best(Source log, List<Source> databases) {
+    Source database() {
+      return Collections.max(databases, Comparator.comparingLong(one -> one.last().index()));
+    }
+  }
 
   @AfterEach
   void stopCluster() {
@@ -97,10 +114,9 @@ class RunbookPagesTest {
     cluster.damage("n2", "stock", 21);
     revertDatabase("n2", "stock");
 
-    List<String> candidates = List.of("n1", "n2");
-    stopCopyAndList(candidates);
-    Best orders = findBest("orders", candidates, "n2,n3");
-    Best stock = findBest("stock", candidates, "n2,n3");
+    stopCopyAndList(TWO_CANDIDATES);
+    Best orders = findBest("orders", TWO_CANDIDATES, "n2,n3");
+    Best stock = findBest("stock", TWO_CANDIDATES, "n2,n3");
     assertThat(orders.log().shell().node).isEqualTo("n1");
     assertThat(stock.log().shell().node).isEqualTo("n2");
     recover(orders);
@@ -137,6 +153,77 @@ class RunbookPagesTest {
     for (String group : cluster.groups()) {
       on("n1", group).run(step("8. Restore the backups", 1).get(0) + " --host-directory");
     }
+
+    startNewGroupsAndCheckRows(20);
+  }
+
+  @Test
+  @Tag("long")
+  void compactedSurvivorWithACorruptDatabaseTakesAnotherNodes() throws Exception {
+    bootstrap(/* hasHostDirectories= */ false);
+    writeAndCompact(11, 300);
+    loseMajorityAfterWriting(301, 305);
+    cluster.damageDatabase("n1");
+
+    stopCopyAndList(TWO_CANDIDATES);
+    Best best = findBest("orders", TWO_CANDIDATES, "n1,n3");
+    assertThat(best.log().shell().node).isEqualTo("n1");
+    assertThat(best.databases()).extracting(one -> one.shell().node).containsExactly("n2");
+    assertThat(plan(best.log().shell(), 0)).contains("NEEDS_DATABASE");
+    recover(best);
+    on("n2").run(step("7. Clear away the old group", 1).get(0));
+
+    startNewGroupsAndCheckRows(305);
+  }
+
+  /** The second recovery meets every copy and moved directory that the first one left. */
+  @Test
+  @Tag("long")
+  void groupIsRecoveredTwiceWithAnOutdatedDatabase() throws Exception {
+    bootstrap(/* hasHostDirectories= */ false);
+    for (int last : List.of(300, 600)) {
+      saveDatabase("n1", "orders");
+      writeAndCompact(last - 289, last + 4);
+      loseMajorityAfterWriting(last + 5, last + 9);
+      revertDatabase("n1", "orders");
+
+      stopCopyAndList(TWO_CANDIDATES);
+      Best best = findBest("orders", TWO_CANDIDATES, "n1,n3");
+      assertThat(best.log().shell().node).isEqualTo("n1");
+      recover(best);
+      on("n2").run(step("7. Clear away the old group", 1).get(0));
+
+      startNewGroupsAndCheckRows(last + 9);
+      for (String node : NODES) {
+        cluster.start(node);
+      }
+    }
+
+    // Neither recovery has overwritten the other's files, or mixed its own with them.
+    on("n1").run("test -e $DATA/orders.old/CURRENT; test -e $DATA/orders.old.~1~/CURRENT");
+    assertThat(on("n2").run(TABLES + "copies/n2.earlier/$DB")).contains("\"rows\":304");
+    assertThat(on("n2").run(TABLES + "copies/n2/$DB")).contains("\"rows\":604");
+  }
+
+  @Test
+  @Tag("long")
+  void archiveAheadOfTheLastMemberKeepsEveryWrite() throws Exception {
+    bootstrap(/* hasHostDirectories= */ false);
+    cluster.stop("n3");
+    writeAndArchive(11, 20);
+    cluster.close();
+    runOn(List.of("n1", "n2"), "rm -r $DATA");
+
+    stopCopyAndList(List.of("n3"));
+    Best best = findBest("orders", List.of("n3"), "n1,n2");
+    RunbookShell shell = on("n3");
+    String listing = shell.run(withArchive(step("4. Find the best source", 3).get(2)));
+    assertThat(Long.parseLong(find("(?s)ENTRIES.*? \\d+\\.\\.(\\d+)", listing).group(1)))
+        .isGreaterThan(best.log().last().index());
+    assertThat(shell.run(withArchive(step("6. Prepare the backups", 2).get(1))))
+        .contains("nothing was written");
+    shell.run(step("7. Clear away the old group", 1).get(0));
+    shell.run(step("8. Restore the backups", 1).get(0).replace("\"$GROUP.backup\"", ARCHIVE));
 
     startNewGroupsAndCheckRows(20);
   }
@@ -188,6 +275,57 @@ class RunbookPagesTest {
             () -> BowlineCli.bowline("doctor", "--compare-state", "--plaintext", "--nodes", nodes));
   }
 
+  /** Writes the rows, and waits until n1's log has lost every segment that it had before. */
+  private void writeAndCompact(int first, int last) throws Exception {
+    List<Path> before = cluster.segments("n1");
+    cluster.write("orders", first, last);
+    awaitEqualReplicas();
+    await().atMost(TIMEOUT).until(() -> before.stream().allMatch(Files::notExists));
+  }
+
+  /** Leaves n2 without these rows, and n3 without files. */
+  private void loseMajorityAfterWriting(int first, int last) throws Exception {
+    cluster.stop("n2");
+    cluster.write("orders", first, last);
+    cluster.close();
+    on("n3").run("rm -r $DATA");
+  }
+
+  private void writeAndArchive(int first, int last) throws Exception {
+    Path archive = Files.createDirectory(directory.resolve(ARCHIVE));
+    String nodes = String.join(",", cluster.addresses());
+    NodeProcess archiver =
+        BowlineCli.start(
+            List.of(
+                "admin", "archive", archive.toString(), "--all", "--plaintext", "--nodes", nodes),
+            directory.resolve("archiver.log"));
+    try {
+      awaitArchive(archive, 1);
+      cluster.write("orders", first, last);
+      long end =
+          TWO_CANDIDATES.stream()
+              .mapToLong(node -> cluster.root(node).status().join().commitIndex())
+              .max()
+              .orElseThrow();
+      awaitArchive(archive, end);
+    } finally {
+      archiver.kill();
+    }
+  }
+
+  private static void awaitArchive(Path archive, long index) {
+    await()
+        .atMost(TIMEOUT)
+        .ignoreExceptions() // the archive has no backup at first
+        .until(
+            () ->
+                Archive.find(new FileDisk(), archive).get(0).locateLast().last().index() >= index);
+  }
+
+  private static String withArchive(String block) {
+    return block.replace(" /archive", " " + ARCHIVE);
+  }
+
   private void saveDatabase(String node, String group) throws Exception {
     cluster.stop(node);
     on(node, group).run("cp -a $DATA/$DB $NODE.flushed");
@@ -232,21 +370,28 @@ class RunbookPagesTest {
       RunbookShell shell = on(node, group).set("LOST", lost);
       String plan = shell.attempt(blocks.get(0)).output();
       logs.add(new Source(shell, entry("(?:\nlast|usable only up to) +(\\d+)@(\\d+)", plan)));
-      databases.add(
-          new Source(shell, entry("index (\\d+), term (\\d+)", shell.run(blocks.get(1)))));
+      Result tables = shell.attempt(blocks.get(1));
+      if (tables.exitCode() == 0) {
+        databases.add(new Source(shell, entry("index (\\d+), term (\\d+)", tables.output())));
+      }
     }
-    Comparator<Source> order = Comparator.comparing(Source::last, UP_TO_DATE);
-    return new Best(Collections.max(logs, order), Collections.max(databases, order));
+    assertThat(databases).isNotEmpty();
+    return new Best(
+        Collections.max(logs, Comparator.comparing(Source::last, UP_TO_DATE)), databases);
   }
 
   private static void recover(Best best) throws Exception {
     List<String> blocks = step("5. Recover the best log", 3);
     RunbookShell survivor = best.log().shell();
-    if (!best.database().shell().node.equals(survivor.node)) {
+    Optional<Source> own =
+        best.databases().stream().filter(one -> one.shell().node.equals(survivor.node)).findAny();
+    String plan = own.isEmpty() ? "" : plan(survivor, own.get().last().index());
+    if (own.isEmpty() || plan.contains("NEEDS_DATABASE")) {
       survivor.set("BEST", best.database().shell().node).run(blocks.get(0));
+      assertThat(survivor.run(TABLES + "$DATA/$DB"))
+          .contains("index " + best.database().last().index() + ",");
+      plan = plan(survivor, best.database().last().index());
     }
-    survivor.set("APPLIED", Long.toString(best.database().last().index()));
-    String plan = survivor.attempt(blocks.get(1)).output();
     String options = "";
     if (plan.contains("DAMAGED")) {
       options = find(" --give-up \\d+-\\d+", plan).group();
@@ -256,6 +401,12 @@ class RunbookPagesTest {
         .containsPattern("keeps +entries up to " + best.log().last().index() + "\n")
         .contains("Nothing was changed");
     assertThat(survivor.run(blocks.get(2) + options)).contains("RECOVERED");
+  }
+
+  /** Sets {@code APPLIED}, and returns the plan or the refusal of step 5. */
+  private static String plan(RunbookShell survivor, long applied) throws Exception {
+    String block = step("5. Recover the best log", 3).get(1);
+    return survivor.set("APPLIED", Long.toString(applied)).attempt(block).output();
   }
 
   private void removeOldReplica(String node, String group) throws Exception {

@@ -12,6 +12,7 @@ import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.Ports;
@@ -31,6 +32,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +55,13 @@ final class ShopCluster implements AutoCloseable {
       RocksService.create().command(APPEND, ShopCluster::append);
   private static final RaftConfig CONFIG =
       RaftConfig.builder().electionTimeout(Duration.ofSeconds(2)).build();
+
+  // With these settings, a few hundred rows compact a log in its own directory.
+  private static final StorageOptions STORAGE =
+      StorageOptions.defaults().withSegmentBytes(64 << 10);
+  private static final SnapshotConfig SNAPSHOTS =
+      SnapshotConfig.defaults().withEveryLogBytes(8 << 10);
+
   private static final GroupId ROOT = GroupId.of("orders");
 
   final boolean hasHostDirectories;
@@ -140,7 +149,8 @@ final class ShopCluster implements AutoCloseable {
       roots.put(node, factory.describe(host, ROOT).storage(log.place(ROOT)).open());
       assertThat(log.resumeAll(opened -> {}).join().isDone()).isTrue();
     } else {
-      roots.put(node, host.group(ROOT, SERVICE).config(CONFIG).directory(home).open());
+      GroupBuilder<?, ?> group = host.group(ROOT, SERVICE).config(CONFIG).snapshots(SNAPSHOTS);
+      roots.put(node, group.directory(home).storageOptions(STORAGE).open());
     }
   }
 
@@ -169,19 +179,38 @@ final class ShopCluster implements AutoCloseable {
 
   /** Flips one bit of a row's entry in a stopped host's log. */
   void damage(String node, String group, int number) throws IOException {
-    try (Stream<Path> files = Files.walk(data.resolve(node))) {
-      for (Path segment :
-          files.filter(file -> file.toString().matches(".*\\d{20}\\.log")).toList()) {
-        byte[] bytes = Files.readAllBytes(segment);
-        int offset = new String(bytes, ISO_8859_1).indexOf(row(group, number));
-        if (offset >= 0) {
-          bytes[offset] ^= 1;
-          Files.write(segment, bytes);
-          return;
-        }
+    for (Path segment : segments(node)) {
+      byte[] bytes = Files.readAllBytes(segment);
+      int offset = new String(bytes, ISO_8859_1).indexOf(row(group, number));
+      if (offset >= 0) {
+        bytes[offset] ^= 1;
+        Files.write(segment, bytes);
+        return;
       }
     }
     throw new AssertionError("the log of " + node + " lacks " + row(group, number));
+  }
+
+  /** Returns the files of a host's log, oldest first. */
+  List<Path> segments(String node) throws IOException {
+    Path log = data.resolve(node).resolve(hasHostDirectories ? "log/log" : "raft/log");
+    try (Stream<Path> files = Files.list(log)) {
+      return files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
+    }
+  }
+
+  /** Flips one bit among the rows of a stopped host's database, which has its own directory. */
+  void damageDatabase(String node) throws IOException {
+    try (Stream<Path> files = Files.list(data.resolve(node).resolve("database"))) {
+      Path table =
+          files
+              .filter(file -> file.toString().endsWith(".sst"))
+              .max(Comparator.comparingLong(file -> file.toFile().length()))
+              .orElseThrow();
+      byte[] bytes = Files.readAllBytes(table);
+      bytes[bytes.length / 4] ^= 1;
+      Files.write(table, bytes);
+    }
   }
 
   @Override
