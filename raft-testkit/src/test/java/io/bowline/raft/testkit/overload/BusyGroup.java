@@ -8,9 +8,11 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
@@ -43,6 +45,10 @@ final class BusyGroup {
 
   /** An entry has at least 64 bytes, so no follower gets more than the disk takes in one write. */
   private static final int MAX_INFLIGHT_BYTES = 64 * SlowDisk.MAX_ENTRIES_PER_WRITE;
+
+  /** What the disk writes in half of the longest client timeout, as the manual advises. */
+  private static final int MAX_UNCOMMITTED_BYTES =
+      5 * SlowDisk.ENTRIES_PER_SECOND * (Frame.HEADER_BYTES + SessionHeader.BYTES + Integer.BYTES);
 
   final Simulation simulation;
   private final SimulatedNetwork network;
@@ -154,7 +160,12 @@ final class BusyGroup {
               .transport(network.transport(process, Names.address(slot)));
       EnvironmentInjector.inject(host, environment(process));
       RaftConfig config =
-          RaftConfig.builder().maxBatchBytes(4 << 10).maxInflightBytes(MAX_INFLIGHT_BYTES).build();
+          RaftConfig.builder()
+              .maxBatchBytes(4 << 10)
+              .maxInflightBytes(MAX_INFLIGHT_BYTES)
+              .maxCommandBytes(1 << 10)
+              .maxUncommittedBytes(MAX_UNCOMMITTED_BYTES)
+              .build();
       try {
         raft =
             host.open()
