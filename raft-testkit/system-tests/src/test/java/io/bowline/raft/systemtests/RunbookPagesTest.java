@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.NodeStatus;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.model.EntryId;
@@ -161,8 +162,8 @@ class RunbookPagesTest {
   @Tag("long")
   void compactedSurvivorWithACorruptDatabaseTakesAnotherNodes() throws Exception {
     bootstrap(/* hasHostDirectories= */ false);
-    writeAndCompact(11, 300);
-    loseMajorityAfterWriting(301, 305);
+    writeAndCompact(11, 600);
+    loseMajorityAfterWriting(601, 605);
     cluster.damageDatabase("n1");
 
     stopCopyAndList(TWO_CANDIDATES);
@@ -173,7 +174,7 @@ class RunbookPagesTest {
     recover(best);
     on("n2").run(step("7. Clear away the old group", 1).get(0));
 
-    startNewGroupsAndCheckRows(305);
+    startNewGroupsAndCheckRows(605);
   }
 
   /** The second recovery meets every copy and moved directory that the first one left. */
@@ -181,9 +182,9 @@ class RunbookPagesTest {
   @Tag("long")
   void groupIsRecoveredTwiceWithAnOutdatedDatabase() throws Exception {
     bootstrap(/* hasHostDirectories= */ false);
-    for (int last : List.of(300, 600)) {
+    for (int last : List.of(600, 1_200)) {
       saveDatabase("n1", "orders");
-      writeAndCompact(last - 289, last + 4);
+      writeAndCompact(last - 589, last + 4);
       loseMajorityAfterWriting(last + 5, last + 9);
       revertDatabase("n1", "orders");
 
@@ -201,8 +202,8 @@ class RunbookPagesTest {
 
     // Neither recovery has overwritten the other's files, or mixed its own with them.
     on("n1").run("test -e $DATA/orders.old/CURRENT; test -e $DATA/orders.old.~1~/CURRENT");
-    assertThat(on("n2").run(TABLES + "copies/n2.earlier/$DB")).contains("\"rows\":304");
-    assertThat(on("n2").run(TABLES + "copies/n2/$DB")).contains("\"rows\":604");
+    assertThat(on("n2").run(TABLES + "copies/n2.earlier/$DB")).contains("\"rows\":604");
+    assertThat(on("n2").run(TABLES + "copies/n2/$DB")).contains("\"rows\":1204");
   }
 
   @Test
@@ -234,7 +235,7 @@ class RunbookPagesTest {
     bootstrap(/* hasHostDirectories= */ false);
     try (var client = cluster.root("n1").openClient()) {
       var unused = client.submit(ShopCluster.APPEND, "");
-      await().atMost(TIMEOUT).until(() -> haltMessages().contains("--stop-before"));
+      await().atMost(TIMEOUT).until(this::hasGroupHalted);
     }
     String entry = find("--stop-before (\\d+@\\d+)", haltMessages()).group(1);
 
@@ -275,7 +276,10 @@ class RunbookPagesTest {
             () -> BowlineCli.bowline("doctor", "--compare-state", "--plaintext", "--nodes", nodes));
   }
 
-  /** Writes the rows, and waits until n1's log has lost every segment that it had before. */
+  /**
+   * Writes the rows, and waits until n1's log has lost every segment that it had before. That takes
+   * up to 400 rows, because the log keeps two snapshot intervals and the rest of a segment.
+   */
   private void writeAndCompact(int first, int last) throws Exception {
     List<Path> before = cluster.segments("n1");
     cluster.write("orders", first, last);
@@ -335,6 +339,19 @@ class RunbookPagesTest {
   /** Has the effect of a crash, in which a database loses the writes since its last flush. */
   private void revertDatabase(String node, String group) throws Exception {
     on(node, group).run("rm -r $DATA/$DB; mv $NODE.flushed $DATA/$DB");
+  }
+
+  /**
+   * Returns whether no member can lead again, and all know it. A member that is stopped while it
+   * still follows a leader does not record that it never applied the command.
+   */
+  private boolean hasGroupHalted() {
+    List<NodeStatus> running =
+        NODES.stream()
+            .map(node -> cluster.root(node).status().join())
+            .filter(status -> status.haltedBecause() == null)
+            .toList();
+    return running.isEmpty() || (running.size() == 1 && running.get(0).leader() == null);
   }
 
   private String haltMessages() {
