@@ -130,8 +130,8 @@ class TokenDialTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3, 0", "6, 5"})
-  void newestDialOfAnOldQueueGoesFirstOnlyIfTheQueueIsLong(int waiting, int first) {
+  @CsvSource({"3, 0, 1", "6, 5, 0"})
+  void newestAndOldestDialsAlternateOnlyIfTheOldQueueIsLong(int waiting, int first, int second) {
     CompletableFuture<String> token = new CompletableFuture<>();
     supplier = token::join;
     Queue<Integer> served = new ConcurrentLinkedQueue<>();
@@ -147,7 +147,7 @@ class TokenDialTest {
     }
 
     await().until(() -> served.size() == waiting);
-    assertThat(served).first().isEqualTo(first);
+    assertThat(served).startsWith(first, second);
   }
 
   /** Records when its dial has got a token. */

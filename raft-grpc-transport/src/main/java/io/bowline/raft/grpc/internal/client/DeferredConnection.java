@@ -37,8 +37,10 @@ public final class DeferredConnection implements ClientTransport.Connection, Run
 
   /**
    * The queue of an executor without core threads, which takes its tasks with a timed poll. Dials
-   * are served in order, except in a long and old queue. There the newest goes first, because the
-   * oldest would be closed by its client before or soon after it gets its token.
+   * are served in order, except in a long and old queue. There every second dial is the newest,
+   * because the oldest may be closed by its client before or soon after it gets its token. The
+   * others stay in order, or a client's redials of a dead address would starve its dial of the
+   * leader.
    */
   @SuppressWarnings("serial")
   public static final class DialQueue extends LinkedBlockingDeque<Runnable> {
@@ -46,6 +48,7 @@ public final class DeferredConnection implements ClientTransport.Connection, Run
     private static final long OLD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int LONG_QUEUE = 4;
+    private boolean tookNewest;
 
     @Override
     public @Nullable Runnable poll(long timeout, TimeUnit unit) throws InterruptedException {
@@ -53,7 +56,8 @@ public final class DeferredConnection implements ClientTransport.Connection, Run
           size() >= LONG_QUEUE
               && peekFirst() instanceof DeferredConnection oldest
               && System.nanoTime() - oldest.queuedAtNanos >= OLD_NANOS;
-      return isBacklogged ? pollLast(timeout, unit) : pollFirst(timeout, unit);
+      tookNewest = isBacklogged && !tookNewest;
+      return tookNewest ? pollLast(timeout, unit) : pollFirst(timeout, unit);
     }
   }
 
