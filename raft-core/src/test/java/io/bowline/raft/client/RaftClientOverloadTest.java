@@ -167,6 +167,41 @@ class RaftClientOverloadTest extends RaftClientTestBase {
         .hasSize(areTimingOut ? 0 : 1);
   }
 
+  @Test
+  void idleClientForgetsItsNarrowWindow() {
+    refuse(submit(1), new Refusal.Overloaded("maxReplyBytes", 2, 3));
+    leader.done(leader.lastCommand(), 9, "large");
+    time.settle();
+
+    assertThat(receivedDuring(() -> submit(8))).hasSize(8);
+  }
+
+  @Test
+  void smallRepliesSoonWidenTheWindowOfABusyClient() {
+    RaftClient<String, String> job = builder().maxInFlight(500).maxInFlightBytes(500).open();
+    for (int i = 0; i < 500; i++) {
+      outcomes.add(job.submit("x"));
+    }
+    ScriptedConnection node = nodes.last().open();
+    node.openSession(9);
+    int answered = node.received().size();
+    Refusal full = new Refusal.Overloaded("maxReplyBytes", 4 << 20, 5 << 20);
+    node.reply(
+        node.lastBatch().stream()
+            .map(request -> new ClientReply.Refused(request.id(), full, null, null))
+            .toArray(ClientReply[]::new));
+    time.advance(MAX_BACKOFF);
+
+    for (int roundTrip = 0; roundTrip < 12; roundTrip++) {
+      List<ClientRequest> received = node.received();
+      received.subList(answered, received.size()).forEach(request -> node.done(request, 10, ""));
+      answered = received.size();
+    }
+    time.settle();
+
+    assertThat(outcomes).allMatch(CompletableFuture::isDone);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"maxReplyBytes", "maxRepliesPerSession"})
   void fullReplyCacheNarrowsTheWindowUntilCommandsSucceed(String limit) {
