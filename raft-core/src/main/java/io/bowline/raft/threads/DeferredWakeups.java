@@ -74,13 +74,14 @@ public final class DeferredWakeups {
    * Like {@link #run}, for one read of a client's connection. If this thread's previous such read
    * was of another connection, several are busy, and the work may use {@link #tryDeferPastReads}.
    *
+   * @param connection identifies the connection. It is a number, because a reference would retain a
+   *     closed one
    * @param eventLoop runs a task on this thread, after it has read all connections that are ready
    */
-  public static void runClientRead(Object connection, Executor eventLoop, Runnable work) {
+  public static void runClientRead(int connection, Executor eventLoop, Runnable work) {
     DeferredWakeups current = current();
-    int id = System.identityHashCode(connection); // A reference would retain a closed connection.
-    current.sharedLoop = id == current.lastConnection ? null : eventLoop;
-    current.lastConnection = id;
+    current.sharedLoop = connection == current.lastConnection ? null : eventLoop;
+    current.lastConnection = connection;
     try {
       run(work);
     } finally {

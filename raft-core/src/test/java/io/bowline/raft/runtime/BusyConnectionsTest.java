@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Test;
 class BusyConnectionsTest {
   private final ManualEnvironment environment = new ManualEnvironment();
   private final Queue<Runnable> afterReads = new ArrayDeque<>();
-  private final Object first = new Object();
-  private final Object second = new Object();
+  private static final int FIRST = 1;
+  private static final int SECOND = 2;
   private ManuallySteppedNode node;
 
   @BeforeEach
   void startWithOneBusyConnection() throws Exception {
     node = ManuallySteppedNode.startLeader(environment);
-    DeferredWakeups.runClientRead(first, afterReads::add, () -> {});
+    DeferredWakeups.runClientRead(FIRST, afterReads::add, () -> {});
   }
 
   @AfterEach
@@ -33,7 +33,7 @@ class BusyConnectionsTest {
     environment.run();
   }
 
-  private void receive(Object connection, int requests) {
+  private void receive(int connection, int requests) {
     var queries = Stream.generate(node::query).limit(requests).toList();
     DeferredWakeups.runClientRead(
         connection, afterReads::add, () -> node.runtime.read(queries, true));
@@ -42,7 +42,7 @@ class BusyConnectionsTest {
 
   @Test
   void loneConnectionRunsTheLoopAfterEachRead() {
-    receive(first, 1);
+    receive(FIRST, 1);
 
     assertThat(node.outcomes).hasSize(1);
     assertThat(afterReads).isEmpty();
@@ -51,8 +51,8 @@ class BusyConnectionsTest {
   @Test
   void severalConnectionsShareOneRunAfterAllWereRead() {
     for (int pass = 0; pass < 2; pass++) {
-      receive(second, 1);
-      receive(first, 1);
+      receive(SECOND, 1);
+      receive(FIRST, 1);
       assertThat(node.outcomes).hasSize(2 * pass);
       assertThat(afterReads).hasSize(1);
 
@@ -63,8 +63,8 @@ class BusyConnectionsTest {
 
   @Test
   void fullBatchDoesNotWaitForOtherConnections() {
-    receive(second, 63);
-    receive(first, 1);
+    receive(SECOND, 63);
+    receive(FIRST, 1);
 
     assertThat(node.outcomes).hasSize(64);
   }

@@ -141,7 +141,7 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
       held.add((ByteBuf) message);
     } else if (connection.isFromClient()) {
       DeferredWakeups.runClientRead(
-          this, context.executor(), () -> scan(context, (ByteBuf) message));
+          hashCode(), context.executor(), () -> scan(context, (ByteBuf) message));
     } else {
       DeferredWakeups.run(() -> scan(context, (ByteBuf) message));
     }
