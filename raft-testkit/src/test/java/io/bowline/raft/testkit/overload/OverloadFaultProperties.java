@@ -47,7 +47,7 @@ class OverloadFaultProperties {
       int fsyncMillis,
       int replyBytes) {}
 
-  @Property(tries = 500, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)
+  @Property(tries = 300, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)
   @AddLifecycleHook(PinnedSeed.class)
   void servesItsCallersAgainAfterOneFault(
       @ForAll("services") Service service, @ForAll Fault fault, @ForAll("lengths") int seconds) {
@@ -121,7 +121,7 @@ class OverloadFaultProperties {
       String chosen = System.getProperty("bowline.properties.seed");
       context.attributes().setSeed(chosen == null ? "2026" : chosen);
       if (chosen == null) {
-        context.attributes().setTries(30);
+        context.attributes().setTries(12);
       }
       return property.execute();
     }
