@@ -248,14 +248,6 @@ public final class RaftCore {
     return role instanceof Leader leader && leader.serving.isCommitStalled();
   }
 
-  /**
-   * Returns the time before which a new linearizable read starts no heartbeat round, because an
-   * earlier read's round is unanswered. Returns {@code Long.MIN_VALUE} if no such round exists.
-   */
-  public long readsWaitUntil() {
-    return role instanceof Leader leader ? leader.readsWaitUntil() : Long.MIN_VALUE;
-  }
-
   /** Returns the timestamp that this leader would give an entry then, or 0 if it does not lead. */
   public long replicatedTimeAt(long nowNanos) {
     return role instanceof Leader leader ? leader.replicatedTimeAt(nowNanos) : 0;

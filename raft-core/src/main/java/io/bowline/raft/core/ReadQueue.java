@@ -90,13 +90,6 @@ final class ReadQueue {
         (member, request) -> sendReadIndexReply(member, request, state.commitIndex()));
   }
 
-  /** See {@link RaftCore#readsWaitUntil}. */
-  long waitUntil() {
-    return awaitingQuorum.isEmpty()
-        ? Long.MIN_VALUE
-        : newestRoundAt + state.config.readRoundSpacingNanos();
-  }
-
   boolean isEmpty() {
     return awaitingQuorum.isEmpty() && awaitingRound.isEmpty();
   }

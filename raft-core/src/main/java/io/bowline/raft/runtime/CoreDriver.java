@@ -46,10 +46,6 @@ final class CoreDriver {
     return core.replicatedTimeAt(nowNanos);
   }
 
-  long readsWaitUntil() {
-    return core.readsWaitUntil();
-  }
-
   boolean isCommitStalled() {
     return core.isCommitStalled();
   }

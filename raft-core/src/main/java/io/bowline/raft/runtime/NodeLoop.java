@@ -10,7 +10,6 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.request.AdminRequests;
 import io.bowline.raft.runtime.request.CompletionBatch;
 import io.bowline.raft.runtime.request.ProposalTracker;
-import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.runtime.request.ReadTracker;
 import io.bowline.raft.threads.DeferredWakeups;
 import java.io.IOException;
@@ -48,7 +47,6 @@ final class NodeLoop extends Actor {
   private final HealthMonitor health;
   private final FollowerApplyBatcher applyBatcher;
   private final NodeLifecycle lifecycle;
-  private final long heartbeatNanos;
   private final Runnable publishMetrics;
   private final Executor callbacks;
   private final Runnable runInline = this::wakeOnCallingThread;
@@ -62,13 +60,6 @@ final class NodeLoop extends Actor {
    * (bootstrap), because the node must not vote or append before that (identity.md rule 6).
    */
   private @Nullable CoreDriver core;
-
-  /**
-   * {@link CoreDriver#readsWaitUntil} as of the last iteration. A caller queues its read before it
-   * reads this field, and the loop writes the field before it checks the mailbox again. So a caller
-   * that sees an outdated value loses no wakeup.
-   */
-  private volatile long readsWaitUntil = Long.MIN_VALUE;
 
   private long now;
   private volatile @Nullable Runnable shutdown;
@@ -86,7 +77,6 @@ final class NodeLoop extends Actor {
       HealthMonitor health,
       FollowerApplyBatcher applyBatcher,
       NodeLifecycle lifecycle,
-      long heartbeatNanos,
       Runnable publishMetrics) {
     super(environment.executor(NodeEnvironment.Stage.RAFT));
     this.environment = environment;
@@ -100,7 +90,6 @@ final class NodeLoop extends Actor {
     this.health = health;
     this.applyBatcher = applyBatcher;
     this.lifecycle = lifecycle;
-    this.heartbeatNanos = heartbeatNanos;
     this.publishMetrics = publishMetrics;
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
   }
@@ -159,19 +148,6 @@ final class NodeLoop extends Actor {
     return core == null ? 0 : core.replicatedTimeAt(nowNanos);
   }
 
-  /**
-   * Whether reads that were just queued need no wakeup. They would only wait for an unanswered
-   * heartbeat round, whose answer runs the loop anyway. If the answer is lost, the timer of the
-   * next heartbeat runs the loop, in time to arm their deadlines. Thread-safe.
-   */
-  boolean canLeaveQueued(List<? extends Query> queries) {
-    long until = readsWaitUntil;
-    if (until == Long.MIN_VALUE || environment.nanoTime() >= until || !mailbox.hasFewRequests()) {
-      return false;
-    }
-    return queries.stream().allMatch(query -> query.canAwaitRoundUntil(until + heartbeatNanos));
-  }
-
   // ---- one iteration
 
   @Override
@@ -192,10 +168,6 @@ final class NodeLoop extends Actor {
         break;
       }
       applyBatcher.onItem(item, now);
-      if (readsWaitUntil != Long.MIN_VALUE
-          && (item instanceof Mailbox.Received || item instanceof Mailbox.Task)) {
-        submitReads(); // The item may start a heartbeat round, which earlier reads must not miss.
-      }
       bytes += dispatch(item);
     }
     if (shutdown != null) {
@@ -218,8 +190,6 @@ final class NodeLoop extends Actor {
       health.check(now, core);
       lifecycle.checkGracefulClose(now);
     }
-    readsWaitUntil =
-        core == null || stoppedBecause != null ? Long.MIN_VALUE : core.readsWaitUntil();
     mailbox.releaseHandledBytes(stoppedBecause != null);
     outcomes.deliver(callbacks);
     publishMetrics.run();

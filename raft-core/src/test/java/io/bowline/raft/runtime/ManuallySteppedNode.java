@@ -80,9 +80,6 @@ public final class ManuallySteppedNode {
   /** The outcomes of proposals and reads, in completion order. */
   public final List<Object> outcomes = new ArrayList<>();
 
-  /** The messages that the node tried to send, in order. */
-  final List<Message> sent = new ArrayList<>();
-
   public final NodeSetup setup;
   public final NodeRuntime runtime;
 
@@ -208,11 +205,7 @@ public final class ManuallySteppedNode {
   }
 
   Query query() {
-    return query(ReadMode.linearizable(), 5 * SECOND);
-  }
-
-  Query query(ReadMode mode, long timeoutNanos) {
-    return new Query(mode, 0, environment.nanoTime() + timeoutNanos, null) {
+    return new Query(ReadMode.linearizable(), 0, environment.nanoTime() + 5 * SECOND, null) {
       @Override
       protected Answer run(long lastApplied) {
         return new Answer(() -> outcomes.add("read " + lastApplied), 0);
@@ -303,7 +296,6 @@ public final class ManuallySteppedNode {
 
     @Override
     public boolean send(GroupId group, Peer to, Message message) {
-      sent.add(message);
       return false;
     }
 
