@@ -171,7 +171,7 @@ class RaftClientOverloadTest extends RaftClientTestBase {
   void idleClientForgetsItsNarrowWindow() {
     refuse(submit(1), new Refusal.Overloaded("maxReplyBytes", 2, 3));
     leader.done(leader.lastCommand(), 9, "large");
-    time.settle();
+    time.advance(ATTEMPT.plus(MAX_BACKOFF));
 
     assertThat(receivedDuring(() -> submit(8))).hasSize(8);
   }
