@@ -116,6 +116,10 @@ class DamageFaultTest {
     int lagging = (leader + 1) % 3;
     uncached.crash(lagging);
     assertThat(runAndCountCommits(uncached, 5)).isPositive();
+    // Corrupt only applied entries, because a node halts if it cannot read one that it must apply.
+    while (uncached.history().pending() > 0) {
+      uncached.simulation().run(Duration.ofMillis(1));
+    }
     uncached.protocol().markCorrupted(leader);
     for (int block = 0; block < 50; block++) {
       uncached.protocol().node(leader).durable().misdirect(new Prng(block));
