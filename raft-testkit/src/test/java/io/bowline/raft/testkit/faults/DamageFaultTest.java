@@ -108,18 +108,16 @@ class DamageFaultTest {
   @Test
   void leaderRepairsItsLogWhenAReadForAFollowerFails() {
     // If the leader kept running with an unreadable log, the lagging follower could never catch up.
+    // The cache holds only the entries that the leader applies next. Reading those from the log
+    // could pass a corrupt block too, which halts a node.
     Cluster uncached =
-        new Cluster(new Simulation(5), settings(n -> n.withTailCacheBytes(0)), new Ledger());
+        new Cluster(new Simulation(5), settings(n -> n.withTailCacheBytes(2_048)), new Ledger());
     uncached.start();
     assertThat(runAndCountCommits(uncached, 5)).isPositive();
     int leader = uncached.leaderSlot();
     int lagging = (leader + 1) % 3;
     uncached.crash(lagging);
     assertThat(runAndCountCommits(uncached, 5)).isPositive();
-    // Corrupt only applied entries, because a node halts if it cannot read one that it must apply.
-    while (uncached.history().pending() > 0) {
-      uncached.simulation().run(Duration.ofMillis(1));
-    }
     uncached.protocol().markCorrupted(leader);
     for (int block = 0; block < 50; block++) {
       uncached.protocol().node(leader).durable().misdirect(new Prng(block));
