@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.NodeStatus;
+import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.model.EntryId;
@@ -170,7 +171,7 @@ class RunbookPagesTest {
     Best best = findBest("orders", TWO_CANDIDATES, "n1,n3");
     assertThat(best.log().shell().node).isEqualTo("n1");
     assertThat(best.databases()).extracting(one -> one.shell().node).containsExactly("n2");
-    assertThat(plan(best.log().shell(), 0)).contains("NEEDS_DATABASE");
+    assertThat(plan(best.log().shell(), 0, "")).contains("NEEDS_DATABASE");
     recover(best);
     on("n2").run(step("7. Clear away the old group", 1).get(0));
 
@@ -279,12 +280,19 @@ class RunbookPagesTest {
   /**
    * Writes the rows, and waits until n1's log has lost every segment that it had before. That takes
    * up to 400 rows, because the log keeps two snapshot intervals and the rest of a segment.
+   *
+   * <p>Frequent snapshots end with this method. A later one could need a newer database than any
+   * that the walk leaves.
    */
   private void writeAndCompact(int first, int last) throws Exception {
+    cluster.stop("n1");
+    cluster.start("n1", SnapshotConfig.defaults().withEveryLogBytes(8 << 10));
     List<Path> before = cluster.segments("n1");
     cluster.write("orders", first, last);
     awaitEqualReplicas();
     await().atMost(TIMEOUT).until(() -> before.stream().allMatch(Files::notExists));
+    cluster.stop("n1");
+    cluster.start("n1");
   }
 
   /** Leaves n2 without these rows, and n3 without files. */
@@ -402,17 +410,16 @@ class RunbookPagesTest {
     RunbookShell survivor = best.log().shell();
     Optional<Source> own =
         best.databases().stream().filter(one -> one.shell().node.equals(survivor.node)).findAny();
-    String plan = own.isEmpty() ? "" : plan(survivor, own.get().last().index());
+    // Until the damaged end is given up, the command refuses for that, and checks no database.
+    String firstPlan = plan(survivor, 0, "");
+    String options =
+        firstPlan.contains("DAMAGED") ? find(" --give-up \\d+-\\d+", firstPlan).group() : "";
+    String plan = own.isEmpty() ? "" : plan(survivor, own.get().last().index(), options);
     if (own.isEmpty() || plan.contains("NEEDS_DATABASE")) {
       survivor.set("BEST", best.database().shell().node).run(blocks.get(0));
       assertThat(survivor.run(TABLES + "$DATA/$DB"))
           .contains("index " + best.database().last().index() + ",");
-      plan = plan(survivor, best.database().last().index());
-    }
-    String options = "";
-    if (plan.contains("DAMAGED")) {
-      options = find(" --give-up \\d+-\\d+", plan).group();
-      plan = survivor.run(blocks.get(1) + options);
+      plan = plan(survivor, best.database().last().index(), options);
     }
     assertThat(plan)
         .containsPattern("keeps +entries up to " + best.log().last().index() + "\n")
@@ -421,9 +428,9 @@ class RunbookPagesTest {
   }
 
   /** Sets {@code APPLIED}, and returns the plan or the refusal of step 5. */
-  private static String plan(RunbookShell survivor, long applied) throws Exception {
+  private static String plan(RunbookShell survivor, long applied, String options) throws Exception {
     String block = step("5. Recover the best log", 3).get(1);
-    return survivor.set("APPLIED", Long.toString(applied)).attempt(block).output();
+    return survivor.set("APPLIED", Long.toString(applied)).attempt(block + options).output();
   }
 
   private void removeOldReplica(String node, String group) throws Exception {

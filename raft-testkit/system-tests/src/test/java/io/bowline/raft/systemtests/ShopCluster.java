@@ -56,11 +56,9 @@ final class ShopCluster implements AutoCloseable {
   private static final RaftConfig CONFIG =
       RaftConfig.builder().electionTimeout(Duration.ofSeconds(2)).build();
 
-  // With these settings, a few hundred rows compact a log in its own directory.
+  /** A few hundred rows fill a segment of a log in its own directory. */
   private static final StorageOptions STORAGE =
       StorageOptions.defaults().withSegmentBytes(64 << 10);
-  private static final SnapshotConfig SNAPSHOTS =
-      SnapshotConfig.defaults().withEveryLogBytes(8 << 10);
 
   private static final GroupId ROOT = GroupId.of("orders");
 
@@ -130,6 +128,11 @@ final class ShopCluster implements AutoCloseable {
 
   /** Starts a host. If it refuses its files, it stays open until {@link #stop}. */
   void start(String node) throws Exception {
+    start(node, SnapshotConfig.defaults());
+  }
+
+  /** Starts a host, and gives a group in its own directory these snapshot settings. */
+  void start(String node, SnapshotConfig snapshots) throws Exception {
     Path home = Files.createDirectories(data.resolve(node));
     String list = NODES.stream().map(id -> id + "=" + address(id)).collect(joining(","));
     GrpcTransport transport = GrpcTransport.builder().plaintext().listen(address(node)).build();
@@ -149,7 +152,7 @@ final class ShopCluster implements AutoCloseable {
       roots.put(node, factory.describe(host, ROOT).storage(log.place(ROOT)).open());
       assertThat(log.resumeAll(opened -> {}).join().isDone()).isTrue();
     } else {
-      GroupBuilder<?, ?> group = host.group(ROOT, SERVICE).config(CONFIG).snapshots(SNAPSHOTS);
+      GroupBuilder<?, ?> group = host.group(ROOT, SERVICE).config(CONFIG).snapshots(snapshots);
       roots.put(node, group.directory(home).storageOptions(STORAGE).open());
     }
   }
