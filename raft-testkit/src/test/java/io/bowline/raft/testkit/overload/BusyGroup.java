@@ -37,6 +37,12 @@ final class BusyGroup {
   /** A session may cache 50 replies of this size. */
   static final int LARGE_REPLY_BYTES = 64;
 
+  /** What the disk writes in half of the longest client timeout, as the manual advises. */
+  static final long ADVISED_QUEUE_BYTES =
+      5 * SlowDisk.ENTRIES_PER_SECOND * (Frame.HEADER_BYTES + SessionHeader.BYTES + Integer.BYTES);
+
+  static final long DEFAULT_QUEUE_BYTES = RaftConfig.defaults().maxUncommittedBytes();
+
   private static final int MEMBERS = 3;
   private static final int MACHINES = 8;
   private static final Codec<Integer> REQUESTS =
@@ -46,17 +52,15 @@ final class BusyGroup {
   /** An entry has at least 64 bytes, so no follower gets more than the disk takes in one write. */
   private static final int MAX_INFLIGHT_BYTES = 64 * SlowDisk.MAX_ENTRIES_PER_WRITE;
 
-  /** What the disk writes in half of the longest client timeout, as the manual advises. */
-  private static final int MAX_UNCOMMITTED_BYTES =
-      5 * SlowDisk.ENTRIES_PER_SECOND * (Frame.HEADER_BYTES + SessionHeader.BYTES + Integer.BYTES);
-
   final Simulation simulation;
   private final SimulatedNetwork network;
   private final List<Node> nodes = new ArrayList<>();
+  private final long maxUncommittedBytes;
   private int machinesUsed = MEMBERS;
 
   /** Starts the group, and runs until it has elected a leader. */
-  BusyGroup(long seed, Duration fsync) {
+  BusyGroup(long seed, Duration fsync, long maxUncommittedBytes) {
+    this.maxUncommittedBytes = maxUncommittedBytes;
     simulation = new Simulation(seed);
     network = new SimulatedNetwork(simulation, NetworkSettings.faultFree(), MACHINES);
     for (int slot = 0; slot < MEMBERS; slot++) {
@@ -164,7 +168,7 @@ final class BusyGroup {
               .maxBatchBytes(4 << 10)
               .maxInflightBytes(MAX_INFLIGHT_BYTES)
               .maxCommandBytes(1 << 10)
-              .maxUncommittedBytes(MAX_UNCOMMITTED_BYTES)
+              .maxUncommittedBytes(maxUncommittedBytes)
               .build();
       try {
         raft =

@@ -13,7 +13,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that the remedies for an overload fail no call of a program that did not cause it. */
 class BystanderTest {
-  private final BusyGroup group = new BusyGroup(1, Duration.ofMillis(5));
+  private final BusyGroup group =
+      new BusyGroup(1, Duration.ofMillis(5), BusyGroup.DEFAULT_QUEUE_BYTES);
   private final List<Outcome<Integer>> jobOutcomes = new ArrayList<>();
 
   private void submitForEver(RaftClient<Integer, Integer> job) {

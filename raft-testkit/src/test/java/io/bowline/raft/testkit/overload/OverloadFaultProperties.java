@@ -81,7 +81,9 @@ class OverloadFaultProperties {
 
   /** Runs the service through the fault, if any, and returns the periods until it has recovered. */
   private List<Callers.Period> run(Service service, @Nullable Fault fault, Duration length) {
-    BusyGroup group = new BusyGroup(service.seed, Duration.ofMillis(service.fsyncMillis));
+    BusyGroup group =
+        new BusyGroup(
+            service.seed, Duration.ofMillis(service.fsyncMillis), BusyGroup.ADVISED_QUEUE_BYTES);
     double capacity = (double) SlowDisk.ENTRIES_PER_SECOND / service.clients;
     double rate = capacity * service.loadPercent / 100;
     Duration timeout = Duration.ofSeconds(service.timeoutSeconds);
