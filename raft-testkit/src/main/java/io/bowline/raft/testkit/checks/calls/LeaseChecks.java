@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Checks leader leases. A voter grants a lease in a heartbeat reply, by promising not to start an
  * election or grant a vote or pre-vote for some time. It must keep that promise until it expires or
  * the leader releases it, even across terms and restarts. The group settings on the voter's disk
- * must allow a lease of that duration.
+ * must allow a lease of that duration. Only after the group has committed a lower bound may a
+ * restart cut the promise short.
  *
  * <p>Also tracks how long each leader may rely on these promises. Like the leader, this class
  * measures each one from the time at which the heartbeat was sent.
@@ -26,7 +27,8 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
   /**
    * A replica's latest lease grant, and the earliest time at which it can expire given clock drift.
    */
-  private record Grant(@Nullable Peer directory, int life, long term, long until) {}
+  private record Grant(
+      @Nullable Peer directory, int life, long term, long askedAt, long nanos, long until) {}
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
@@ -141,8 +143,21 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
             && grant.until() > simulation.now()
             && grant.term() > released[slot]
             && !protocol.isCorrupted(slot)
+            && !mayBeForgotten(slot, grant)
             && Objects.equals(grant.directory(), protocol.bootstrap().replica(slot));
     return runs ? grant : null;
+  }
+
+  /**
+   * Whether the voter has restarted, and a later membership no longer allows a grant that long. A
+   * restarted voter knows only the bounds from the committed membership on. That is safe, because
+   * the membership's entry ended the leader's lease (protocol.md rule 31).
+   */
+  private boolean mayBeForgotten(int slot, Grant grant) {
+    return grant.life() < protocol.elections().startCount(slot)
+        && protocol.members().history().stream()
+            .filter(committed -> committed.since() > grant.askedAt())
+            .anyMatch(later -> later.membership().settings().leaseBoundNanos() < grant.nanos());
   }
 
   private void onLeaseGranted(int slot, Message.HeartbeatReply reply) {
@@ -163,6 +178,8 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
               protocol.bootstrap().replica(slot),
               protocol.elections().startCount(slot),
               reply.term(),
+              rounds.sentAt(reply),
+              reply.promisedNanos(),
               until);
     }
   }

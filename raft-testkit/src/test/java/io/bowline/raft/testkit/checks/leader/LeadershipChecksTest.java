@@ -127,6 +127,47 @@ class LeadershipChecksTest {
   }
 
   @Test
+  void restartedVoterMayForgetItsGrantOnlyAfterALowerBoundIsCommitted() {
+    grantLeaseAndAppendLowerBound();
+    group.protocol.elections().started(1);
+    assertViolation("PROMISE_KEPT", this::grantVote);
+
+    group.protocol.committed(0, 3);
+    assertThatCode(this::grantVote).doesNotThrowAnyException();
+  }
+
+  @Test
+  void runningVoterKeepsItsGrantAfterALowerBoundIsCommitted() {
+    grantLeaseAndAppendLowerBound();
+    group.protocol.committed(0, 3);
+
+    assertViolation("PROMISE_KEPT", this::grantVote);
+  }
+
+  /** Leaves the lower bound uncommitted, at index 3. */
+  private void grantLeaseAndAppendLowerBound() {
+    group.makeLeader(0, 1);
+    group.on(1).vote(1, 0);
+    group.on(0).append(1, 1, 1);
+    group.on(1).append(1, 1, 1);
+    group.protocol.committed(0, 1);
+    appendLeaseBound(2, SECOND);
+    round(2, SECOND);
+    advanceMillis(1);
+    group.protocol.committed(0, 2);
+    appendLeaseBound(3, 0);
+  }
+
+  private void appendLeaseBound(long index, long nanos) {
+    Membership record = group.record();
+    Membership next =
+        new Membership(record.members(), ClusterSettings.withLeases(record.settings(), nanos));
+    for (int slot = 0; slot < 2; slot++) {
+      group.on(slot).append(CheckerFixture.membershipEntry(index, 1, next));
+    }
+  }
+
+  @Test
   void leadersLeaseExpiresBeforeTheVotersPromisesDo() {
     enableLeasesAndPriority();
     round(1, SECOND);
