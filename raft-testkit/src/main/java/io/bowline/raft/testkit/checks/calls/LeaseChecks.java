@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Checks leader leases. A voter grants a lease in a heartbeat reply, by promising not to start an
  * election or grant a vote or pre-vote for some time. It must keep that promise until it expires or
  * the leader releases it, even across terms and restarts. The group settings on the voter's disk
- * must allow a lease of that duration. Only after the group has committed a lower bound may a
- * restart cut the promise short.
+ * must allow a lease of that duration. A restart may end the promise early only if the group has
+ * since committed a shorter {@code leaseBound}.
  *
  * <p>Also tracks how long each leader may rely on these promises. Like the leader, this class
  * measures each one from the time at which the heartbeat was sent.
