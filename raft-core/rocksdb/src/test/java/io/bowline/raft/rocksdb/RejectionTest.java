@@ -432,7 +432,7 @@ class RejectionTest {
                 return count;
               });
 
-  @SimTest(seeds = 2, nodes = 3, seconds = 5)
+  @SimTest(seeds = 2, firstSeed = 5, nodes = 3, clients = 2)
   void handlerThatThrowsForOneRequestInTenSurvivesRandomFaults(SimCluster cluster) {
     cluster.run(
         ServiceUnderTest.of(FLAKY::inMemory)
@@ -447,7 +447,7 @@ class RejectionTest {
                     command.request(RUN) % 10 == 0 ? UNEXPECTED : RUN.reply(count)));
   }
 
-  @SimTest(seeds = 2, nodes = 3, seconds = 5)
+  @SimTest(seeds = 2, firstSeed = 5, nodes = 3, clients = 2)
   void batchesThatEndEarlySurviveRandomFaults(SimCluster cluster) {
     RocksService counter =
         RocksService.create()

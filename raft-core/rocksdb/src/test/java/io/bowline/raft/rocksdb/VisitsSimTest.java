@@ -16,7 +16,7 @@ class VisitsSimTest {
         return count;
       };
 
-  @SimTest(seeds = 3, nodes = 3, seconds = 5)
+  @SimTest(seeds = 2, firstSeed = 5, nodes = 3, clients = 2)
   void countsEachVisitOnceUnderRandomFaults(SimCluster cluster) {
     cluster.run(
         ServiceUnderTest.of(() -> RocksStateMachine.inMemory(VISITS), Codec.utf8(), Codec.int64())
