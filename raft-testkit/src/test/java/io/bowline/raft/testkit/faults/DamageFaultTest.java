@@ -110,23 +110,23 @@ class DamageFaultTest {
     // If the leader kept running with an unreadable log, the lagging follower could never catch up.
     // The cache holds only the entries that the leader applies next. Reading those from the log
     // could pass a corrupt block too, which halts a node.
-    Cluster uncached =
+    Cluster smallCache =
         new Cluster(new Simulation(5), settings(n -> n.withTailCacheBytes(2_048)), new Ledger());
-    uncached.start();
-    assertThat(runAndCountCommits(uncached, 5)).isPositive();
-    int leader = uncached.leaderSlot();
+    smallCache.start();
+    assertThat(runAndCountCommits(smallCache, 5)).isPositive();
+    int leader = smallCache.leaderSlot();
     int lagging = (leader + 1) % 3;
-    uncached.crash(lagging);
-    assertThat(runAndCountCommits(uncached, 5)).isPositive();
-    uncached.protocol().markCorrupted(leader);
+    smallCache.crash(lagging);
+    assertThat(runAndCountCommits(smallCache, 5)).isPositive();
+    smallCache.protocol().markCorrupted(leader);
     for (int block = 0; block < 50; block++) {
-      uncached.protocol().node(leader).durable().misdirect(new Prng(block));
+      smallCache.protocol().node(leader).durable().misdirect(new Prng(block));
     }
-    uncached.restart(lagging);
+    smallCache.restart(lagging);
 
-    assertThat(runAndCountCommits(uncached, 20)).isPositive();
-    assertThat(uncached.node(leader).isUp()).isTrue();
-    uncached.node(lagging).requireCommittedOnDisk();
+    assertThat(runAndCountCommits(smallCache, 20)).isPositive();
+    assertThat(smallCache.node(leader).isUp()).isTrue();
+    smallCache.node(lagging).requireCommittedOnDisk();
   }
 
   @Test
