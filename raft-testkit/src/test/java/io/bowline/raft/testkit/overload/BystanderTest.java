@@ -27,6 +27,10 @@ class BystanderTest {
                 });
   }
 
+  private void submitOnce(RaftClient<Integer, Integer> job) {
+    var unused = job.submit(1).thenAccept(jobOutcomes::add);
+  }
+
   /** Starts three clients that together ask for twice the capacity. */
   private Callers startOverload() {
     Callers crowd = new Callers(group, "crowd", 2.0 * SlowDisk.ENTRIES_PER_SECOND / 3, 1);
@@ -53,6 +57,23 @@ class BystanderTest {
     assertThat(period.failed).isPositive();
     assertThat(jobOutcomes).hasSizeGreaterThan(3_000).allMatch(Outcome::hasReply);
     assertThat(job.stats().retries()).isLessThan(5);
+  }
+
+  @Test
+  void burstsLoseNothingBesideAClientWhoseTimeoutIsShorterThanACommit() {
+    BusyGroup slow = new BusyGroup(1, Duration.ofMillis(200), BusyGroup.DEFAULT_QUEUE_BYTES);
+    RaftClient<Integer, Integer> impatient = slow.openClient(Duration.ofMillis(250));
+    Callers callers = new Callers(slow, "impatient", 50, 1);
+    callers.keepCalling(() -> impatient.submit(1));
+    RaftClient<Integer, Integer> job = slow.openClient(Duration.ofSeconds(1));
+    for (int i = 0; i < 400; i++) {
+      slow.after(Duration.ofSeconds(2 + i / 40 * 2), () -> submitOnce(job));
+    }
+
+    Callers.Period period = callers.runFor(Duration.ofSeconds(22));
+
+    assertThat(period.failed).isGreaterThan(period.served);
+    assertThat(jobOutcomes).hasSize(400).allMatch(Outcome::hasReply);
   }
 
   @Test
