@@ -105,6 +105,7 @@ class MixedClusterTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "3b50ae62",
         "712cc152",
         "4eb4bbc8",
         "848ca5ec",

@@ -65,7 +65,15 @@ class MixedPlacementTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {ReleasedBuild.LATEST, "712cc152", "4eb4bbc8", "848ca5ec", "8074054a", "bf041975"})
+      strings = {
+        ReleasedBuild.LATEST,
+        "3b50ae62",
+        "712cc152",
+        "4eb4bbc8",
+        "848ca5ec",
+        "8074054a",
+        "bf041975"
+      })
   void operatorUpgradesAndRollsBackWithEitherCliWhileAnArchiverRuns(String commit)
       throws Exception {
     processes = new MixedProcesses(commit, directory);
@@ -101,6 +109,7 @@ class MixedPlacementTest {
   @ValueSource(
       strings = {
         ReleasedBuild.LATEST,
+        "3b50ae62",
         "712cc152",
         "4eb4bbc8",
         "848ca5ec",

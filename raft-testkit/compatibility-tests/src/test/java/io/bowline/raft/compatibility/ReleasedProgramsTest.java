@@ -29,13 +29,14 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = "PublishedPort")
+  @ValueSource(strings = "ManyConnections")
   void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
     assertWorksWithoutRecompilation(ReleasedBuild.LATEST, program);
   }
 
   @ParameterizedTest
   @CsvSource({
+    "3b50ae62, PublishedPort",
     "712cc152, WrappedStorage",
     "4eb4bbc8, Attachments",
     "4eb4bbc8, ImportedHost",
