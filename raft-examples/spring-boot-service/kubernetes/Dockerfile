@@ -1,7 +1,7 @@
 # After `mvn package`, run one of these in raft-examples:
 #   docker build -f spring-boot-service/kubernetes/Dockerfile --build-arg APP=seats --build-arg JAR=seats -t bowline-seats:local .
 #   docker build -f spring-boot-service/kubernetes/Dockerfile -t bowline-visits:local .
-FROM eclipse-temurin:25-jre
+FROM eclipse-temurin:25-jre AS build
 ARG APP=visits
 ARG JAR=all
 RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists
@@ -21,4 +21,8 @@ RUN set -e; cd /srv/build; mkdir -p target/${APP}; \
     java -jar /srv/tools.jar admin bootstrap --nodes 127.0.0.1:7301 --plaintext; \
     curl -fs --parallel -X POST "localhost:8301/${APP}/key[1-20000]" > /dev/null; \
     kill $n1 $n2 $n3; wait; test -s /srv/${APP}.aot; rm -r /srv/build
+
+# A second stage, because the layers of the first still hold the deleted jar. The cache needs the same JVM in both.
+FROM eclipse-temurin:25-jre
+COPY --from=build /srv /srv
 USER 10001

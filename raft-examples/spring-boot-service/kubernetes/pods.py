@@ -134,17 +134,15 @@ class Pod:
             self.ready = ready and self.live
 
     def delete(self, gently=True):
-        """What its hook has printed."""
-        self.ends, said = True, ''
+        self.ends = True
         if gently:
             hook = ['nsenter', '-t', str(self.process.pid), '-n', '-m', *CONTAINER['lifecycle']['preStop']['exec']['command']]
-            said = subprocess.run(hook, env=self.environment(), capture_output=True, text=True).stdout
+            subprocess.run(hook, env=self.environment())
         self.process.send_signal(signal.SIGTERM if gently else signal.SIGKILL)
         self.process.wait(POD['terminationGracePeriodSeconds'])
         sh(f'ip link del {self.name}; ip netns del {self.name}')
         self.exists = self.live = self.ready = False
         publish()
-        return '; '.join(said.splitlines())
 
 
 class Visitors:
@@ -221,15 +219,11 @@ def scale(count):
 
 
 def roll():
-    hooks = ''
     for pod in reversed(pods):
         tools('admin', 'can-stop', f'n{pod.ordinal}', '--wait')  # as rollout.sh does; Kubernetes itself would not wait
-        hooks += (said := pod.delete())
-        say(f'  preStop of {pod.name}: {said}')
+        pod.delete()
         pod.start()
         until(f'{pod.name} is ready', lambda: pod.ready)
-    if 'leads in term' not in hooks or hooks.count('leads no group') != len(pods):
-        sys.exit('no hook has handed over, or one has failed')
 
 
 def kill_all():

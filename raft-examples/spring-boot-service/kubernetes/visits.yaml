@@ -75,6 +75,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
             - { name: BOWLINE_NODE, value: n$(ORDINAL) }
             - { name: BOWLINE_AUTOPILOT_HOSTS_FILE, value: /mnt/config/hosts }
+            - { name: BOWLINE_AUTOPILOT_DROP_AFTER, value: 2m } # After a scale-down, doctor reports the deleted pods for this long.
             - { name: BOWLINE_ADVERTISE, value: "visits-$(ORDINAL).visits-peers:4000" }
             - { name: BOWLINE_LISTEN, value: "0.0.0.0:4000" }
             - { name: BOWLINE_DIRECTORY, value: /mnt/data/visits }
@@ -90,9 +91,8 @@ spec:
           livenessProbe: { httpGet: { path: /actuator/health/liveness, port: 8080 }, periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 3 }
           readinessProbe: { httpGet: { path: /actuator/health/readiness, port: 8080 }, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 3 }
           lifecycle:
-            preStop: # Give up leadership before draining requests. The pause lets the Service remove this pod.
-              exec:
-                command: [ sh, -c, "java -Xmx64m -XX:TieredStopAtLevel=1 -jar /srv/tools.jar admin hand-over --nodes localhost:4000 --tls /mnt/tls/$BOWLINE_NODE; sleep 2" ]
+            # The pause lets the Service remove this pod. The node then transfers its leadership at SIGTERM.
+            preStop: { exec: { command: [ sleep, "2" ] } }
           volumeMounts:
             - { name: data, mountPath: /mnt/data }
             - { name: config, mountPath: /mnt/config, readOnly: true }
@@ -132,6 +132,7 @@ spec:
           env:
             - { name: BOWLINE_NODES, value: "visits-1.visits-peers:4000,visits-2.visits-peers:4000,visits-3.visits-peers:4000" }
             - { name: BOWLINE_TLS, value: /mnt/tls }
+          resources: { requests: { cpu: 500m, memory: 256Mi } } # Without a CPU request, can-stop times out on a busy machine.
           volumeMounts: [ { name: tls, mountPath: /mnt/tls, readOnly: true } ]
       volumes:
         - { name: tls, projected: { defaultMode: 288, sources: [ { secret: { name: visits-admin } } ] } }
@@ -165,9 +166,10 @@ spec:
             - { name: BOWLINE_TLS, value: /mnt/tls }
           resources: { requests: { cpu: 100m, memory: 768Mi }, limits: { memory: 768Mi } }
           readinessProbe: # Exit code 3 is a past gap, which would otherwise hide new problems for a week.
-            exec: { command: [ sh, -c, "java -Xmx128m -XX:TieredStopAtLevel=1 -jar /srv/tools.jar archive list /mnt/archive --max-age 5m || [ $? = 3 ]" ] }
+            # The command has its own, shorter timeout, because the kubelet's kills only the shell and leaves a zombie JVM.
+            exec: { command: [ sh, -c, "timeout --foreground -s KILL 30 java -Xmx128m -XX:TieredStopAtLevel=1 -jar /srv/tools.jar archive list /mnt/archive --max-age 5m || [ $? = 3 ]" ] }
             periodSeconds: 60
-            timeoutSeconds: 30
+            timeoutSeconds: 45
           volumeMounts:
             - { name: archive, mountPath: /mnt/archive }
             - { name: tls, mountPath: /mnt/tls, readOnly: true }

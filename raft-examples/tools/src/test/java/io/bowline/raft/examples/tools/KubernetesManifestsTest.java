@@ -10,7 +10,9 @@ import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.Probe;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -22,6 +24,8 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
@@ -98,36 +102,19 @@ class KubernetesManifestsTest {
   }
 
   @Test
-  void podsStartInParallelHaveDnsNamesBeforeReadyAndTransferLeadershipOnStop() throws IOException {
+  void podsStartInParallelHaveDnsNamesBeforeReadyAndPauseBeforeTheyStop() throws IOException {
     List<Object> all = read(text(VISITS));
     Service peers = (Service) all.get(1);
     StatefulSet members = (StatefulSet) all.get(4);
-    String hook =
-        members
-            .getSpec()
-            .getTemplate()
-            .getSpec()
-            .getContainers()
-            .get(0)
-            .getLifecycle()
-            .getPreStop()
-            .getExec()
-            .getCommand()
-            .get(2);
+    Container container = pod(VISITS).getContainers().get(0);
 
     assertThat(peers.getMetadata().getName()).isEqualTo(members.getSpec().getServiceName());
     assertThat(peers.getSpec().getPublishNotReadyAddresses()).isTrue();
     assertThat(members.getSpec().getPodManagementPolicy()).isEqualTo("Parallel");
     assertThat(((PodDisruptionBudget) all.get(3)).getSpec().getSelector())
         .isEqualTo(members.getSpec().getSelector());
-    assertThat(
-            ToolsMain.commandLine()
-                .parseArgs(hook.replaceAll(".*tools.jar |;.*", "").split(" ", -1))
-                .subcommand()
-                .subcommand()
-                .commandSpec()
-                .name())
-        .isEqualTo("hand-over");
+    assertThat(container.getLifecycle().getPreStop().getExec().getCommand())
+        .containsExactly("sleep", "2");
   }
 
   @Test
@@ -180,6 +167,69 @@ class KubernetesManifestsTest {
     assertThat(probe.hasMatchedOption("--max-age")).isTrue();
     assertThat(script[1]).as("accepts a gap").isEqualTo("[ $? = 3 ]");
     assertThat(run.hasMatchedOption("--backup-after")).isTrue();
+  }
+
+  @Test
+  void archiverProbeKillsItsJvmBeforeTheKubeletKillsItsShell() throws IOException {
+    Probe probe = deployedContainer(7).getReadinessProbe();
+    Matcher timeout =
+        Pattern.compile("timeout --foreground -s KILL (\\d+) java .*")
+            .matcher(probe.getExec().getCommand().get(2));
+
+    assertThat(timeout.matches()).as("the JVM runs under a timeout").isTrue();
+    assertThat(Integer.parseInt(timeout.group(1))).isLessThan(probe.getTimeoutSeconds());
+  }
+
+  @Test
+  void adminPodRequestsCpu() throws IOException {
+    assertThat(deployedContainer(5).getResources().getRequests()).containsKey("cpu");
+  }
+
+  private static Container deployedContainer(int document) throws IOException {
+    Deployment deployment = (Deployment) read(text(VISITS)).get(document);
+    return deployment.getSpec().getTemplate().getSpec().getContainers().get(0);
+  }
+
+  @Test
+  void imageCopiesOnlyTheResultOfTheBuildStageOntoTheSameJvm() throws IOException {
+    String dockerfile = text(VISITS.replace("visits.yaml", "Dockerfile"));
+    List<String> lastStage =
+        dockerfile.substring(dockerfile.lastIndexOf("\nFROM ") + 1).lines().toList();
+
+    assertThat(dockerfile).contains(lastStage.get(0) + " AS build\n");
+    assertThat(lastStage.subList(1, lastStage.size()))
+        .containsExactly("COPY --from=build /srv /srv", "USER 10001");
+  }
+
+  @Test
+  void restoreMovesDataInAPodWithTheSecuritySettingsOfTheMembers() throws IOException {
+    Matcher overrides =
+        Pattern.compile("--overrides='(\\{.*?})' ", Pattern.DOTALL).matcher(restoreSteps());
+    assertThat(overrides.find()).as("the page overrides a pod").isTrue();
+    PodSpec mover = STRICT.readValue(overrides.group(1), Pod.class).getSpec();
+    PodSpec member = pod(VISITS);
+
+    assertThat(mover.getSecurityContext()).isEqualTo(member.getSecurityContext());
+    assertThat(mover.getContainers().get(0).getSecurityContext())
+        .isEqualTo(member.getContainers().get(0).getSecurityContext());
+  }
+
+  @Test
+  void restoreNamesItsPodAndNodeInOneLine() throws IOException {
+    assertThat(restoreSteps().lines().map(String::strip))
+        .filteredOn(Pattern.compile("seats-\\d|\\bn\\d\\b").asPredicate())
+        .containsExactly("pod=seats-1 node=n1");
+  }
+
+  @Test
+  void restoreChecksAdmissionAndVolumesBeforeItStopsTheGroup() throws IOException {
+    assertThat(restoreSteps())
+        .containsSubsequence("--dry-run=server", "nodeAffinity", "--replicas=0");
+  }
+
+  private static String restoreSteps() throws IOException {
+    String page = Files.readString(Path.of("../../docs/operations/kubernetes.md"));
+    return page.substring(page.indexOf("## Restore the archive"));
   }
 
   private static CommandLine.ParseResult subcommand(List<String> java) {
