@@ -45,6 +45,8 @@ class RunbookPagesTest {
   private static final Comparator<EntryId> UP_TO_DATE =
       Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index);
 
+  private static final Path RECOVER_PAGE = Path.of("../../docs/operations/recover.md");
+
   private static final List<String> TWO_CANDIDATES = List.of("n1", "n2");
 
   private static final String TABLES = "jvm io.bowline.raft.rocksdb.DatabaseTool --tables ";
@@ -230,6 +232,52 @@ class RunbookPagesTest {
     startNewGroupsAndCheckRows(20);
   }
 
+  /** A host directory records few commits, so its log alone does not prove the later writes. */
+  @Test
+  @Tag("long")
+  void backupAndAHostDirectoryKeepEveryWriteAfterAllDatabasesAreLost() throws Exception {
+    bootstrap(/* hasHostDirectories= */ true);
+    cluster.stop("n1");
+    cluster.start("n1", SnapshotConfig.defaults().withEveryLogBytes(4 << 10));
+    for (String group : cluster.groups()) {
+      cluster.write(group, 11, 300);
+    }
+    awaitEqualReplicas();
+    // Without later snapshots, n1's log reaches back to the backups. They come from n2, because a
+    // backup would leave n1 a full snapshot, with which its log needs no database.
+    cluster.stop("n1");
+    cluster.start("n1");
+    awaitEqualReplicas();
+    cluster.stop("n3");
+    for (String group : cluster.groups()) {
+      on("n2", group)
+          .run("bowline admin backup $GROUP.backup --group $GROUP --nodes $ADDRESS --only");
+      cluster.write(group, 301, 310);
+    }
+    cluster.close();
+    on("n1").run("rm -r $DATA/db");
+    runOn(List.of("n2", "n3"), "rm -r $DATA");
+
+    stopCopyAndList(List.of("n1"));
+    List<Source> logs = new ArrayList<>();
+    for (String group : cluster.groups()) {
+      Source log = findLog(on("n1", group).set("LOST", "n1,n2,n3"));
+      assertThat(plan(log.shell(), 0, "")).contains("NEEDS_DATABASE");
+      logs.add(log);
+    }
+    on("n1").run(step("7. Clear away the old group", 1).get(0));
+    String restore = step("8. Restore the backups", 1).get(0) + " --host-directory ";
+    String options = find("`(--log \"[^`]+)`", Files.readString(RECOVER_PAGE)).group(1);
+    for (Source log : logs) {
+      String last = Long.toString(log.last().index());
+      assertThat(log.shell().attempt(restore + "--log copies/$NODE/$LOG").output())
+          .contains("give --applied " + last + ".");
+      log.shell().set("LAST", last).run(restore + options);
+    }
+
+    startNewGroupsAndCheckRows(310);
+  }
+
   @Test
   @Tag("long")
   void droppingACommandKeepsTheEarlierWrites() throws Exception {
@@ -393,8 +441,7 @@ class RunbookPagesTest {
     List<Source> databases = new ArrayList<>();
     for (String node : candidates) {
       RunbookShell shell = on(node, group).set("LOST", lost);
-      String plan = shell.attempt(blocks.get(0)).output();
-      logs.add(new Source(shell, entry("(?:\nlast|usable only up to) +(\\d+)@(\\d+)", plan)));
+      logs.add(findLog(shell));
       Result tables = shell.attempt(blocks.get(1));
       if (tables.exitCode() == 0) {
         databases.add(new Source(shell, entry("index (\\d+), term (\\d+)", tables.output())));
@@ -403,6 +450,11 @@ class RunbookPagesTest {
     assertThat(databases).isNotEmpty();
     return new Best(
         Collections.max(logs, Comparator.comparing(Source::last, UP_TO_DATE)), databases);
+  }
+
+  private static Source findLog(RunbookShell shell) throws Exception {
+    String plan = shell.attempt(step("4. Find the best source", 3).get(0)).output();
+    return new Source(shell, entry("(?:\nlast|usable only up to) +(\\d+)@(\\d+)", plan));
   }
 
   private static void recover(Best best) throws Exception {

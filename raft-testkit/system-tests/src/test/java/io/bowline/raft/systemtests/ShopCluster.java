@@ -68,10 +68,13 @@ final class ShopCluster implements AutoCloseable {
   private final Map<String, RaftHost> hosts = new HashMap<>();
   private final Map<String, RaftNode<?, ?>> roots = new HashMap<>();
 
-  private record Factory(Path databases) implements GroupFactory {
+  private record Factory(Path databases, SnapshotConfig snapshots) implements GroupFactory {
     @Override
     public GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
-      return host.group(group, SERVICE).config(CONFIG).directory(databases.resolve(group.value()));
+      return host.group(group, SERVICE)
+          .config(CONFIG)
+          .snapshots(snapshots)
+          .directory(databases.resolve(group.value()));
     }
 
     @Override
@@ -131,7 +134,7 @@ final class ShopCluster implements AutoCloseable {
     start(node, SnapshotConfig.defaults());
   }
 
-  /** Starts a host, and gives a group in its own directory these snapshot settings. */
+  /** Starts a host, and gives its groups these snapshot settings. */
   void start(String node, SnapshotConfig snapshots) throws Exception {
     Path home = Files.createDirectories(data.resolve(node));
     String list = NODES.stream().map(id -> id + "=" + address(id)).collect(joining(","));
@@ -147,7 +150,7 @@ final class ShopCluster implements AutoCloseable {
     hosts.put(node, host);
     transport.serveAdmin(host);
     if (hasHostDirectories) {
-      Factory factory = new Factory(Files.createDirectories(home.resolve("db")));
+      Factory factory = new Factory(Files.createDirectories(home.resolve("db")), snapshots);
       HostDirectory log = host.directory(home.resolve("log"), StorageOptions.defaults(), factory);
       roots.put(node, factory.describe(host, ROOT).storage(log.place(ROOT)).open());
       assertThat(log.resumeAll(opened -> {}).join().isDone()).isTrue();

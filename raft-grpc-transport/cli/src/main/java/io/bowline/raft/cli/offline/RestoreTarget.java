@@ -41,7 +41,9 @@ final class RestoreTarget {
   @Option(
       names = "--applied",
       paramLabel = "INDEX",
-      description = "With --log: that member's last applied index, which proves it committed.")
+      description =
+          "With --log: that member's last applied index, which proves it committed. If the group"
+              + " is lost, give the last index of its best log.")
   long applied;
 
   @Option(
