@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
@@ -46,6 +47,8 @@ final class LoadDriver {
 
   private static final int OUTSTANDING_BATCHES = 8;
 
+  private static final int READS_PER_WRITE = 9;
+
   private static final double RETRY_SECONDS = 0.01;
   private static final Outcome<Long> FAILURE = new Outcome.Unknown<>("the call threw");
 
@@ -67,6 +70,11 @@ final class LoadDriver {
   private final LongAdder wrongReads = new LongAdder();
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
+
+  /** The writes among the reads of a mixed workload. They bound the count that a read may see. */
+  private final LongAdder mixedWritesStarted = new LongAdder();
+
+  private final LongAdder mixedWritesAcknowledged = new LongAdder();
 
   LoadDriver(Client client, @Nullable Connections connections) {
     this.client = client;
@@ -118,6 +126,8 @@ final class LoadDriver {
     wrongReads.reset();
     acknowledged.reset();
     failed.reset();
+    mixedWritesStarted.reset();
+    mixedWritesAcknowledged.reset();
     List<Client> clients =
         workload.shape == Shape.CONNECTIONS
             ? requireNonNull(connections).open(workload)
@@ -151,15 +161,17 @@ final class LoadDriver {
         result = measure(loops, done, workload.outstanding / loops.size(), seconds);
       }
       long applied = applied() - appliedBefore;
-      long missing = workload.bytes == 0 ? -applied : acknowledged.sum() - applied;
+      boolean onlyWrites = workload.bytes > 0 && !workload.readsCounter();
+      long writes = (onlyWrites ? acknowledged : mixedWritesAcknowledged).sum();
+      long missing = writes - applied;
       // A failed write may have been applied too.
       if (missing > 0 || -missing > failed.sum()) {
         throw new IOException(
-            "%d writes were applied, but %s calls were acknowledged and %s failed"
-                .formatted(applied, acknowledged, failed));
+            "%d writes were applied, but %d were acknowledged and %s calls failed"
+                .formatted(applied, writes, failed));
       }
       if (wrongReads.sum() > 0) {
-        throw new IOException(wrongReads + " reads did not return the count " + appliedBefore);
+        throw new IOException(wrongReads + " reads did not return the count that was current");
       }
       if (watched) {
         await("the watchers have " + applied + " changes", () -> events.sum() == applied);
@@ -173,15 +185,42 @@ final class LoadDriver {
     if (!workload.readsCounter()) {
       return workload.bytes == 0 ? caller::read : caller.writes(workload.bytes);
     }
+    if (workload.bytes == 0) {
+      return () -> checkedRead(caller, count);
+    }
+    Supplier<CompletableFuture<Outcome<Long>>> write = caller.writes(workload.bytes);
     return () ->
-        caller
-            .read()
-            .whenComplete(
-                (outcome, failure) -> {
-                  if (outcome instanceof Outcome.Committed<Long> done && done.reply() != count) {
-                    wrongReads.increment();
-                  }
-                });
+        ThreadLocalRandom.current().nextInt(READS_PER_WRITE + 1) == 0
+            ? countedWrite(write)
+            : checkedRead(caller, count);
+  }
+
+  private CompletableFuture<Outcome<Long>> countedWrite(
+      Supplier<CompletableFuture<Outcome<Long>>> write) {
+    mixedWritesStarted.increment();
+    return write
+        .get()
+        .whenComplete(
+            (outcome, failure) -> {
+              if (outcome instanceof Outcome.Committed) {
+                mixedWritesAcknowledged.increment();
+              }
+            });
+  }
+
+  /** A read must see every write acknowledged before it began, and none that began after it. */
+  private CompletableFuture<Outcome<Long>> checkedRead(Client caller, long initialCount) {
+    long lowest = initialCount + mixedWritesAcknowledged.sum();
+    return caller
+        .read()
+        .whenComplete(
+            (outcome, failure) -> {
+              long highest = initialCount + mixedWritesStarted.sum();
+              if (outcome instanceof Outcome.Committed<Long> done
+                  && (done.reply() < lowest || done.reply() > highest)) {
+                wrongReads.increment();
+              }
+            });
   }
 
   private String measureThreads(

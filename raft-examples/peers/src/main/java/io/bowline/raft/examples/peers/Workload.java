@@ -15,6 +15,7 @@ enum Workload {
   CONNECTIONS_WRITE("writes, 64 connections", 32, 64, Shape.CONNECTIONS),
   CONNECTIONS_READ("reads, 64 connections", 0, 64, Shape.CONNECTIONS),
   THREADS_WRITE("writes, 200 threads on the leader", 32, 200, Shape.THREADS),
+  THREADS_MIXED("nine reads to each write, 64 threads on the leader", 32, 64, Shape.THREADS),
   THREADS_READ("reads, 64 threads on the leader", 0, 64, Shape.THREADS),
   PUT("writes x 64", KeySpace.VALUE_BYTES, 64),
   GET("reads x 64", 0, 64),
@@ -38,7 +39,7 @@ enum Workload {
 
   final String title;
 
-  /** The size of a write, or 0 for reads. */
+  /** The size of a write, or 0 if the workload only reads. */
   final int bytes;
 
   /** The calls in flight, or 0 if the workload is paced. */
@@ -58,7 +59,7 @@ enum Workload {
   }
 
   boolean readsCounter() {
-    return this == CONNECTIONS_READ || this == THREADS_READ;
+    return this == CONNECTIONS_READ || this == THREADS_READ || this == THREADS_MIXED;
   }
 
   boolean isPaced() {

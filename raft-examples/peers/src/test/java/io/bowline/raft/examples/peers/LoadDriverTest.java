@@ -39,11 +39,15 @@ class LoadDriverTest {
     }
   }
 
-  private static Report run(Counter counter, Workload workload) {
+  private static Report runOnce(Client client, Workload workload) {
     Report command = Report.parse("do=run seconds=0.05 workload=" + workload);
+    return Report.parse(new LoadDriver(client, null).handle(command));
+  }
+
+  private static Report run(Counter counter, Workload workload) {
     Report result;
     do { // On a busy machine, a short window can end before its first call.
-      result = Report.parse(new LoadDriver(counter, null).handle(command));
+      result = runOnce(counter, workload);
     } while (result.number("calls") == 0);
     return result;
   }
@@ -65,6 +69,56 @@ class LoadDriverTest {
   @Test
   void windowFailsIfReadsAreStale() {
     assertThatThrownBy(() -> run(new Counter(1, 1), Workload.THREADS_READ))
+        .rootCause()
+        .hasMessageContaining("reads did not return the count");
+  }
+
+  @Test
+  void mixedWorkloadWritesInOneCallOfTen() {
+    Counter counter = new Counter(1, 0);
+    long calls = 0;
+    long writes = 0;
+
+    while (calls < 10_000) {
+      long before = counter.applied();
+      Report result = runOnce(counter, Workload.THREADS_MIXED);
+      calls += result.number("calls");
+      writes += counter.applied() - before - 1; // One write precedes each window.
+    }
+
+    assertThat((double) writes / calls).isBetween(0.08, 0.12);
+  }
+
+  @Test
+  void mixedWindowFailsIfReadsMissItsWrites() {
+    Counter counter = new Counter(1, 0);
+    Client frozen =
+        new Client() {
+          private volatile long countAtStart;
+
+          @Override
+          public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
+            return counter.writes(bytes);
+          }
+
+          @Override
+          public CompletableFuture<Outcome<Long>> read() {
+            return Counter.reply(countAtStart);
+          }
+
+          @Override
+          public long applied() {
+            countAtStart = counter.applied();
+            return countAtStart;
+          }
+        };
+
+    assertThatThrownBy(
+            () -> {
+              for (long calls = 0; calls < 10_000; ) {
+                calls += runOnce(frozen, Workload.THREADS_MIXED).number("calls");
+              }
+            })
         .rootCause()
         .hasMessageContaining("reads did not return the count");
   }
