@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that docs/guide/extensions.md lists every extension point, and that docs/development.md
- * names an existing test for each.
+ * Checks that docs/guide/extensions.md lists every extension point, that each has a test of its
+ * failures, and that the tests which the contributors' pages name exist.
  */
 class ExtensionsPageTest {
   private static final Path ROOT = Path.of("..");
@@ -36,6 +36,43 @@ class ExtensionsPageTest {
 
   /** Extension points that have no Bowline interface: future callbacks and the logging backend. */
   private static final List<String> WITHOUT_AN_INTERFACE = List.of("callback", "Logger");
+
+  /** The tests in which each extension point throws or blocks. */
+  private static final Map<String, List<String>> FAILURE_TESTS =
+      Map.ofEntries(
+          testedBy("StateMachine", "StateMachineFailureTest", "OverloadTest"),
+          testedBy("Snapshottable", "SnapshotCodeFailureTest"),
+          testedBy("StateSnapshot", "SnapshotCodeFailureTest"),
+          testedBy("SnapshotCompression", "SnapshotCodeFailureTest"),
+          testedBy("ComparableState", "DivergenceTest"),
+          testedBy("DurableState", "SnapshotCodeFailureTest", "DurableStateTest"),
+          testedBy("SyncableState", "SyncableStateTest"),
+          testedBy("Codec", "StateMachineFailureTest", "ClientRequestBatchTest"),
+          testedBy("callback", "ExtensionPointFailureTest", "CallbackExecutorTest"),
+          testedBy("RaftListener", "ExtensionPointFailureTest"),
+          testedBy("LeaderTask", "LeaderTaskTest"),
+          testedBy("RaftMetrics", "ExtensionPointFailureTest"),
+          testedBy("RaftMetrics.Sink", "ExtensionPointFailureTest"),
+          testedBy("Tracer", "MetricsAndTracingTest"),
+          testedBy("Tracer.Span", "MetricsAndTracingTest"),
+          testedBy("Executor", "ExtensionPointFailureTest", "CallbackExecutorTest"),
+          testedBy("RandomGenerator", "RaftStageFailureTest"),
+          testedBy("Disk", "ExtensionPointFailureTest", "DiskErrorTest"),
+          testedBy("DiskFile", "ExtensionPointFailureTest", "CatchUpReadFailureTest"),
+          testedBy("StorageProvider", "ExtensionPointFailureTest", "OpeningErrorsTest"),
+          testedBy("RaftStorage", "LogWriterTest", "CatchUpReadFailureTest"),
+          testedBy("BootArchive", "BootRecordsTest"),
+          testedBy("Transport", "TransportFailureTest", "StreamSendBufferTest"),
+          testedBy("GroupLink", "TransportFailureTest"),
+          testedBy("TransportHandler.ReplySink", "ClientRequestBatchTest"),
+          testedBy("ClientTransport", "RaftClientOutcomeTest", "RaftClientLeaderTest"),
+          testedBy("ClientTransport.Connection", "RaftClientOutcomeTest"),
+          testedBy("ClientEnvironment", "RaftClientCallsTest", "RaftClientThreadsTest"),
+          testedBy("Logger", "GuardedLoggerTest", "ArchitectureTest"));
+
+  private static Map.Entry<String, List<String>> testedBy(String extensionPoint, String... tests) {
+    return Map.entry(extensionPoint, List.of(tests));
+  }
 
   /**
    * Finds the interfaces that users can implement: builder parameters and the types that those
@@ -111,17 +148,15 @@ class ExtensionsPageTest {
     extensionPoints().forEach(type -> wanted.add(name(type)));
 
     assertThat(table(PAGE).keySet()).containsExactlyElementsOf(wanted);
-    assertThat(table(TESTS_PAGE).keySet()).containsExactlyElementsOf(wanted);
+    assertThat(FAILURE_TESTS.keySet()).containsExactlyInAnyOrderElementsOf(wanted);
   }
 
   @Test
   void everyDocumentedExtensionPointRefersToAnExistingTest() throws IOException {
-    Map<String, String> sources = sources();
-    for (Map.Entry<String, String> row : table(TESTS_PAGE).entrySet()) {
-      assertThat(checkNamedTests(row.getValue(), sources))
-          .as("tests of %s", row.getKey())
-          .isPositive();
-    }
+    Set<String> existing = sources().keySet();
+
+    FAILURE_TESTS.forEach(
+        (point, tests) -> assertThat(tests).as(point).isNotEmpty().isSubsetOf(existing));
   }
 
   @Test

@@ -39,7 +39,10 @@ class DocSamplesTest {
   private static final Pattern JAVADOC_EXAMPLE =
       Pattern.compile("<pre>\\{@code\n(.*?)}</pre>", Pattern.DOTALL);
 
-  /** The imports and variables that a sample may use without declaring them. */
+  /**
+   * The imports and variables that a sample may use without declaring them. The guides link here
+   * from each sample that quotes no source file.
+   */
   private static final String TEMPLATE =
       """
       package com.example.visits;

@@ -46,6 +46,22 @@ class PlainRaftPageTest {
       }
       """;
 
+  /** Continues the page's commands with the two start methods that it only describes. */
+  private static final String RESUME_AND_JOIN =
+      """
+      ```sh
+      kill -9 $n1; wait $n1
+      java CounterClient 10     # total 15
+      java Counter resume n1 127.0.0.1:7301 >>n1.log 2>&1 & n1=$!
+      java Counter join n4 127.0.0.1:7304 >n4.log 2>&1 & n4=$!
+      export BOWLINE_NODES=127.0.0.1:7301,127.0.0.1:7302,127.0.0.1:7303 BOWLINE_PLAINTEXT=true
+      bowline admin replace n3 n4 127.0.0.1:7304
+      kill $n3
+      java CounterClient 1      # total 16
+      kill $n1 $n2 $n4
+      ```
+      """;
+
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
@@ -64,7 +80,8 @@ class PlainRaftPageTest {
   @Test
   @Tag("slow")
   void commandsPrintTheirTotalsAndReplaceAMember() throws Exception {
-    TutorialPage page = TutorialPage.read(PAGE).withFreePorts();
+    TutorialPage page =
+        new TutorialPage(TutorialPage.read(PAGE).text() + RESUME_AND_JOIN).withFreePorts();
     String classPath = compile(page.blocks("java").subList(0, 2));
     // The compilation replaces the lines that build the project.
     String commands =

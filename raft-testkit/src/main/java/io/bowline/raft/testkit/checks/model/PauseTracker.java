@@ -76,7 +76,10 @@ public final class PauseTracker {
     return simulation.now() - since - (frozen[slot] - frozenBefore) - stoppedNanos(slot, since);
   }
 
-  /** Whether a timeout was exceeded, allowing for a 5% slow clock and scheduling delay. */
+  /**
+   * Whether a timeout was exceeded by more than 10% plus {@link #SLACK_NANOS}, which allow for a
+   * slow clock and for scheduling delay.
+   */
   public static boolean isLate(long took, long within) {
     return took > within + within / 10 + SLACK_NANOS;
   }
