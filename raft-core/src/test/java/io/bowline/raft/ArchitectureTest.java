@@ -1,6 +1,7 @@
 package io.bowline.raft;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +17,8 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -158,6 +161,45 @@ class ArchitectureTest {
           RAFT + ".overload",
           RAFT + ".threads",
           RAFT + ".watch");
+
+  /** The public types are exempt, because their factory methods refer to other classes. */
+  @ArchTest
+  static final ArchRule internalClientClassesHaveNoCycles =
+      slices()
+          .assignedFrom(
+              new SliceAssignment() {
+                @Override
+                public SliceIdentifier getIdentifierOf(JavaClass one) {
+                  if (one.getEnclosingClass().isPresent()) {
+                    return getIdentifierOf(one.getEnclosingClass().get());
+                  }
+                  return one.getPackageName().equals(RAFT + ".client")
+                          && !one.getModifiers().contains(JavaModifier.PUBLIC)
+                      ? SliceIdentifier.of(one.getSimpleName())
+                      : SliceIdentifier.ignore();
+                }
+
+                @Override
+                public String getDescription() {
+                  return "the client's internal classes";
+                }
+              })
+          .should()
+          .beFreeOfCycles();
+
+  @ArchTest
+  static final ArchRule mutableClientFieldsArePrivate =
+      fields()
+          .that()
+          .areDeclaredInClassesThat()
+          .resideInAPackage(RAFT + ".client")
+          .and()
+          .areDeclaredInClassesThat()
+          .areNotPrivate()
+          .and()
+          .areNotFinal()
+          .should()
+          .bePrivate();
 
   /** Bootstrap needs the transport package for the handshake message types. */
   @ArchTest
