@@ -8,6 +8,7 @@ import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import java.time.Duration;
@@ -238,5 +239,32 @@ class RaftClientSessionTest extends RaftClientTestBase {
 
     assertThat(outcome).isCompletedWithValueMatching(Outcome.Unknown.class::isInstance);
     assertThat(outcome.join().toString()).contains("feature level to 2");
+  }
+
+  @Test
+  void closeDisconnectsAfterOneAttemptTimeoutAlthoughAQueryIsUnanswered() {
+    ScriptedConnection frozen = connected();
+    outcomes.add(client.query("x"));
+
+    client.close();
+    time.advance(ATTEMPT);
+
+    assertThat(frozen.lastRequest()).isInstanceOf(ClientRequest.CloseSession.class);
+    assertThat(frozen.closedByClient).isTrue();
+    assertThat(time.pendingTaskCount()).isZero();
+  }
+
+  @Test
+  void unansweredSessionRequestDoesNotKeepAFormerConnectionOpen() {
+    RaftClient<String, String> hasty = builder().timeout(ATTEMPT.dividedBy(4)).open();
+    outcomes.add(hasty.submit("x"));
+    ScriptedConnection former = nodes.last().open();
+    outcomes.add(hasty.query("unanswered", ReadMode.anyMember()));
+    outcomes.add(hasty.query("refused", ReadMode.anyMember()));
+
+    former.refuse(former.lastRequest(), new Refusal.Unconfirmed("no leader answers"));
+    time.advance(ATTEMPT.multipliedBy(9));
+
+    assertThat(former.closedByClient).isTrue();
   }
 }
