@@ -2,6 +2,7 @@ package io.bowline.raft.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
@@ -42,7 +43,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
   @Test
   void closesConnectionThatTheTransportNeverOpens() {
     outcomes.add(client.submit("x"));
-    ScriptedNodes.ScriptedConnection first = nodes.last();
+    ScriptedConnection first = nodes.last();
 
     time.advance(ATTEMPT.multipliedBy(2));
     assertThat(first.closedByClient).isFalse();
@@ -92,7 +93,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
   void sessionIsOpenedAgainIfItsReplyOvertakesTheHandshakeReply() {
     nodes.bootstrapId = null;
     outcomes.add(client.submit("x"));
-    ScriptedNodes.ScriptedConnection connection = nodes.last().open();
+    ScriptedConnection connection = nodes.last().open();
 
     connection.openSession(7);
     connection.reply(
@@ -100,6 +101,56 @@ class RaftClientDistanceTest extends RaftClientTestBase {
     connection.openSession(9);
 
     assertThat(connection.lastCommand().session().session()).isEqualTo(9);
+  }
+
+  /** Lets a new client's first dial take so long that it dials the other two addresses as well. */
+  private List<ScriptedConnection> dialAllAddresses(RaftClient<String, String> far) {
+    outcomes.add(far.query("x"));
+    time.advance(ATTEMPT.dividedBy(5));
+    assertThat(nodes.connections).hasSize(3);
+    return nodes.connections.stream().map(ScriptedConnection::open).toList();
+  }
+
+  @Test
+  void redirectTakesTheOpenSpareConnectionToTheLeader() {
+    List<ScriptedConnection> dials = dialAllAddresses(builder().standby(true).open());
+    ScriptedConnection follower = dials.get(0);
+    ScriptedConnection leader = dials.get(2);
+
+    follower.notLeader(follower.lastRequest(), leader.address);
+
+    assertThat(leader.received()).hasSize(1);
+    assertThat(nodes.connections).isEqualTo(dials);
+  }
+
+  /** An open spare replaces a dial, but its node may have failed while the client was idle. */
+  @Test
+  void callAfterAnIdlePeriodDoesNotWaitOnAnOldSpareConnection() {
+    RaftClient<String, String> far = builder().standby(true).open();
+    ScriptedConnection first = dialAllAddresses(far).get(0);
+    first.refuse(first.lastRequest(), new Refusal.Invalid("unknown query"));
+    time.advance(ATTEMPT.multipliedBy(5));
+
+    outcomes.add(far.query("x"));
+    first.notLeader(first.lastRequest(), "d");
+    ScriptedConnection leader = nodes.last().open();
+
+    assertThat(leader.address).isEqualTo("d");
+    assertThat(leader.received()).hasSize(1);
+  }
+
+  @Test
+  void slowDialLeavesTheHandshakeItsWholeAttemptTimeout() {
+    nodes.bootstrapId = null;
+    outcomes.add(client.query("x"));
+    time.advance(ATTEMPT.minusMillis(100));
+    ScriptedConnection connection = nodes.last().open();
+    ClientRequest handshake = connection.lastRequest();
+
+    time.advance(ATTEMPT.dividedBy(2));
+    connection.reply(new ClientReply.Founded(handshake.id(), new FoundingId(1, 2)));
+
+    assertThat(connection.lastRequest()).isInstanceOf(ClientRequest.Query.class);
   }
 
   /** Returns how long the client's first write took to commit. */

@@ -236,4 +236,33 @@ class RaftClientOutcomeTest extends RaftClientTestBase {
 
     assertThat(outcome).isCompletedWithValueMatching(Outcome.Unknown.class::isInstance);
   }
+
+  @Test
+  void commandAboveTheLimitOfTheNodeIsRefusedWithoutBeingSent() {
+    nodes.maxCommandBytes = 10;
+    ScriptedConnection leader = connected();
+    ClientRequest before = leader.lastRequest();
+
+    CompletableFuture<Outcome<String>> outcome = client.submit("x".repeat(11));
+    time.settle();
+
+    assertThat(refusal(outcome))
+        .isInstanceOf(Refusal.Invalid.class)
+        .asString()
+        .contains("11 bytes exceeds maxCommandBytes=10");
+    assertThat(leader.lastRequest()).isSameAs(before);
+  }
+
+  @Test
+  void clientLearnsARaisedCommandLimitAfterOneRefusal() {
+    nodes.maxCommandBytes = 10;
+    ScriptedConnection leader = connected();
+    nodes.maxCommandBytes = 20;
+    String large = "x".repeat(11);
+    outcomes.add(client.submit(large));
+
+    outcomes.add(client.submit(large));
+
+    assertThat(leader.lastCommand().command()).isEqualTo(ScriptedNodes.payload(large));
+  }
 }

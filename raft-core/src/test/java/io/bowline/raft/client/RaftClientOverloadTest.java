@@ -6,6 +6,7 @@ import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -218,5 +219,21 @@ class RaftClientOverloadTest extends RaftClientTestBase {
       leader.done(leader.received().get(answered++), 9, "");
     }
     assertThat(leader.received()).hasSize(answered + 6);
+  }
+
+  @Test
+  void readThatAnyMemberCanServeDoesNotResetTheBackoffOfACommand() {
+    submit(1);
+    for (int i = 0; i < 6; i++) {
+      refuse(List.of(leader.lastCommand()), TOO_LATE);
+    }
+    ClientRequest command = leader.lastCommand();
+    outcomes.add(client.query("x", ReadMode.anyMember()));
+    leader.done(leader.lastRequest(), 9, "");
+
+    leader.refuse(command, TOO_LATE);
+
+    assertThat(receivedDuring(() -> time.advance(MAX_BACKOFF.dividedBy(4)))).isEmpty();
+    assertThat(receivedDuring(() -> time.advance(MAX_BACKOFF))).hasSize(1);
   }
 }

@@ -211,6 +211,56 @@ class RaftClientReadModesTest extends RaftClientTestBase {
   }
 
   @Test
+  void servedReadResetsTheDelayBeforeTheNextTrialOfThePreferredNode() {
+    failOverToLeader();
+    for (int outage = 0; outage < 3; outage++) {
+      ScriptedConnection leader = nodes.last();
+      time.advance(ATTEMPT.multipliedBy(2));
+      ScriptedConnection trial = readNear(ANY);
+      assertThat(trial.address).isEqualTo("near");
+      trial.open();
+      serve(leader);
+      serve(readNear(ANY));
+
+      refuse(readNear(ANY), UNCONFIRMED, "b");
+      serve(nodes.last().open());
+    }
+  }
+
+  @Test
+  void queryThatTheLeaderCannotConfirmBecomesAReadFromAnyMember() {
+    ScriptedConnection leader = connected();
+    outcomes.add(client.query("x"));
+
+    leader.refuse(leader.lastRequest(), UNCONFIRMED);
+    time.advance(PAUSE);
+    ScriptedConnection follower = nodes.last().open();
+
+    assertThat(follower.address).isNotEqualTo(leader.address);
+    assertThat(((ClientRequest.Query) follower.lastRequest()).mode()).isEqualTo(ANY);
+  }
+
+  @Test
+  void readLeavesPreferredNodeOnceTheClientHasPinnedAnotherGroup() {
+    nodes.bootstrapId = OTHER_BOOTSTRAP_ID;
+    CompletableFuture<Outcome<String>> read = near.query("x", ANY);
+    ScriptedConnection wrongGroup = nodes.last().open();
+    nodes.bootstrapId = BOOTSTRAP_ID;
+    ScriptedConnection leader = readNear(ReadMode.linearizable()).open();
+    nodes.bootstrapId = OTHER_BOOTSTRAP_ID;
+    wrongGroup.answersProbes = true;
+
+    serve(leader);
+    serve(wrongGroup);
+    assertThat(wrongGroup.received()).hasSize(1);
+    nodes.bootstrapId = BOOTSTRAP_ID;
+    time.advance(PAUSE);
+    serve(nodes.last().open());
+
+    assertThat(read).isCompletedWithValue(new Outcome.Committed<>(BOOTSTRAP_ID, 9, "y"));
+  }
+
+  @Test
   void closeEndsCallsAndConnectionsToBothLeaderAndReadNode() {
     failOverToLeader();
     time.advance(ATTEMPT.multipliedBy(2));

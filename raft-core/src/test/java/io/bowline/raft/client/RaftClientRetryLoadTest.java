@@ -169,4 +169,24 @@ class RaftClientRetryLoadTest extends RaftClientTestBase {
     assertThat(refusal(query)).isEqualTo(new Refusal.Invalid(tooLarge));
     assertThat(command).isCompletedWithValue(new Outcome.Unknown<>(unencodable));
   }
+
+  @Test
+  void slowQueryKeepsItsConnectionAfterARedirectOfOtherCalls() {
+    ScriptedConnection former = connected();
+    former.answersProbes = true;
+    CompletableFuture<Outcome<String>> slow = client.query("slow");
+    ClientRequest query = former.lastRequest();
+    outcomes.add(client.submit("x"));
+    former.notLeader(former.lastRequest(), "d");
+    ScriptedConnection leader = nodes.last().open();
+    leader.done(leader.lastRequest(), 9, "");
+
+    time.advance(ATTEMPT.multipliedBy(3));
+    assertThat(former.closedByClient).isFalse();
+    former.done(query, 8, "");
+    time.settle();
+
+    assertThat(slow).isCompletedWithValueMatching(Outcome::hasReply);
+    assertThat(leader.received()).noneMatch(ClientRequest.Query.class::isInstance);
+  }
 }

@@ -267,4 +267,19 @@ class RaftClientSessionTest extends RaftClientTestBase {
 
     assertThat(former.closedByClient).isTrue();
   }
+
+  @Test
+  void sessionRequestIsRetriedEvenAfterARefusalThatWouldEndACall() {
+    CompletableFuture<Outcome<String>> outcome = client.submit("x");
+    ScriptedConnection connection = nodes.last().open();
+
+    connection.refuse(connection.lastRequest(), new Refusal.Invalid("refused once"));
+    time.advance(Duration.ofMillis(10));
+    assertThat(connection.received()).hasSize(2);
+    connection.openSession(7);
+    connection.done(connection.lastCommand(), 8, "");
+    time.settle();
+
+    assertThat(outcome).isCompletedWithValueMatching(Outcome::hasReply);
+  }
 }

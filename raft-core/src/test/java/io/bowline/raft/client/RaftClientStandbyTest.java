@@ -103,4 +103,38 @@ class RaftClientStandbyTest extends RaftClientTestBase {
 
     assertThat(nodes.connections).hasSize(3).allMatch(connection -> connection.closedByClient);
   }
+
+  @Test
+  void changeOfLeaderPostponesNewStandbyConnections() {
+    ScriptedConnection next = connectionTo("b").open();
+    connectionTo("c").open();
+    time.advance(ATTEMPT.multipliedBy(2));
+
+    leader.disconnect("reset");
+    time.advance(ATTEMPT.dividedBy(10));
+    leader = next;
+    for (int i = 0; i < 2; i++) {
+      outcomes.add(ready.query("x"));
+      leader.done(leader.lastRequest(), 9, "");
+    }
+    assertThat(dialled()).containsExactly("a", "b", "c");
+
+    queryAfterRefreshInterval();
+    assertThat(dialled()).containsExactly("a", "b", "c", "a");
+  }
+
+  @Test
+  void formerLeaderReceivesOneCommandAtATimeWhenItsConnectionIsReused() {
+    ScriptedConnection next = connectionTo("b").open();
+    outcomes.add(ready.submit("x"));
+    leader.openSession(7);
+    leader.notLeader(leader.lastRequest(), "b");
+    outcomes.add(ready.submit("y"));
+    outcomes.add(ready.submit("z"));
+    int before = leader.received().size();
+
+    next.notLeader(next.lastRequest(), "a");
+
+    assertThat(leader.received()).hasSize(before + 1);
+  }
 }
