@@ -40,11 +40,17 @@ public final class NestedTestRun implements TestExecutionListener {
 
   /** Runs all tests of the given class through JUnit and returns the recorded results. */
   public static NestedTestRun run(Class<?> tests) {
+    return run(tests, Map.of());
+  }
+
+  /** Like {@link #run(Class)}, with JUnit's configuration parameters. */
+  public static NestedTestRun run(Class<?> tests, Map<String, String> configuration) {
     addPlatformModuleReads();
     LauncherDiscoveryRequest request =
         LauncherDiscoveryRequestBuilder.request()
             .selectors(DiscoverySelectors.selectClass(tests))
             .configurationParameter("jqwik.database", "target/jqwik-launched")
+            .configurationParameters(configuration)
             .build();
     NestedTestRun launched = new NestedTestRun();
     LauncherFactory.create().execute(request, launched);
@@ -52,7 +58,7 @@ public final class NestedTestRun implements TestExecutionListener {
   }
 
   @Override
-  public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+  public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
     if (test.isTest()) {
       names.add(test.getDisplayName());
     }
@@ -60,7 +66,7 @@ public final class NestedTestRun implements TestExecutionListener {
   }
 
   @Override
-  public void reportingEntryPublished(TestIdentifier test, ReportEntry entry) {
+  public synchronized void reportingEntryPublished(TestIdentifier test, ReportEntry entry) {
     reportEntries.add(entry.getKeyValuePairs());
   }
 

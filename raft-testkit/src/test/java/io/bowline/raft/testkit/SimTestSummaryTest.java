@@ -8,6 +8,7 @@ import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a {@link SimTest} reports which faults its runs had. */
@@ -20,12 +21,17 @@ class SimTestSummaryTest {
 
   /** Runs the class, which must pass, and returns its standard output and standard error. */
   private static String outputOf(Class<?> sample) {
+    return outputOf(sample, Map.of());
+  }
+
+  private static String outputOf(Class<?> sample, Map<String, String> configuration) {
     PrintStream console = System.out;
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     System.setOut(new PrintStream(printed, true, UTF_8));
     try {
       String warnings =
-          StandardError.of(() -> assertThat(NestedTestRun.run(sample).failed()).isEmpty());
+          StandardError.of(
+              () -> assertThat(NestedTestRun.run(sample, configuration).failed()).isEmpty());
       return printed.toString(UTF_8) + warnings;
     } finally {
       System.setOut(console);
@@ -44,6 +50,19 @@ class SimTestSummaryTest {
     assertThat(outputOf(TooShort.class))
         .contains("runs=3 ", "runsWithCrash=0 runsWithPartition=0 ", "Remove seconds")
         .containsOnlyOnce(WARNING);
+  }
+
+  @Test
+  void parallelExecutionPrintsTheSameSummaryAndWarning() {
+    String prefix = "junit.jupiter.execution.parallel.";
+    Map<String, String> parallel =
+        Map.of(
+            prefix + "enabled", "true",
+            prefix + "mode.default", "concurrent",
+            prefix + "config.strategy", "fixed",
+            prefix + "config.fixed.parallelism", "8");
+
+    assertThat(outputOf(TooShort.class, parallel)).isEqualTo(outputOf(TooShort.class));
   }
 
   static class DefaultLength {

@@ -123,8 +123,13 @@ public final class Nemesis {
       scheduleFaultFreePhases(length.toNanos());
       return;
     }
+    // The faults of the first instant precede the start of the nodes. A generated calm period
+    // always follows it, so its replay must too, and so must the faults that it postpones.
+    boolean precedesStart = true;
     for (FaultSchedule.Strike strike : given.strikes()) {
-      if (strike.atNanos() <= simulation.now()) {
+      boolean isDue = strike.atNanos() <= simulation.now();
+      precedesStart &= !(isDue && strike.fault() instanceof CalmFault);
+      if (isDue && precedesStart) {
         inject(strike.fault(), strike.lengthNanos());
         continue;
       }

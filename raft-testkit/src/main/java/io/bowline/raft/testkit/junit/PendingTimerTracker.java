@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.junit;
 
+import io.bowline.raft.testkit.report.ReportLines;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -19,13 +20,7 @@ final class PendingTimerTracker {
 
   synchronized void warnIfAnyPending(String test) {
     if (earliest != null) {
-      System.err.println(
-          "WARNING: "
-              + test
-              + " ended with a timer that was not run. The earliest deadline was "
-              + Duration.ofSeconds(earliest.toSeconds())
-              + " after the last command. Unless the timer recurs, shorten its delay in the test;"
-              + " see docs/guide/testing.md#timers");
+      System.err.println(ReportLines.pendingTimerWarning(test, earliest));
     }
   }
 }

@@ -16,6 +16,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *
  * <p>{@code -Dbowline.seed=0x5DEE} runs only that seed. {@code -Dbowline.seeds=1000} overrides the
  * number of seeds.
+ *
+ * <p>A run ignores interrupts, so JUnit's {@code @Timeout} needs {@code threadMode =
+ * SEPARATE_THREAD}.
  */
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
 @Retention(RetentionPolicy.RUNTIME)
@@ -71,7 +74,8 @@ public @interface SimTest {
   /**
    * An explicit fault schedule that replaces the random faults, in the format of {@link
    * io.bowline.raft.testkit.faults.FaultSchedule#format}. Failure reports print this format. If
-   * empty, faults are chosen randomly.
+   * empty, faults are chosen randomly; for a run without faults, give only a comment, such as
+   * {@code "# no faults"}.
    */
   String schedule() default "";
 
