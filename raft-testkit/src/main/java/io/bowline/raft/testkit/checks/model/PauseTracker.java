@@ -61,11 +61,11 @@ public final class PauseTracker {
    * Whether any node that may have served the caller has had a stopped clock since the given time.
    */
   public boolean clockMayHaveStoppedSince(int caller, long time) {
-    long goesSince =
+    long runningSince =
         caller < nodes
             ? clockRunningSince[caller]
             : Arrays.stream(clockRunningSince).max().orElse(0);
-    return goesSince > Math.max(0, time);
+    return runningSince > Math.max(0, time);
   }
 
   /**
@@ -86,11 +86,11 @@ public final class PauseTracker {
 
   /** Returns how long the machine's clock has been stopped since the given time. */
   private long stoppedNanos(int slot, long since) {
-    long stood = 0;
+    long stopped = 0;
     for (Span span : spans) {
-      stood += span.slot == slot ? span.overlap(since, simulation.now()) : 0;
+      stopped += span.slot == slot ? span.overlap(since, simulation.now()) : 0;
     }
-    return stood;
+    return stopped;
   }
 
   /** An interval during which a machine's clock was stopped. */

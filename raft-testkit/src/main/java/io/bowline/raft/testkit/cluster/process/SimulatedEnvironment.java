@@ -31,7 +31,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   private final Disk disk;
   private final Prng random;
   private final Prng lateness;
-  private final boolean lends;
+  private final boolean allowsInlineExecution;
   private final Executor callbacks;
   private final StageExecutor spare;
   private int timers;
@@ -83,7 +83,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     this.disk = disk;
     this.random = random;
     this.lateness = random.split("lateness");
-    this.lends = random.split("lending").nextBoolean();
+    this.allowsInlineExecution = random.split("lending").nextBoolean();
     int number = 0;
     for (Stage stage : EnumSet.range(Stage.RAFT, Stage.STATE)) {
       Prng own = random.split("stage " + number);
@@ -196,7 +196,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
 
   @Override
   public boolean allowsInlineExecution() {
-    return lends;
+    return allowsInlineExecution;
   }
 
   @Override
