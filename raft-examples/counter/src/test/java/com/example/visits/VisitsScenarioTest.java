@@ -11,7 +11,7 @@ class VisitsScenarioTest {
   @Test
   void crashedLeaderCatchesUp() {
     SimulatedCluster cluster = SimulatedCluster.of(3);
-    var visits = cluster.serve(ServiceUnderTest.of(Visits.SERVICE::inMemory));
+    var visits = cluster.serve(ServiceUnderTest.of(Visits.SERVICE));
     visits.write(Visits.VISIT, "ada");
     NodeId oldLeader = cluster.leader();
 

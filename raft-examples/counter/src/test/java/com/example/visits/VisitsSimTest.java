@@ -1,6 +1,5 @@
 package com.example.visits;
 
-import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
@@ -9,10 +8,8 @@ class VisitsSimTest {
   @SimTest(seeds = 5, nodes = 3, clients = 2)
   void countsEachVisitOnceUnderRandomFaults(SimCluster cluster) {
     cluster.run(
-        ServiceUnderTest.of(Visits.SERVICE::inMemory)
+        ServiceUnderTest.of(Visits.SERVICE)
             .asking(random -> Visits.VISIT.command("ada")) // Generates commands.
-            .hashedBy(RocksStateMachine::stateHash)
-            .recoveredBy(RocksStateMachine::afterCrash) // Loses unsynced writes.
             // A model: the initial state, the state after a command, and the expected reply.
             .explainedBy(0L, (n, visit) -> n + 1, (n, visit) -> Visits.VISIT.reply(n))
             // Generates queries, and computes the expected reply from the model's state.

@@ -10,7 +10,6 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.rocksdb.RocksService;
-import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import io.bowline.raft.testkit.junit.SimCluster;
@@ -49,12 +48,10 @@ class AccountsTest {
   @SimTest(upgrade = true, nodes = 3, clients = 1)
   void survivesItsRelease(SimCluster cluster) {
     var released =
-        ServiceUnderTest.of(Accounts.SERVICE::inMemory)
-            .recoveredBy(RocksStateMachine::afterCrash)
+        ServiceUnderTest.of(Accounts.SERVICE)
             .asking(random -> Accounts.DEPOSIT.command(new Accounts.Deposit("ada", 5)));
     cluster.run(
-        ServiceUnderTest.of(VERSION_2::inMemory)
-            .recoveredBy(RocksStateMachine::afterCrash)
+        ServiceUnderTest.of(VERSION_2)
             .asking(random -> CLOSE.command("ada"))
             .upgradedFrom(released));
   }
@@ -64,8 +61,7 @@ class AccountsTest {
     SimulatedCluster cluster = SimulatedCluster.of(3);
     var accounts =
         cluster.serve(
-            ServiceUnderTest.of(VERSION_2::inMemory)
-                .upgradedFrom(ServiceUnderTest.of(Accounts.SERVICE::inMemory)));
+            ServiceUnderTest.of(VERSION_2).upgradedFrom(ServiceUnderTest.of(Accounts.SERVICE)));
     for (NodeId node : cluster.nodes()) {
       cluster.upgrade(node);
       accounts.write(Accounts.DEPOSIT, new Accounts.Deposit("ada", 5));

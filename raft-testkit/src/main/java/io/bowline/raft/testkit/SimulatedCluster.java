@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * SimulatedCluster cluster = SimulatedCluster.of(3);
- * var visits = cluster.serve(ServiceUnderTest.of(Visits.SERVICE::inMemory));
+ * var visits = cluster.serve(ServiceUnderTest.of(Visits.SERVICE));
  * cluster.isolate(cluster.leader());
  * visits.write(Visits.VISIT, "ada");
  * cluster.heal();
@@ -144,11 +144,12 @@ public final class SimulatedCluster {
     if (running != null) {
       throw new IllegalStateException("the cluster already runs a service; create another cluster");
     }
+    boolean hashesOnlyOneVersion = ServiceUnderTest.hashesOnlyOneVersion(application);
     Cluster cluster = new Cluster(simulation, settings, application);
     FaultFreeChecks.install(cluster, settings);
     // Stop the client from generating random requests, so that it sends only those of the test.
     cluster.history().limit(0);
-    cluster.service().startWithPreviousVersion();
+    cluster.service().startWithPreviousVersion(hashesOnlyOneVersion);
     running = cluster;
     cluster.start();
     return new SimulatedService<>(this, (ServiceRunContext<C, R>) cluster.service(), null);

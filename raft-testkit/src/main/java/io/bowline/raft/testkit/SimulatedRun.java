@@ -140,6 +140,7 @@ public final class SimulatedRun {
   private SimulatedRun(
       RunPlan plan, RunObserver observer, Served<?, ?> served, @Nullable Appendable text) {
     requireUpgradeIsPossible(plan, served);
+    boolean hashesOnlyOneVersion = ServiceUnderTest.hashesOnlyOneVersion(served);
     this.plan = plan;
     this.simulation = new Simulation(plan.seed(), text);
     simulation.observe(observer);
@@ -194,7 +195,7 @@ public final class SimulatedRun {
       cluster.service().useSimulatedDatabase(isTight ? Nemesis.TIGHT_STATE_BYTES : 0);
     }
     if (plan.startsWithPreviousVersion()) {
-      cluster.service().startRandomUpgrade();
+      cluster.service().startRandomUpgrade(hashesOnlyOneVersion);
     }
     if (served instanceof Ledger) { // Their latency bounds assume the ledger's small commands.
       FaultFreeChecks.install(cluster, settings);

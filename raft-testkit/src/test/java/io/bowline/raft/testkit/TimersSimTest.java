@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.CommittedBatch;
@@ -11,9 +12,14 @@ import io.bowline.raft.TimerMap;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.testkit.checks.FailureKind;
+import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.jqwik.RaftProperty;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
+import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.Replica;
+import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import io.bowline.raft.testkit.simulation.StorageLayout;
@@ -21,7 +27,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +39,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs a user's service with timers and a leader task in the simulator. */
 class TimersSimTest {
+  private static final RunPlan SHORT_RUN =
+      RunPlan.of(1)
+          .withNodes(1)
+          .withClients(1)
+          .withLength(Duration.ofSeconds(3))
+          .withSchedule(FaultSchedule.none());
+
   /** A number takes a lease for that many milliseconds. Every reply counts the leases held. */
   private static class Leases implements TimedStateMachine<String, Long> {
     final TimerMap<Long> leases = new TimerMap<>();
@@ -84,6 +101,37 @@ class TimersSimTest {
   private static final class NeverExpires extends Leases {
     @Override
     void expire(long now) {}
+  }
+
+  private static final class ExpiresLate extends Leases {
+    @Override
+    void expire(long now) {
+      super.expire(now - Duration.ofMillis(100).toNanos());
+    }
+  }
+
+  /** The model of {@link Leases}. */
+  private record Deadlines(long now, List<Long> pending) {
+    Deadlines at(long nanos) {
+      return new Deadlines(nanos, pending.stream().filter(deadline -> deadline > nanos).toList());
+    }
+
+    Deadlines after(String command) {
+      if (!Character.isDigit(command.charAt(0))) {
+        return this;
+      }
+      long deadline = now + Duration.ofMillis(Long.parseLong(command)).toNanos();
+      return new Deadlines(now, Stream.concat(pending.stream(), Stream.of(deadline)).toList());
+    }
+  }
+
+  private static ServiceUnderTest<String, Long, Leases> modelled(Supplier<Leases> machine) {
+    return service(machine)
+        .explainedBy(
+            new Deadlines(0, List.of()),
+            Deadlines::after,
+            (state, request) -> (long) state.pending().size())
+        .advancingTime(Deadlines::at);
   }
 
   private static ServiceUnderTest<String, Long, Leases> service(Supplier<Leases> machine) {
@@ -168,6 +216,116 @@ class TimersSimTest {
         .containsOnlyOnce("longDelay ended with a timer that was not run")
         .contains("PT1H30M")
         .doesNotContain("shortDelay");
+  }
+
+  /** Run by the next test. */
+  static class DelayProperties {
+    private static void run(long seed, String delayMillis) {
+      RaftProperty.run(
+          SHORT_RUN.withSeed(seed).withMaxOperations(5),
+          service(Leases::new).querying(random -> null).asking(random -> delayMillis));
+    }
+
+    @Property(tries = 3)
+    void longDelay(@ForAll long seed) {
+      run(seed, "5400000");
+    }
+
+    @Property(tries = 3)
+    void otherLongDelay(@ForAll long seed) {
+      run(seed, "5400000");
+    }
+
+    @Property(tries = 3)
+    void shortDelay(@ForAll long seed) {
+      run(seed, "100");
+    }
+  }
+
+  @Test
+  void propertyThatEndsBeforeATimerIsDuePassesWithOneWarning() {
+    String output =
+        StandardError.of(
+            () -> assertThat(NestedTestRun.run(DelayProperties.class).failed()).isEmpty());
+
+    assertThat(output)
+        .containsOnlyOnce(".longDelay ended with a timer that was not run")
+        .containsOnlyOnce(".otherLongDelay ended with a timer that was not run")
+        .doesNotContain("shortDelay");
+  }
+
+  /** With twenty seeds, some would search for a linearization, which has no times. */
+  @Tag("slow")
+  @SimTest(nodes = 3, clients = 2, operations = 300)
+  void timedModelAcceptsACorrectService(SimCluster cluster) {
+    cluster.run(modelled(Leases::new));
+  }
+
+  @Test
+  void timedModelFindsALateExpiryInAProperty() {
+    assertThatThrownBy(() -> RaftProperty.run(SHORT_RUN, modelled(ExpiresLate::new)))
+        .hasMessageStartingWith("MODEL")
+        .hasMessageContaining("after advancing to");
+  }
+
+  @Test
+  void timedModelChecksAScript() {
+    SimulatedCluster cluster = SimulatedCluster.of(1);
+    var leases = cluster.serve(modelled(Leases::new));
+    leases.write("500");
+    assertThat(leases.read("count")).isEqualTo(1);
+    cluster.letPass(Duration.ofSeconds(1));
+    assertThat(leases.read("count")).isZero();
+
+    SimulatedCluster late = SimulatedCluster.of(1);
+    late.serve(modelled(ExpiresLate::new)).write("500");
+    assertThatThrownBy(() -> late.letPass(Duration.ofSeconds(1)))
+        .hasMessageContainingAll("MODEL", "tick at");
+  }
+
+  @Test
+  void brokenTimeTransitionAccusesTheTestAndNamesTheCommand() {
+    assertTransitionFails((Deadlines state, Long nanos) -> null, "returned null");
+    assertTransitionFails(
+        (String state, Long nanos) -> state, "threw java.lang.ClassCastException");
+  }
+
+  private static <S> void assertTransitionFails(BiFunction<S, Long, S> transition, String problem) {
+    var service = modelled(Leases::new).asking(random -> "250").advancingTime(transition);
+
+    SimulationFailure failure =
+        new SimulatedRun(SHORT_RUN, RunObserver.NONE, service).run().failure();
+
+    assertThat(failure).hasMessageContainingAll("MODEL", "before 250", "advancingTime", problem);
+    assertThat(FailureKind.of(failure)).isEqualTo(FailureKind.SERVICE);
+  }
+
+  @SimTest(seeds = 1)
+  void timeTransitionWithAMissingOrKeyedModelIsRefused(SimCluster cluster) {
+    class Keyed implements Model<Long, Request<String>, Long> {
+      @Override
+      public Object key(Request<String> request) {
+        return request.value();
+      }
+
+      @Override
+      public Long initial() {
+        return 0L;
+      }
+
+      @Override
+      public Long step(Long state, Request<String> request, Long reply) {
+        return state;
+      }
+    }
+    var service = service(Leases::new).advancingTime((Long state, Long nanos) -> state);
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> cluster.run(service))
+        .withMessageContainingAll("advancingTime", "the model is missing", "explainedBy");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> SimulatedCluster.of(1).serve(service.explainedBy(new Keyed())))
+        .withMessageContainingAll("advancingTime", "the model is keyed", "explainedBy");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.bowline.raft.rocksdb;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.ServiceDeclaration;
+import io.bowline.raft.SimulatableService;
 import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
@@ -47,7 +48,9 @@ import java.util.stream.Stream;
  *
  * <p>Immutable and thread-safe: each method returns a copy, and many groups may share a service.
  */
-public final class RocksService implements StateMachineFactory<Command, Reply> {
+public final class RocksService
+    implements StateMachineFactory<Command, Reply>,
+        SimulatableService<RocksStateMachine<Command, Reply>> {
   /** Each is 0 until it is set. */
   private record Levels(int highest, int oldest) {}
 
@@ -360,8 +363,19 @@ public final class RocksService implements StateMachineFactory<Command, Reply> {
   }
 
   /** Creates an empty state machine for the simulator; see {@link RocksStateMachine#inMemory}. */
+  @Override
   public RocksStateMachine<Command, Reply> inMemory() {
     return RocksStateMachine.inMemory(newApplication());
+  }
+
+  @Override
+  public long stateHash(RocksStateMachine<Command, Reply> machine) {
+    return machine.stateHash();
+  }
+
+  @Override
+  public RocksStateMachine<Command, Reply> afterCrash(RocksStateMachine<Command, Reply> machine) {
+    return machine.afterCrash();
   }
 
   private TypedApplication newApplication() {

@@ -61,9 +61,7 @@ class EtcdServiceSimTest {
   private SimulatedService<Command, Reply> store = SimulatedCluster.of(1).serve(service());
 
   private static ServiceUnderTest<Command, Reply, RocksStateMachine<Command, Reply>> service() {
-    return ServiceUnderTest.of(EtcdService.SERVICE::inMemory)
-        .hashedBy(RocksStateMachine::stateHash)
-        .recoveredBy(RocksStateMachine::afterCrash);
+    return ServiceUnderTest.of(EtcdService.SERVICE);
   }
 
   @SimTest(seeds = 1, firstSeed = 6, nodes = 3, clients = 2)

@@ -9,7 +9,9 @@ import io.bowline.raft.grpc.LocalCluster;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksStateMachine;
+import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import io.bowline.raft.testkit.junit.SimCluster;
@@ -21,6 +23,9 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,16 +44,66 @@ class BookingsTest {
     return () -> {};
   }
 
+  private static Command anyCommand(RandomGenerator random) {
+    var claim = new Bookings.Claim("B" + random.nextInt(50), random.nextBoolean() ? "ada" : "bob");
+    return (random.nextInt(50) == 0 ? Bookings.BOOK : Bookings.HOLD).command(claim);
+  }
+
+  private static ServiceUnderTest<Command, Reply, RocksStateMachine<Command, Reply>> simulated(
+      RocksService bookings) {
+    return ServiceUnderTest.of(bookings)
+        .asking(BookingsTest::anyCommand)
+        .explainedBy(BookingsModel.EMPTY, BookingsModel::after, BookingsModel::reply)
+        .advancingTime(BookingsModel::at)
+        .reading(Bookings.FEED, random -> random.nextLong(500), BookingsModel::feed)
+        .watching(Bookings.FEED, random -> 0L, (seen, feed) -> feed.revision())
+        .whileLeader(BookingsTest::holdBestSeat);
+  }
+
   @SimTest(seeds = 2, firstSeed = 5, nodes = 3, clients = 2)
   void survivesFaults(SimCluster cluster) {
-    cluster.run(
-        ServiceUnderTest.of(Bookings.SERVICE::inMemory)
-            .hashedBy(RocksStateMachine::stateHash)
-            .asking(
-                random ->
-                    Bookings.HOLD.command(new Bookings.Claim("B" + random.nextInt(50), "ada")))
-            .watching(Bookings.FEED, random -> 0L, (seen, feed) -> feed.revision())
-            .whileLeader(BookingsTest::holdBestSeat));
+    cluster.run(simulated(Bookings.SERVICE).holding(BookingsTest::noHoldIsOverdue));
+  }
+
+  private static void noHoldIsOverdue(RocksStateMachine<?, ?> machine) {
+    machine.inspect(
+        view ->
+            assertThat(Bookings.HOLDS.nextDeadline(view).orElse(Long.MAX_VALUE))
+                .isGreaterThan(view.timeNanos()));
+  }
+
+  @Test
+  void detectsATimerThatIsATenthLate() {
+    RocksService late =
+        bookingsWith(
+            (claim, tx) -> {
+              boolean held = Bookings.hold(claim, tx);
+              if (held) {
+                Bookings.HOLDS.schedule(tx, claim.seat(), Duration.ofMillis(2_200));
+              }
+              return held;
+            },
+            Bookings::expire);
+
+    assertThat(RecipeSimulations.firstFailure(simulated(late))).startsWith("MODEL");
+  }
+
+  @Test
+  void detectsAnExpiryThatLeavesItsRow() {
+    RocksService leaking =
+        bookingsWith(Bookings::hold, (seat, tx) -> Bookings.publish(seat + " free", tx));
+
+    assertThat(RecipeSimulations.firstFailure(simulated(leaking))).startsWith("MODEL");
+  }
+
+  private static RocksService bookingsWith(
+      BiFunction<Bookings.Claim, RocksTransaction, Boolean> hold,
+      BiConsumer<String, RocksTransaction> expire) {
+    return RocksService.of(Bookings.GUESTS, Bookings.EVENTS)
+        .command(Bookings.HOLD, hold)
+        .command(Bookings.BOOK, Bookings::book)
+        .timers(Bookings.HOLDS, expire)
+        .lookup(Bookings.FEED, Bookings::feed);
   }
 
   @Test
@@ -57,7 +112,7 @@ class BookingsTest {
     SimulatedCluster cluster = SimulatedCluster.of(3);
     var bookings =
         cluster.serve(
-            ServiceUnderTest.of(Bookings.SERVICE::inMemory)
+            ServiceUnderTest.of(Bookings.SERVICE)
                 .whileLeader(
                     lead -> {
                       starts.add(lead.fencingToken());

@@ -33,7 +33,7 @@ class FileTreeSimTest {
   }
 
   private static ServiceUnderTest<Command, Reply, ?> service(FileTree files) {
-    return RecipeSimulations.service(files.service())
+    return ServiceUnderTest.of(files.service())
         .asking(
             random ->
                 RecipeSimulations.any(

@@ -35,7 +35,7 @@ class KeyValueStoreSimTest {
   }
 
   private static ServiceUnderTest<Command, Reply, ?> service(KeyValueStore store) {
-    return RecipeSimulations.service(store.service())
+    return ServiceUnderTest.of(store.service())
         .asking(
             (random, serial) ->
                 KeyValueStore.CAS.command(

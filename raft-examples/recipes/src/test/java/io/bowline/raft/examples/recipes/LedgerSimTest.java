@@ -26,7 +26,7 @@ class LedgerSimTest {
   }
 
   private static ServiceUnderTest<Command, Reply, ?> service(Ledger ledger) {
-    return RecipeSimulations.service(ledger.service())
+    return ServiceUnderTest.of(ledger.service())
         .asking(
             random ->
                 Ledger.TRANSFER.command(

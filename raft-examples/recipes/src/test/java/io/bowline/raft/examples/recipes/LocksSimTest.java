@@ -33,7 +33,7 @@ class LocksSimTest {
   }
 
   private static ServiceUnderTest<Command, Reply, ?> service(Locks locks) {
-    return RecipeSimulations.service(locks.service())
+    return ServiceUnderTest.of(locks.service())
         .asking(
             (random, serial) ->
                 random.nextInt(3) == 0
@@ -41,6 +41,12 @@ class LocksSimTest {
                     : Locks.ACQUIRE.command(
                         new Acquire(
                             "leader", owner(random), random.nextInt(300), random.nextInt(300))))
+        .explainedBy(LockModel.FREE, LockModel::after, LockModel::reply)
+        .advancingTime(LockModel::at)
+        .reading(
+            Locks.HOLDER,
+            random -> new Claim("leader", owner(random)),
+            (LockModel lock, Claim claim) -> lock.hold())
         .watching(
             Locks.HOLDER, random -> new Claim("leader", owner(random)), (claim, hold) -> claim)
         .endingWith(
@@ -92,6 +98,6 @@ class LocksSimTest {
       }
     }
 
-    assertThat(RecipeSimulations.firstFailure(service(new Broken()))).contains("[tokens]");
+    assertThat(RecipeSimulations.firstFailure(service(new Broken()))).startsWith("MODEL");
   }
 }

@@ -62,7 +62,7 @@ class MessageQueueSimTest {
   }
 
   private static ServiceUnderTest<Command, Reply, ?> service(MessageQueue queue) {
-    return RecipeSimulations.service(queue.service())
+    return ServiceUnderTest.of(queue.service())
         .asking(MessageQueueSimTest::command)
         .reading(MessageQueue.POLL, MessageQueueSimTest::member)
         .holding(

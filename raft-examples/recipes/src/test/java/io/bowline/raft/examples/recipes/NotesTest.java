@@ -12,6 +12,7 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.Table;
+import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import io.bowline.raft.testkit.SimulatedService;
 import java.time.Duration;
@@ -99,8 +100,7 @@ class NotesTest {
   private static SimulatedService<Command, Reply> release(
       SimulatedCluster cluster, RocksService next) {
     var notes =
-        cluster.serve(
-            RecipeSimulations.service(next).upgradedFrom(RecipeSimulations.service(Notes.SERVICE)));
+        cluster.serve(ServiceUnderTest.of(next).upgradedFrom(ServiceUnderTest.of(Notes.SERVICE)));
     notes.write(Notes.SAVE, new Notes.Save("old", "ada", "text"));
     for (NodeId node : cluster.nodes()) {
       cluster.upgrade(node);

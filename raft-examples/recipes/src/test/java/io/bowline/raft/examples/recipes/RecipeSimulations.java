@@ -3,8 +3,6 @@ package io.bowline.raft.examples.recipes;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Reply;
-import io.bowline.raft.rocksdb.RocksService;
-import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.testkit.RunEnd;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.ServiceUnderTest;
@@ -29,16 +27,6 @@ final class RecipeSimulations {
   static final int FIRST_SEED = 4;
 
   private RecipeSimulations() {}
-
-  /**
-   * Prepares a recipe for the simulator, which compares the replicas' tables after each command.
-   */
-  static ServiceUnderTest<Command, Reply, RocksStateMachine<Command, Reply>> service(
-      RocksService recipe) {
-    return ServiceUnderTest.of(recipe::inMemory)
-        .recoveredBy(RocksStateMachine::afterCrash)
-        .hashedBy(RocksStateMachine::stateHash);
-  }
 
   @SafeVarargs
   static <T> T any(RandomGenerator random, T... of) {

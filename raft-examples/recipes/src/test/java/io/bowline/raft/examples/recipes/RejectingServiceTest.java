@@ -185,7 +185,7 @@ class RejectingServiceTest {
 
   @Test
   void simulatedTypedWriteEndsLikeARealOne() {
-    var seats = SimulatedCluster.of(1).serve(ServiceUnderTest.of(SERVICE::inMemory));
+    var seats = SimulatedCluster.of(1).serve(ServiceUnderTest.of(SERVICE));
 
     assertThat(seats.tryToWrite(TAKE, 1L).orElseThrow()).isEqualTo(1);
     assertRejected(seats.tryToWrite(TAKE, 7L), "seat 7 is locked");

@@ -33,7 +33,7 @@ class SchedulerSimTest {
   }
 
   private static ServiceUnderTest<Command, Reply, ?> service(Scheduler jobs) {
-    return RecipeSimulations.service(jobs.service())
+    return ServiceUnderTest.of(jobs.service())
         .asking(
             (random, serial) ->
                 RecipeSimulations.any(
@@ -69,7 +69,7 @@ class SchedulerSimTest {
   @Test
   void jobCostsThreeEntriesAndWakesOnlyTheFirstOfOneHundredIdleWorkers() {
     SimulatedCluster cluster = SimulatedCluster.of(3);
-    var jobs = cluster.serve(ServiceUnderTest.of(new Scheduler().service()::inMemory));
+    var jobs = cluster.serve(ServiceUnderTest.of(new Scheduler().service()));
     List<CompletableFuture<Outcome<Job>>> watches = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
       assertThat(jobs.write(Scheduler.TAKE, new Take("w" + i, 60_000, 300_000)))

@@ -13,6 +13,7 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.rocksdb.KeyCodec;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.Table;
+import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -60,8 +61,8 @@ class SubscriptionsTest {
     SimulatedCluster cluster = SimulatedCluster.of(3);
     var service =
         cluster.serve(
-            RecipeSimulations.service(Subscriptions.SERVICE)
-                .upgradedFrom(RecipeSimulations.service(Released.SERVICE)));
+            ServiceUnderTest.of(Subscriptions.SERVICE)
+                .upgradedFrom(ServiceUnderTest.of(Released.SERVICE)));
 
     assertThat(service.write(Subscriptions.SUBSCRIBE, old)).isTrue();
     cluster.nodes().forEach(cluster::upgrade);

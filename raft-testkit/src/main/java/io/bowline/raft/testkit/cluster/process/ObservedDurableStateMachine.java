@@ -177,7 +177,7 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
     if (index == RESTORING) {
       return;
     }
-    if (in.getLong() != replica.stateHash()) {
+    if (in.getLong() != service.stateHash(replica)) {
       throw failure(
           "its state does not match its records, which end at index "
               + index
@@ -193,7 +193,7 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
     if (restoring) {
       checkpoint.putLong(RESTORING);
     } else {
-      checkpoint.putLong(lastIndex()).putLong(replica.stateHash());
+      checkpoint.putLong(lastIndex()).putLong(service.stateHash(replica));
     }
     List<StateRecord> all = new ArrayList<>(changes);
     all.add(StateRecord.put(CHECKPOINT_KEY, checkpoint.array()));

@@ -53,7 +53,8 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
   public StateSnapshot snapshot() throws Exception {
     userCode.called(Seam.SNAPSHOT);
     service.count(StatePersistenceCoverage.SERVICE_SNAPSHOT);
-    StateSnapshot view = new HashedSnapshot(state.snapshot(), lastIndex(), replica.stateHash());
+    StateSnapshot view =
+        new HashedSnapshot(state.snapshot(), lastIndex(), service.stateHash(replica));
     openViews++;
     return view;
   }
@@ -82,9 +83,9 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
       // application. That hash was taken when the state machine called reply(), and a user's state
       // machine may still change its state after that call.
       if (service.application() instanceof Ledger) {
-        service.referenceLog().restored(slot, index, replica.stateHash());
+        service.referenceLog().restored(slot, index, service.stateHash(replica));
       }
-      if (replica.stateHash() != hash) {
+      if (service.stateHash(replica) != hash) {
         throw FailureKind.SERVICE.mark(
             service
                 .simulation()
