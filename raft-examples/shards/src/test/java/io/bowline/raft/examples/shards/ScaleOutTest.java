@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.linearizability.Call;
 import io.bowline.raft.testkit.linearizability.HistoryRecorder;
 import io.bowline.raft.testkit.linearizability.HistoryText;
@@ -32,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -233,6 +236,68 @@ class ScaleOutTest {
     assertThat(sendHttp("POST", "/keys/colour", "7")).isEqualTo("200 7");
     assertThat(sendHttp("PUT", slot, "z")).isEqualTo("400 there is no shard 'z': make it first");
     assertThat(sendHttp("GET", "/metrics", "")).contains("bowline_commit_index", "group=\"b\"");
+  }
+
+  /** Stores "colour" in a shard on n3 alone, and returns another process's client of it. */
+  private Shards openClientOfShardOnOneHost() throws Exception {
+    bootstrap();
+    assertThat(
+            List.of(
+                sendHttp("PUT", "/shards/a", "n3"),
+                sendHttp("PUT", "/slots/" + ShardRequest.slotOf("colour"), "a"),
+                sendHttp("PUT", "/keys/colour", "red")))
+        .containsOnly("200 done");
+    Shards shards = closeAfterTest(new Shards(List.copyOf(initialHosts.values())));
+    assertThat(shards.get("colour")).isEqualTo("red");
+    return shards;
+  }
+
+  @Test
+  void timeoutOfOneCallEndsNoOtherCallOfItsShard() throws Exception {
+    Shards shards = openClientOfShardOnOneHost();
+    var client = shards.routeTo("a").client();
+    ShardRequest read = ShardRequest.on("colour", ShardRequest.Op.GET, "", "", 0);
+    servers.get("n3").close();
+
+    Future<?> attempt = threads.submit(() -> shards.attempt("a", read, new Shards.Retries()));
+    List<CompletableFuture<Outcome<ShardReply>>> others = new ArrayList<>();
+    await().atMost(Duration.ofMinutes(1)).until(() -> others.add(client.query(read)) && attempt.isDone());
+    shards.refreshMap();
+
+    assertThat(attempt.get()).isNull();
+    assertThat(shards.routeTo("a").client()).isSameAs(client);
+    assertThat(others)
+        .map(call -> ((Outcome.NotCommitted<ShardReply>) call.join()).refusal())
+        .hasOnlyElementsOfType(Refusal.TimedOut.class);
+  }
+
+  @Test
+  void clientFollowsAShardToAHostThatItDidNotKnow() throws Exception {
+    Shards shards = openClientOfShardOnOneHost();
+    ShardServer added = listen("n4");
+    added.open(initialHosts, count -> {});
+
+    assertThat(sendHttp("PUT", "/hosts/n4", added.host.address())).isEqualTo("200 done");
+    assertThat(sendHttp("POST", "/shards/a", "n3 n4")).isEqualTo("200 done");
+
+    assertThat(shards.get("colour")).isEqualTo("red");
+  }
+
+  @Test
+  void clientFollowsAShardThatWasCreatedAgainWhileItWasIdle() throws Exception {
+    Shards shards = openClientOfShardOnOneHost();
+    String slot = "/slots/" + ShardRequest.slotOf("colour");
+
+    assertThat(
+            List.of(
+                sendHttp("PUT", "/shards/b", "n1"),
+                sendHttp("PUT", slot, "b"),
+                sendHttp("DELETE", "/shards/a", ""),
+                sendHttp("PUT", "/shards/a", "n2"),
+                sendHttp("PUT", slot, "a")))
+        .containsOnly("200 done");
+
+    assertThat(shards.writer().add("colour", 7)).isEqualTo(7);
   }
 
   @Test
