@@ -255,6 +255,11 @@ public final class Mailbox implements LogWriter.Listener {
   }
 
   @Override
+  public void onProgress() {
+    post(new Input.Durable(0)); // the core takes a write that is already durable for progress
+  }
+
+  @Override
   public void onWriteFailed(long write, IOException cause) {
     put(new WriteFailed(write, cause));
   }

@@ -121,9 +121,9 @@ public final class HealthState {
   }
 
   /**
-   * Records whether a log write is in progress, to detect a stalled disk. {@code number} identifies
-   * the write, so a changed number shows that the disk is making progress. The write may take one
-   * stall timeout for each of its {@code fsyncs}.
+   * Records whether a log write is in progress, to detect a stalled disk. A changed {@code number}
+   * shows that the disk is making progress. The write may take one stall timeout for each of its
+   * {@code fsyncs}.
    */
   public void recordWriteProgress(boolean inProgress, long number, int fsyncs, long nowNanos) {
     disk.update(inProgress, number, nowNanos + fsyncs * stallTimeoutNanos);

@@ -36,6 +36,15 @@ public final class PendingWrite {
   /** Set before the write is queued; see {@link #failingWhenFull}. */
   boolean failsWhenFull;
 
+  /** Set before the write is queued; see {@link #goingFirst}. */
+  boolean goesFirst;
+
+  /**
+   * Runs after each fsync that brings this write closer to its end. Must not block. Set before the
+   * write is queued.
+   */
+  Runnable onAdvanced = () -> {};
+
   /** Completed as soon as the write ends, if a thread is blocked on it. */
   @Nullable CompletableFuture<@Nullable Void> waiter;
 
@@ -70,6 +79,12 @@ public final class PendingWrite {
    */
   PendingWrite usingReserve() {
     usesReserve = true;
+    return this;
+  }
+
+  /** Lets this small write overtake the queued ones, so its records must not depend on them. */
+  PendingWrite goingFirst() {
+    goesFirst = true;
     return this;
   }
 

@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -68,6 +69,24 @@ class ResourceShortageTest extends SharedLogTestBase {
     SharedLog recovered = open(files.afterPowerCut(false), DIRECTORY);
     assertThat(recovered.groups()).containsExactly(A);
     assertThat(entries(resume(recovered, A))).hasSize(13);
+  }
+
+  @Test
+  void writeThatWaitsForSpaceDoesNotAdvanceWhenOthersUseTheReserve() throws IOException {
+    files.limitTo(2 << 20);
+    SharedLog log = open(disk, DIRECTORY);
+    RaftStorage blocked = createReplica(log, A);
+    RaftStorage other = fillDisk(createReplica(log, B));
+    AtomicInteger advances = new AtomicInteger();
+    SharedLog.onQueueAdvanced(blocked, advances::incrementAndGet);
+    var waiting = tryAppend(blocked, 1, 1, 100_000);
+    long lastBlock = log.commitWriter.durableBlock();
+
+    other.remember(StorageFixture.OTHER.incarnation(), new StartPair(2, 0), any -> true);
+
+    assertThat(log.commitWriter.durableBlock()).isGreaterThan(lastBlock);
+    assertThat(waiting).isNotDone();
+    assertThat(advances).hasValue(0);
   }
 
   @Test

@@ -43,6 +43,22 @@ class SharedLogTest extends SharedLogTestBase {
   }
 
   @Test
+  void writeAdvancesOnlyWhileItIsQueued() throws IOException {
+    SharedLog log = open(temp.resolve("host"));
+    RaftStorage watched = createReplica(log, A);
+    RaftStorage other = createReplica(log, B);
+    List<String> advances = new ArrayList<>();
+    SharedLog.onQueueAdvanced(watched, () -> advances.add("advanced"));
+
+    // A vote waits for a second block, which proves the first.
+    assertCompletes(done -> watched.saveBallot(new Ballot(2, StorageFixture.OTHER), done));
+    assertThat(advances).hasSize(1);
+    append(other, 1, 1, 1, 100);
+
+    assertThat(advances).hasSize(1);
+  }
+
+  @Test
   void compactionNeverMovesTheStartBackWhileItsRecordIsQueued() throws IOException {
     AtomicBoolean paused = new AtomicBoolean();
     List<Runnable> queued = new ArrayList<>();
