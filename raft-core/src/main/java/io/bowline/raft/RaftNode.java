@@ -703,6 +703,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
   /**
    * Shuts down gracefully, like {@link #close(Duration)} with a timeout of 10 s. If the timeout
    * expires, logs what the node is still waiting for. Idempotent.
+   *
+   * <p>To reopen the group, pass a new state machine to {@link RaftHost#group(GroupId,
+   * StateMachine)}. This node's state machine would apply its commands a second time.
    */
   @Override
   public void close() {

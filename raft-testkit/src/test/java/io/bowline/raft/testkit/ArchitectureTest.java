@@ -27,7 +27,7 @@ class ArchitectureTest {
   /**
    * The classes that may use platform APIs directly: the zlib wrapper, the settings file reader,
    * the snapshot of an application's files, the real environments and disk that the simulator
-   * replaces, and the threads that it refuses.
+   * replaces, the threads that it refuses, and the weak references behind one warning.
    */
   private static final List<String> PLATFORM_ADAPTERS =
       List.of(
@@ -53,6 +53,7 @@ class ArchitectureTest {
           "io.bowline.raft.threads.HeapReserve",
           "io.bowline.raft.DirectorySnapshot",
           "io.bowline.raft.ThreadLeaderTask",
+          "io.bowline.raft.UsedStateMachines",
           "io.bowline.raft.client.ThreadClientEnvironment");
 
   private static final JavaClasses SHIPPED =

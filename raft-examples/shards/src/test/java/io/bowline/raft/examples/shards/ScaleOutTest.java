@@ -261,7 +261,9 @@ class ScaleOutTest {
 
     Future<?> attempt = threads.submit(() -> shards.attempt("a", read, new Shards.Retries()));
     List<CompletableFuture<Outcome<ShardReply>>> others = new ArrayList<>();
-    await().atMost(Duration.ofMinutes(1)).until(() -> others.add(client.query(read)) && attempt.isDone());
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> others.add(client.query(read)) && attempt.isDone());
     shards.refreshMap();
 
     assertThat(attempt.get()).isNull();
