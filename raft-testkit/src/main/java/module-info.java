@@ -18,5 +18,6 @@ module io.bowline.raft.testkit {
   exports io.bowline.raft.testkit.jqwik;
   exports io.bowline.raft.testkit.junit.conformance;
 
+  opens io.bowline.raft.testkit.junit; // JUnit instantiates the package-private extension.
   opens io.bowline.raft.testkit.junit.conformance; // JUnit calls package-private tests.
 }
