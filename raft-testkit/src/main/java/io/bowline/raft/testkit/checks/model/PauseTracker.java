@@ -77,8 +77,8 @@ public final class PauseTracker {
   }
 
   /**
-   * Whether a timeout was exceeded by more than 10% plus {@link #SLACK_NANOS}, which allow for a
-   * slow clock and for scheduling delay.
+   * Whether a timeout was exceeded, allowing 10% for a slow clock and a fixed slack for scheduling
+   * delay.
    */
   public static boolean isLate(long took, long within) {
     return took > within + within / 10 + SLACK_NANOS;
