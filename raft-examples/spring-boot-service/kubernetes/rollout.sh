@@ -12,7 +12,7 @@
 set -euo pipefail
 
 app=${APP:-visits}
-bowline=${BOWLINE:-kubectl exec deployment/$app-admin -- java -jar /srv/tools.jar}
+bowline=${BOWLINE:-kubectl exec deployment/$app-admin -- java -XX:TieredStopAtLevel=1 -jar /srv/tools.jar}
 soak=${SOAK_SECONDS:-60}
 force=false
 must_check=true
