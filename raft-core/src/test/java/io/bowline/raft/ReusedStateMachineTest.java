@@ -8,7 +8,6 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.util.List;
@@ -58,10 +57,11 @@ class ReusedStateMachineTest {
   void acceptsAnEqualObject() throws RaftException {
     Echo first = new Echo();
     openAndClose(first);
-    openAndClose(new Echo());
+    Echo second = new Echo();
+    openAndClose(second);
 
+    assertThat(second).isEqualTo(first);
     assertThat(warnings()).isEmpty();
-    Reference.reachabilityFence(first);
   }
 
   @Test
