@@ -43,8 +43,8 @@ class TestkitLayeringTest {
           "faults",
           "",
           "picture",
-          "campaign",
           "report",
+          "campaign",
           "jqwik",
           "junit",
           "junit.conformance");
