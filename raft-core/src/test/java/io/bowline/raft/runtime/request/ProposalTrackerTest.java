@@ -38,19 +38,19 @@ class ProposalTrackerTest {
 
   @Test
   void expiredRetriesOfLargeCommandsStartTheQueueLimitForTheirClient() {
-    append(1, commands(1, 1, 9 * SECOND));
-    append(2, commands(2, 41, 2 * SECOND));
-    tracker.add(commands(2, 41, 2 * SECOND));
-    assertThat(tracker.nextBatch(SECOND)).as("the retries join their attempts").isNull();
-
-    tracker.expire(2 * SECOND);
-    // The first entry has waited for two seconds, which shows a queue.
+    append(1, commands(1, 1, 60 * SECOND));
+    append(2, commands(2, 41, 8 * SECOND));
+    // The first entry takes three seconds, so the backlog predicts a wait of six.
     pending.claim(TailCacheTest.batch(1, 1, 1), outcomes);
+    tracker.add(commands(2, 41, 8 * SECOND));
+    assertThat(tracker.nextBatch(3 * SECOND)).as("the retries join their attempts").isNull();
 
-    tracker.add(commands(42, 42, 4 * SECOND));
-    assertThat(tracker.nextBatch(2 * SECOND)).as("a command with as much time").isNull();
-    tracker.add(commands(43, 43, 6 * SECOND));
-    assertThat(tracker.nextBatch(2 * SECOND)).as("a command with more time").isNotNull();
+    tracker.expire(8 * SECOND);
+
+    tracker.add(commands(42, 42, 16 * SECOND));
+    assertThat(tracker.nextBatch(8 * SECOND)).as("a command with as much time").isNull();
+    tracker.add(commands(43, 43, 19 * SECOND));
+    assertThat(tracker.nextBatch(8 * SECOND)).as("a command with more time").isNotNull();
   }
 
   private void append(long firstIndex, List<Proposal> proposals) {
