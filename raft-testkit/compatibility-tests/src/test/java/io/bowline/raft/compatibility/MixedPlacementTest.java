@@ -67,6 +67,7 @@ class MixedPlacementTest {
   @ValueSource(
       strings = {
         ReleasedBuild.LATEST,
+        "9c87c000",
         "3b50ae62",
         "712cc152",
         "4eb4bbc8",
@@ -109,6 +110,7 @@ class MixedPlacementTest {
   @ValueSource(
       strings = {
         ReleasedBuild.LATEST,
+        "9c87c000",
         "3b50ae62",
         "712cc152",
         "4eb4bbc8",

@@ -24,7 +24,7 @@ final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
 
   /** The only release that the slow tier builds. Tests of older ones are in the long tier. */
-  static final String LATEST = "9c87c000";
+  static final String LATEST = "88447292";
 
   /** The libraries that users depend on. A release need not have all of them. */
   private static final List<String> MODULES =
@@ -38,7 +38,15 @@ final class ReleasedBuild {
 
   /** The releases whose CLI the tests run. They are the ones that have an archiver. */
   private static final List<String> WITH_CLI =
-      List.of(LATEST, "3b50ae62", "712cc152", "4eb4bbc8", "848ca5ec", "8074054a", "bf041975");
+      List.of(
+          LATEST,
+          "9c87c000",
+          "3b50ae62",
+          "712cc152",
+          "4eb4bbc8",
+          "848ca5ec",
+          "8074054a",
+          "bf041975");
 
   private final String commit;
   private final Path directory;

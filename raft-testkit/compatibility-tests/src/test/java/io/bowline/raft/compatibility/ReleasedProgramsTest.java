@@ -29,13 +29,14 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = "ManyConnections")
+  @ValueSource(strings = "InMemoryTwin")
   void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
     assertWorksWithoutRecompilation(ReleasedBuild.LATEST, program);
   }
 
   @ParameterizedTest
   @CsvSource({
+    "9c87c000, ManyConnections",
     "3b50ae62, PublishedPort",
     "712cc152, WrappedStorage",
     "4eb4bbc8, Attachments",
