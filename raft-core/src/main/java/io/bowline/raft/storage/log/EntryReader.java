@@ -93,7 +93,9 @@ final class EntryReader {
       } catch (IOException e) {
         throw StorageException.of(first.segment().path() + " cannot be read", e);
       }
-      if (target.hasRemaining()) {
+      // After a power cut, the file may end within the padding of its last block. If entries are
+      // missing too, their checksums fail.
+      if (target.remaining() >= first.segment().header().alignment()) {
         throw damaged(first, "the file ends " + target.remaining() + " bytes too early");
       }
     }
