@@ -102,7 +102,7 @@ public final class HostSalvage {
   }
 
   /**
-   * Reads a stopped host's corrupt directory, with its whole log and each group's newest snapshot.
+   * Reads a stopped host's corrupt directory, with its whole log and each group's newest snapshots.
    *
    * @param disk holds the corrupt directory and the new one
    * @param directory the corrupt host directory

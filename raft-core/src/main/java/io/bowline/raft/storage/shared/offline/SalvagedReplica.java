@@ -224,11 +224,44 @@ public final class SalvagedReplica {
         || peers.stream().anyMatch(peer -> !peer.equals(owner) && latest.removedAt(peer).isEmpty());
   }
 
-  /** Returns the longest log that provably continues the snapshot, or else starts at index 1. */
-  public LogShape logAfter(@Nullable SnapshotMeta snapshot) throws IOException {
-    EntryId base = snapshot == null ? EntryId.ZERO : snapshot.last();
-    long time = snapshot == null ? 0 : snapshot.replicatedTime();
-    Membership membership = snapshot == null ? initial() : snapshot.membership().membership();
+  /**
+   * Returns the longest log that provably contains or continues the snapshot's last entry, or else
+   * starts at index 1. Its entries before the snapshot matter if the snapshot holds only metadata,
+   * because they continue an older database, backup or full snapshot.
+   */
+  public LogShape logAround(@Nullable SnapshotMeta snapshot) throws IOException {
+    if (snapshot == null) {
+      return logAfter(EntryId.ZERO, initial(), 0);
+    }
+    EntryId base = snapshot.last();
+    MembershipAt latest = snapshot.membership();
+    EntryId before = holds(base) ? start : base;
+    while (before.index() < base.index()) {
+      // An entry of an earlier term may have been overwritten, and so proves no membership.
+      boolean followsLatest =
+          before.index() >= latest.id().index() && before.term() >= latest.id().term();
+      Membership membership =
+          followsLatest ? latest.membership() : before.index() == 0 ? initial() : null;
+      LogShape log = logAfter(before, membership, 0);
+      long end = log.last().index();
+      if (end >= base.index()) {
+        return log;
+      }
+      // A log must name the entry before its first, and only that entry's record has its term.
+      long next = find(end + 1) == null ? extents.higherKey(end) : end + 1;
+      before = new EntryId(next, read(next).termAt(next));
+    }
+    return logAfter(base, latest.membership(), snapshot.replicatedTime());
+  }
+
+  /**
+   * Returns the longest log that provably continues {@code base}.
+   *
+   * @param membership the membership at {@code base}, or null if it is unknown
+   * @param time the replicated time of {@code base}, which matters only if the log is empty
+   */
+  private LogShape logAfter(EntryId base, @Nullable Membership membership, long time)
+      throws IOException {
     TermRuns terms = new TermRuns(base);
     List<MembershipAt> memberships = new ArrayList<>();
     long previous = positionOf(base);
@@ -266,11 +299,14 @@ public final class SalvagedReplica {
 
   /** Returns the position of a record that shows the entry to be part of the log. */
   private long positionOf(EntryId entry) throws IOException {
-    EntryExtent extent = find(entry.index());
-    if (extent != null && read(entry.index()).termAt(entry.index()) == entry.term()) {
-      return extent.logPosition();
+    if (holds(entry)) {
+      return Objects.requireNonNull(find(entry.index())).logPosition();
     }
     return start.equals(entry) ? startPosition : NOWHERE;
+  }
+
+  private boolean holds(EntryId entry) throws IOException {
+    return find(entry.index()) != null && read(entry.index()).termAt(entry.index()) == entry.term();
   }
 
   /** The cleaner moves old entries, so either record may come first. */
