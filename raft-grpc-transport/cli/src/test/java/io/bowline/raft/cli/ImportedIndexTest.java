@@ -57,6 +57,8 @@ class ImportedIndexTest {
     CommandOutput recovered = CommandOutput.of("recover", "--stop-before", entry, directory);
 
     assertThat(restored.exit()).as(restored.err()).isZero();
+    assertThat(restored.out())
+        .containsPattern("drops +the entries " + entry.replaceAll("@.*", "") + " to ");
     assertThat(recovered.exit()).as(recovered.err()).isZero();
   }
 

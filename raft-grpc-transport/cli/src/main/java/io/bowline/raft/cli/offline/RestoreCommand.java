@@ -257,7 +257,11 @@ public final class RestoreCommand implements Callable<Integer> {
           isHostDirectory()
               ? plan.writeToHost(disk, directory, options, new SecureRandom(), progress)
               : plan.writeTo(disk, directory, options, new SecureRandom(), progress);
-      return describe(done, plan.term(options), "");
+      ResultFields fields = describe(done, plan.term(options), "");
+      plan.droppedEntries()
+          .ifPresent(
+              entries -> fields.add("drops", entries + ", which may have been acknowledged"));
+      return fields;
     }
   }
 
