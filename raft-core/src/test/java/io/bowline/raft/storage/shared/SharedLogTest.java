@@ -38,8 +38,31 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SharedLogTest extends SharedLogTestBase {
   private static final Path MEMORY = Path.of("/data/host");
 
+  /** While this is set, the flushes of {@link #openPausable} wait in {@link #queued}. */
+  private final AtomicBoolean paused = new AtomicBoolean();
+
+  private final List<Runnable> queued = new ArrayList<>();
+
   private Path directory() {
     return temp.resolve("host");
+  }
+
+  private SharedLog openPausable() throws IOException {
+    Executor writer =
+        task -> {
+          if (paused.get()) {
+            queued.add(task);
+          } else {
+            task.run();
+          }
+        };
+    return SharedLog.open(
+        MEMORY,
+        StorageFixture.CLUSTER,
+        StorageFixture.NODE,
+        StorageFixture.SMALL,
+        new SharedLog.Dependencies(
+            new CrashDisk(), writer, Runnable::run, new SplittableRandom(1)));
   }
 
   @Test
@@ -60,24 +83,7 @@ class SharedLogTest extends SharedLogTestBase {
 
   @Test
   void compactionNeverMovesTheStartBackWhileItsRecordIsQueued() throws IOException {
-    AtomicBoolean paused = new AtomicBoolean();
-    List<Runnable> queued = new ArrayList<>();
-    Executor writer =
-        task -> {
-          if (paused.get()) {
-            queued.add(task);
-          } else {
-            task.run();
-          }
-        };
-    SharedLog log =
-        SharedLog.open(
-            MEMORY,
-            StorageFixture.CLUSTER,
-            StorageFixture.NODE,
-            StorageFixture.SMALL,
-            new SharedLog.Dependencies(
-                new CrashDisk(), writer, Runnable::run, new SplittableRandom(1)));
+    SharedLog log = openPausable();
     RaftStorage storage = createReplica(log, A);
     append(storage, 1, 1, 9, 100);
 
@@ -195,6 +201,24 @@ class SharedLogTest extends SharedLogTestBase {
     pendingFsyncs.remove(0).run();
     assertThat(completions).hasValue(20);
     assertThat(pendingFsyncs).isEmpty();
+  }
+
+  @Test
+  void writeAsLargeAsABlockIsNotPostponedByAVote() throws IOException {
+    SharedLog log = openPausable();
+    RaftStorage large = createReplica(log, A);
+    RaftStorage voter = createReplica(log, B);
+    RaftStorage next = createReplica(log, GroupId.of("c"));
+    List<String> durable = new ArrayList<>();
+    paused.set(true);
+    large.append(List.of(Entries.batch(1, 1, 1, 4 << 20)), 0, error -> durable.add("A " + error));
+    next.append(List.of(Entries.batch(1, 1, 1, 100)), 0, error -> durable.add("next"));
+    voter.saveBallot(new Ballot(2, StorageFixture.OTHER), error -> {});
+
+    queued.remove(0).run();
+
+    assertThat(durable).containsExactly("A null");
+    log.close();
   }
 
   @Test
