@@ -68,6 +68,9 @@ public final class RocksTransaction extends RocksView {
   /** The sum of {@link #readBytes} over this batch's finished handlers, also the rejected ones. */
   long batchReadBytes;
 
+  /** Whether the latest timer's handler has set a timer that is already due. */
+  boolean hasSetDueTimer;
+
   /** {@link Limits#NONE} unless a handler is running. */
   private Limits limits = Limits.NONE;
 
@@ -202,6 +205,7 @@ public final class RocksTransaction extends RocksView {
     overwritten.forEach((key, previous) -> changes.compute(key, (same, written) -> previous));
     overwritten.clear();
     writtenBytes = 0;
+    hasSetDueTimer = false;
     timerGapRepairs.forEach(Runnable::run);
     timerGapRepairs.clear();
   }

@@ -111,6 +111,7 @@ public final class TimerTable<K> {
     tx.put(slots, key, slot);
     tx.put(queue, slot, key);
     tx.timerGaps(name).onTimerAdded(slot);
+    tx.hasSetDueTimer |= deadlineNanos <= tx.timeNanos();
     Slot head = tx.get(marks, HEAD).orElse(Slot.END);
     if (slot.isBefore(head)) {
       tx.timerGaps(name).add(slot.next(), head);
