@@ -30,6 +30,16 @@ class BackupCommandTest {
       cluster.assertSucceeds(
           backup.formatted(directory.resolve("n2.backup"), cluster.address(2)),
           "n2 is not the leader");
+
+      // The CLI recognizes a busy node by its message, so this needs a real node.
+      cluster.sendControl(1, "on orders snapshot-stalls");
+      long applied = cluster.view("orders").getApplied();
+      cluster.sendControl(1, "write orders word 1");
+      cluster.awaitStatus("orders", view -> view.getApplied() > applied);
+      cluster.assertRefused("snapshot --group orders --within 1", "TIMED_OUT");
+      String busy = "admin backup %s --group orders --within 3";
+      cluster.run(
+          busy.formatted(directory.resolve("busy.backup")), 1, "retrying for", "NO_SNAPSHOT");
     }
   }
 }

@@ -69,6 +69,16 @@ public final class StatusCodes {
   }
 
   /**
+   * Returns whether a snapshot or backup was refused because the node is busy with another
+   * snapshot. Every backup without a snapshot has the same reason, so only its text shows why.
+   */
+  public static boolean isBusyWithSnapshot(AdminOutcome outcome) {
+    return outcome.getReason().equals("IN_PROGRESS")
+        || (outcome.getReason().equals("NO_SNAPSHOT")
+            && outcome.getMessage().startsWith("no snapshot could be taken (IN_PROGRESS)"));
+  }
+
+  /**
    * Returns whether the node is running, but one side rejected the other's certificate. This text
    * comes from the CLI's own transport, because the server could send no status.
    */

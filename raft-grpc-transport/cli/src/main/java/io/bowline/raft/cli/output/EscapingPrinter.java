@@ -17,6 +17,14 @@ public final class EscapingPrinter {
     System.out.println(ControlCharacters.escape(line.toString()));
   }
 
+  /**
+   * Returns whether a write to standard output has failed, as after {@code | head}. The JVM ignores
+   * SIGPIPE, so a command that prints without end must check this.
+   */
+  public static boolean isOutputClosed() {
+    return System.out.checkError();
+  }
+
   /** Prints one line to the command's error stream. */
   public static void printError(CommandSpec command, @Nullable String line) {
     command.commandLine().getErr().println(ControlCharacters.escape(String.valueOf(line)));
