@@ -15,6 +15,10 @@
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId></dependency>
+    <!-- "bowline disaster" runs these classes in a child JVM, with the service's own RocksDB.
+         The dependency is optional, so that its exclusion never takes RocksDB from another module. -->
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-rocksdb</artifactId><scope>runtime</scope><optional>true</optional>
+      <exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId></dependency>

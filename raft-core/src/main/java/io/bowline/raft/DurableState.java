@@ -5,9 +5,12 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.runtime.database.DatabaseProgram;
 import io.bowline.raft.runtime.database.StoppedDatabase;
 import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -209,6 +212,29 @@ public interface DurableState extends Snapshottable {
    */
   static EntryId lastApplied(DurableState state) throws Exception {
     return new StoppedDatabase(state.stored()).lastApplied();
+  }
+
+  /**
+   * Lets {@code bowline disaster} read this kind of database. Call it from a {@code main} method,
+   * and give that class as {@code --database-main}. See docs/operations/recover.md.
+   *
+   * <pre>{@code
+   * public static void main(String[] args) {
+   *   System.exit(DurableState.runDatabaseTool(Accounts::open, args));
+   * }
+   * }</pre>
+   *
+   * <p>It prints to standard output, and blocks. It verifies a database by writing its snapshot,
+   * and takes it for corrupt only after {@code StorageException.corrupt} or {@code unreadable}.
+   *
+   * @param factory opens a {@code DurableState} on the given file or directory. That is a temporary
+   *     copy beside the database, so it needs as much free space, and the original never changes
+   * @param args the arguments of {@code main}
+   * @return the exit code: 0 done, 1 failed, 2 wrong usage
+   */
+  static int runDatabaseTool(StateMachineFactory<?, ?> factory, String... args) {
+    PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
+    return DatabaseProgram.run(new CopiedDatabaseOpener(factory), out, args);
   }
 
   /**

@@ -50,6 +50,7 @@ public final class HostDirectory {
     host.nodes.requireOpen();
     NodeEnvironment environment = host.environment();
     StoragePrecheck.requireHostNotMisplaced(environment.disk(), path);
+    StoragePrecheck.requireHostNotFenced(environment.disk(), path);
     SharedLog.Dependencies parts =
         new SharedLog.Dependencies(
             environment.disk(),

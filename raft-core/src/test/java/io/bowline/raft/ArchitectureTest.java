@@ -96,8 +96,41 @@ class ArchitectureTest {
           RAFT + ".storage",
           RAFT + ".storage.archive",
           RAFT + ".storage.common",
+          RAFT + ".storage.disaster..",
           RAFT + ".storage.log",
           RAFT + ".storage.shared..",
+          RAFT + ".storage.snapshot");
+
+  @ArchTest
+  static final ArchRule disasterPlannerUsesNoFiles =
+      mayUse(
+          RAFT + ".storage.disaster",
+          RAFT + ".logging",
+          RAFT + ".model",
+          RAFT + ".storage",
+          RAFT + ".storage.common");
+
+  @ArchTest
+  static final ArchRule disasterPlannerIsPure =
+      noClasses()
+          .that()
+          .resideInAPackage(RAFT + ".storage.disaster")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              "java.io..", "java.nio.file..", "java.time..", "java.util.concurrent..")
+          .because("every host must compute the same plan");
+
+  @ArchTest
+  static final ArchRule disasterHostUsesNoLog =
+      mayUse(
+          RAFT + ".storage.disaster.host",
+          RAFT + ".disk",
+          RAFT + ".model",
+          RAFT + ".storage",
+          RAFT + ".storage.archive",
+          RAFT + ".storage.common",
+          RAFT + ".storage.disaster",
           RAFT + ".storage.snapshot");
 
   @ArchTest

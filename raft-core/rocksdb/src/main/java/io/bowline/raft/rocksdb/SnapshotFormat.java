@@ -36,12 +36,17 @@ final class SnapshotFormat {
 
   static void write(RocksView view, OutputStream stream, Consumer<Map.Entry<byte[], byte[]>> onRow)
       throws IOException {
+    Iterator<Map.Entry<byte[], byte[]>> entries = view.entries(KeySpan.ALL).iterator();
+    write(() -> entries.hasNext() ? entries.next() : null, stream, onRow);
+  }
+
+  static void write(
+      Engine.EntrySource entries, OutputStream stream, Consumer<Map.Entry<byte[], byte[]>> onRow)
+      throws IOException {
     DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream, BUFFER_BYTES));
     out.writeInt(MAGIC);
     out.writeInt(VERSION);
-    Iterator<Map.Entry<byte[], byte[]>> entries = view.entries(KeySpan.ALL).iterator();
-    while (entries.hasNext()) {
-      Map.Entry<byte[], byte[]> entry = entries.next();
+    for (var entry = entries.next(); entry != null; entry = entries.next()) {
       out.writeInt(entry.getKey().length);
       out.write(entry.getKey());
       out.writeInt(entry.getValue().length);

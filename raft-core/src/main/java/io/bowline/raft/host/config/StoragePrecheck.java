@@ -7,6 +7,7 @@ import io.bowline.raft.host.common.HostException.Reason;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.directory.SegmentedStorage;
@@ -67,6 +68,22 @@ public record StoragePrecheck(
         throw misplaced(other, "a host directory", directory.toString());
       }
     } catch (IOException e) {
+      throw HostException.of(e);
+    }
+  }
+
+  /** An unfinished {@code bowline disaster apply} fences a host directory with a group's file. */
+  public static void requireHostNotFenced(Disk disk, Path directory) throws HostException {
+    Identity found;
+    try {
+      found =
+          new SegmentedStorage(disk, directory, StorageOptions.defaults(), Runnable::run).owner();
+    } catch (StorageException notAGroupDirectory) {
+      return;
+    }
+    try {
+      found.requireNotFenced(directory.toString());
+    } catch (StorageException e) {
       throw HostException.of(e);
     }
   }

@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +70,13 @@ public final class StoppedDatabase {
     return position.last();
   }
 
+  /** Returns the last entry, the bootstrap ID, the size and the membership, for a report. */
+  String describe(long bytes) {
+    String members =
+        membership == null ? "-" : Base64.getUrlEncoder().encodeToString(membership.encode());
+    return position.last() + " " + position.bootstrapId() + " " + bytes + " " + members;
+  }
+
   /**
    * Throws if a replica in the data directory was being restored. A snapshot may bring records of
    * its own, so valid records do not prove that a restore finished. Every replica of a host
@@ -90,13 +98,25 @@ public final class StoppedDatabase {
     }
   }
 
+  /** Writes a backup, and warns that it lacks later writes. */
+  public void backUp(
+      Callable<Applier.Captured> state,
+      @Nullable GroupSettings initial,
+      Disk disk,
+      Path backup,
+      SnapshotPace pace)
+      throws Exception {
+    write(state, initial, disk, backup, pace);
+    LOG.warn(null, "backed up a stopped database; later writes are lost", "last", lastApplied());
+  }
+
   /**
    * Writes the state as a snapshot in a temporary directory, and converts that into the backup.
    *
    * @param initial the group's initial settings, or null if they are unknown
    */
   @SuppressWarnings("try") // the resource only deletes the temporary directory
-  public void backUp(
+  void write(
       Callable<Applier.Captured> state,
       @Nullable GroupSettings initial,
       Disk disk,
@@ -125,7 +145,6 @@ public final class StoppedDatabase {
       }
       WholeFile.publish(disk, temp, backup);
     }
-    LOG.warn(null, "backed up a stopped database; later writes are lost", "last", meta.last());
   }
 
   private SnapshotMeta describe(@Nullable GroupSettings initial) throws StorageException {

@@ -297,7 +297,8 @@ public final class Archive {
             .filter(index -> backups.stream().noneMatch(backup -> backup.last().index() == index));
   }
 
-  boolean hasLostItsEnd() {
+  /** Returns whether the manifest names a later segment than the folder has. */
+  public boolean hasLostItsEnd() {
     long last = segments.isEmpty() ? 0 : segments.get(segments.size() - 1).number();
     return manifest != null && last < manifest.lastSegment();
   }
@@ -411,7 +412,8 @@ public final class Archive {
     return locate(lastIndex());
   }
 
-  long lastIndex() {
+  /** Returns the highest index that any file names, even a corrupt one or one after a gap. */
+  public long lastIndex() {
     long lastBackup = backups.isEmpty() ? 0 : backups.get(backups.size() - 1).last().index();
     return segments.stream().mapToLong(ArchiveSegment::last).reduce(lastBackup, Math::max);
   }

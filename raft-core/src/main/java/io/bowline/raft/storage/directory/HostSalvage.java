@@ -5,15 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
-import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.common.DirectoryLock;
 import io.bowline.raft.storage.common.EmptyDirectoryCheck;
+import io.bowline.raft.storage.common.ReadErrors;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.shared.DestroyJournal;
 import io.bowline.raft.storage.shared.offline.SalvagedLog;
@@ -23,6 +22,7 @@ import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -136,16 +136,17 @@ public final class HostSalvage {
     }
   }
 
+  /** Returns the replicas that the new directory will hold. */
+  Collection<GroupSalvage> groups() {
+    return groups.values();
+  }
+
   /** An intact directory could start beside its salvaged copy. */
   private static void requireCorrupt(Disk disk, Path directory) throws IOException {
     try {
       SharedLogInspection.open(disk, directory);
     } catch (IOException e) {
-      if (StorageException.isRetryable(e)
-          || StorageException.isForbidden(e)
-          || NewerFormatException.caused(e)) {
-        throw e;
-      }
+      ReadErrors.requireDamage(e);
       return;
     }
     throw new DirectoryRefusedException(

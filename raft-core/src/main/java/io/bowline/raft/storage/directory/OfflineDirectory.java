@@ -12,6 +12,7 @@ import io.bowline.raft.storage.common.DirectoryLock;
 import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.log.LogDirectory;
+import io.bowline.raft.storage.log.ReadOnlyLog;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
@@ -110,6 +111,13 @@ final class OfflineDirectory implements Closeable {
   LogDirectory log() {
     return new LogDirectory(
         disk, path.resolve(SegmentedStorage.LOG), StorageOptions.defaults(), Runnable::run);
+  }
+
+  /** Opens the log's intact prefix for reading. */
+  ReadOnlyLog readLog(RecoverableState state) throws IOException {
+    LogDirectory files = log();
+    files.findIntactPrefix(identity, 0, state.base());
+    return files.view();
   }
 
   /**

@@ -104,10 +104,7 @@ public final class Recovery {
         if (options.stopBefore() != null) {
           saveDroppedEntries(stopped, plan);
         }
-        next = plan.identity(Incarnation.draw(random), random);
-        byte[] audit = plan.audit(next).getBytes(StandardCharsets.UTF_8);
-        WholeFile.write(disk, directory.resolve(AUDIT_TEMP), audit);
-        disk.syncDirectory(directory);
+        next = prepare(stopped, plan, random);
       }
       return execute(stopped, recoverable, next, random);
     } catch (DirectoryRefusedException e) {
@@ -117,11 +114,29 @@ public final class Recovery {
     }
   }
 
+  /** Recovers a copy of the directory for which the plan was made, and drops its restore marker. */
+  static void recoverCopy(Disk disk, Path copy, RecoveryPlan plan, RandomGenerator random)
+      throws IOException {
+    try (OfflineDirectory stopped = OfflineDirectory.open(disk, copy, "recover")) {
+      stopped.snapshots().setRestoring(false);
+      // The plan's own state names the files of the original.
+      execute(stopped, RecoverableState.of(stopped), prepare(stopped, plan, random), random);
+    }
+  }
+
+  /** Draws the new identity, and stages the audit record. */
+  private static Identity prepare(
+      OfflineDirectory stopped, RecoveryPlan plan, RandomGenerator random) throws IOException {
+    Identity next = plan.identity(Incarnation.draw(random), random);
+    byte[] audit = plan.audit(next).getBytes(StandardCharsets.UTF_8);
+    WholeFile.write(stopped.disk, stopped.path.resolve(AUDIT_TEMP), audit);
+    stopped.disk.syncDirectory(stopped.path);
+    return next;
+  }
+
   private static void saveDroppedEntries(OfflineDirectory stopped, RecoveryPlan plan)
       throws IOException {
-    LogDirectory files = stopped.log();
-    files.findIntactPrefix(stopped.identity, 0, plan.recoverable().base());
-    try (ReadOnlyLog log = files.view()) {
+    try (ReadOnlyLog log = stopped.readLog(plan.recoverable())) {
       plan.saveDroppedEntries(
           stopped.disk, first -> log.read(first, DroppedEntriesFile.READ_BYTES));
     }

@@ -178,7 +178,7 @@ final class RecoveryPlan {
     if (damage == null && options.givenUp() != null) {
       throw refused(Reason.NOT_DAMAGED, "is intact: omit --give-up " + options.givenUp());
     }
-    if (damage != null && !lostRange().equals(options.givenUp())) {
+    if (damage != null && !lostRange(recoverable).equals(options.givenUp())) {
       throw refused(
           Reason.DAMAGED,
           "is damaged ("
@@ -187,7 +187,7 @@ final class RecoveryPlan {
               + recoverable.last()
               + ". If the state machine has a database, keep it, because it may hold the lost"
               + " entries. Recover another survivor, or discard the rest with --give-up "
-              + lostRange());
+              + lostRange(recoverable));
     }
   }
 
@@ -195,7 +195,7 @@ final class RecoveryPlan {
    * Returns the range of log indexes lost to corruption. If the end of the log is missing, the
    * number of lost entries is unknown, so the range always includes at least one index.
    */
-  private Range lostRange() {
+  static Range lostRange(RecoverableState recoverable) {
     long first = recoverable.last().index() + 1;
     return new Range(first, Math.max(first, recoverable.lastSeen()));
   }
@@ -281,7 +281,7 @@ final class RecoveryPlan {
       line(text, "drops", tail + ", which may have been acknowledged");
     }
     if (recoverable.damage() != null) {
-      line(text, "gives up", lostRange() + " (" + recoverable.damage() + ")");
+      line(text, "gives up", lostRange(recoverable) + " (" + recoverable.damage() + ")");
     }
     if (recoverable.needsDatabase()) {
       line(

@@ -2,6 +2,7 @@ package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.common.MinTerm;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;

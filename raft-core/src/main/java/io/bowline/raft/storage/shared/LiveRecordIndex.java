@@ -61,6 +61,10 @@ public final class LiveRecordIndex {
     return peerBootIds.get(directoryOf(of));
   }
 
+  public synchronized Map<Incarnation, StartPair> peerBootIds() {
+    return Map.copyOf(peerBootIds);
+  }
+
   synchronized void updatePeerBootId(Incarnation of, StartPair start) {
     peerBootIds.merge(
         directoryOf(of),

@@ -20,6 +20,7 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.common.MinTerm;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;

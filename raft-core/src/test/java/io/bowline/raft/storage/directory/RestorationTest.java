@@ -14,6 +14,7 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.common.MinTerm;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;

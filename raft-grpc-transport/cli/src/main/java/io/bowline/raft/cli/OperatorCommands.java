@@ -3,6 +3,7 @@ package io.bowline.raft.cli;
 import io.bowline.raft.cli.offline.ArchiveCommand;
 import io.bowline.raft.cli.offline.BootstrapStateCommand;
 import io.bowline.raft.cli.offline.ConfirmCommand;
+import io.bowline.raft.cli.offline.DisasterCommand;
 import io.bowline.raft.cli.offline.LogCommand;
 import io.bowline.raft.cli.offline.MigrateCommand;
 import io.bowline.raft.cli.offline.RecoverCommand;
@@ -33,6 +34,7 @@ import picocli.CommandLine.Command;
       LogCommand.class,
       RenewIncarnationCommand.class,
       ConfirmCommand.class,
+      DisasterCommand.class,
       RecoverCommand.class,
       SalvageCommand.class,
       RestoreCommand.class,

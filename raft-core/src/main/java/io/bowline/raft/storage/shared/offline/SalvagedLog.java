@@ -9,6 +9,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.common.ReadErrors;
 import io.bowline.raft.storage.shared.ReplicaList;
 import io.bowline.raft.storage.shared.format.BlockHeader;
 import io.bowline.raft.storage.shared.format.MetadataCodec;
@@ -102,11 +103,7 @@ public final class SalvagedLog {
     try {
       found = SharedLogManifest.read(disk, directory);
     } catch (IOException e) {
-      if (StorageException.isRetryable(e)
-          || StorageException.isForbidden(e)
-          || NewerFormatException.caused(e)) {
-        throw e;
-      }
+      ReadErrors.requireDamage(e);
       long id = directoryId(disk, directory);
       if (cluster == null || node == null) {
         throw new IllegalArgumentException(

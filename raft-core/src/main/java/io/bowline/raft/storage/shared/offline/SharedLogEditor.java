@@ -149,11 +149,6 @@ public final class SharedLogEditor implements AutoCloseable {
    * Atomically makes {@code identity} the group's replica, and deletes the old replica if there is
    * one. The new replica's snapshots must already be durable.
    */
-  public void install(Identity identity, Ballot ballot, NewLog entries) throws StorageException {
-    install(identity, ballot, entries, first -> view.read(identity.group(), first, COPY_BYTES));
-  }
-
-  /** Like {@link #install(Identity, Ballot, NewLog)}, but copies entries from elsewhere. */
   public void install(Identity identity, Ballot ballot, NewLog entries, EntrySource source)
       throws StorageException {
     GroupId group = identity.group();
@@ -191,6 +186,11 @@ public final class SharedLogEditor implements AutoCloseable {
     if (old != null) {
       log.removeSnapshots(old.owner.toString());
     }
+  }
+
+  /** Deletes the group's replica, if there is one. */
+  public void remove(GroupId group) throws StorageException {
+    log.destroy(group);
   }
 
   /** The new replica keeps the old one's database, and so must distrust it for the same reason. */

@@ -5,6 +5,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.shared.ExtentReader;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /** A read-only view of a stopped host's directory, as the next start would recover it. */
@@ -79,6 +81,11 @@ public final class SharedLogInspection {
         MetadataCodec.ballot(contents.metadata.get(log.owner, RecordKind.BALLOT)),
         log.shape(),
         log.bytes());
+  }
+
+  /** Returns the last boot ID that the directory remembers of each peer's directory. */
+  public Map<Incarnation, StartPair> peerBootIds() {
+    return contents.peerBootIds();
   }
 
   /** Returns the report that the group would get at the next start. */

@@ -1,12 +1,12 @@
-package io.bowline.raft.storage.directory;
+package io.bowline.raft.storage.common;
 
 /** Validates the term above which a restored or recovered group must lead. */
-final class MinTerm {
+public final class MinTerm {
   /**
    * A node that joins with an empty directory rejects terms above 2^32 (protocol.md rule 16). Half
    * of that range is left for later elections.
    */
-  static final long MAX = 1L << 31;
+  public static final long MAX = 1L << 31;
 
   /** Covers the elections that a restore's source has missed. */
   private static final long MARGIN = 1_000_000;
@@ -14,15 +14,15 @@ final class MinTerm {
   private MinTerm() {}
 
   /** Returns the default for a group whose highest known term is {@code term}. */
-  static long safelyAbove(long term) {
+  public static long safelyAbove(long term) {
     return Math.min(term + MARGIN, MAX);
   }
 
-  static boolean isValid(long minTerm) {
+  public static boolean isValid(long minTerm) {
     return minTerm >= 0 && minTerm <= MAX;
   }
 
-  static String describeInvalid(long minTerm) {
+  public static String describeInvalid(long minTerm) {
     return "minTerm="
         + minTerm
         + " is invalid: give the old group's highest term, from 0 to "

@@ -1,0 +1,86 @@
+package io.bowline.raft.rocksdb;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.ReadOnlyDatabase;
+import io.bowline.raft.runtime.database.DatabaseProgram;
+import io.bowline.raft.runtime.state.Applier;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.spi.ToolProvider;
+import java.util.stream.Stream;
+
+/**
+ * The {@link DatabaseProgram} for RocksDB, which opens databases read-only. The CLI brings this
+ * class, and runs it in a child JVM with the service's own version of RocksDB.
+ */
+final class DisasterTool implements ToolProvider, DatabaseProgram.Opener {
+  private static final String OWN_FILE = "CURRENT|IDENTITY|LOG|MANIFEST-.*|.*\\.sst|set-aside";
+
+  public static void main(String[] args) {
+    PrintWriter out = new PrintWriter(System.out, true, UTF_8);
+    System.exit(new DisasterTool().run(out, out, args));
+  }
+
+  @Override
+  public String name() {
+    return "the RocksDB reader";
+  }
+
+  @Override
+  public int run(PrintWriter out, PrintWriter err, String... args) {
+    return DatabaseProgram.run(this, out, args);
+  }
+
+  @Override
+  public void read(Path database, DatabaseProgram.Reader reader) throws Exception {
+    requireRocksDb(database);
+    try {
+      ReadOnlyDatabase.read(
+          database, new byte[0], (records, rows) -> reader.read(records, () -> snapshotOf(rows)));
+    } catch (StorageException e) {
+      // RocksDB reports a lost table file or manifest as an I/O error.
+      boolean lacksFile = String.valueOf(e.getMessage()).contains("No such file");
+      throw lacksFile ? StorageException.corrupt(String.valueOf(e.getMessage())) : e;
+    }
+  }
+
+  /** A wrong path must not pass for a corrupt database, because the right one would be ignored. */
+  private static void requireRocksDb(Path database) throws IOException {
+    if (Files.exists(database.resolve("CURRENT"))) {
+      return;
+    }
+    Path inner = database.resolve("database"); // where a RocksService keeps it
+    if (Files.exists(inner)) {
+      throw new IOException("it holds no RocksDB database, but " + inner + " does");
+    }
+    try (Stream<Path> files = Files.list(database)) {
+      if (files.noneMatch(file -> file.getFileName().toString().matches(OWN_FILE))) {
+        throw new IOException("it holds no RocksDB database");
+      }
+    }
+    throw StorageException.corrupt("its file CURRENT is missing");
+  }
+
+  private static Applier.Captured snapshotOf(Engine.EntrySource rows) {
+    return new Applier.Captured() {
+      @Override
+      public void writeTo(OutputStream out) throws IOException {
+        SnapshotFormat.write(rows, out, row -> {});
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  @Override
+  public boolean omitsRecords() {
+    return true;
+  }
+}

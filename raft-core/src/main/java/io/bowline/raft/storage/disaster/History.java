@@ -1,0 +1,124 @@
+package io.bowline.raft.storage.disaster;
+
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.disaster.Report.Replacement;
+import io.bowline.raft.storage.disaster.Source.Flag;
+import io.bowline.raft.storage.disaster.Source.Kind;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sources of one group that share a bootstrap ID (disaster.md rule 2). Only their entries can
+ * be compared, because a recovery or a restore reuses indexes and terms.
+ *
+ * @param bootstrapId null if no source has one
+ * @param sources the sources of this history, and those without a bootstrap ID
+ * @param all every source of the group
+ * @param replacements what earlier plans have done with the group
+ */
+record History(
+    GroupId group,
+    @Nullable FoundingId bootstrapId,
+    List<Source> sources,
+    List<Source> all,
+    List<Replacement> replacements) {
+
+  /** Chooses the history that served last, or refuses if the files do not show it. */
+  static History choose(
+      List<Source> all, List<Replacement> replacements, Set<FoundingId> named, Findings findings) {
+    GroupId group = all.get(0).group();
+    List<FoundingId> known =
+        all.stream().flatMap(one -> Stream.ofNullable(one.bootstrapId())).distinct().toList();
+    List<FoundingId> candidates =
+        known.stream().anyMatch(named::contains)
+            ? known.stream().filter(named::contains).toList()
+            : known.stream().filter(id -> !isOutdated(id, all, replacements)).toList();
+    if (candidates.size() != 1 && !known.isEmpty()) {
+      findings.refuse(
+          "%s has several bootstrap IDs: %s. Name the one that served last with --bootstrap-id"
+              .formatted(group, known.stream().map(id -> id + " in " + withId(id, all)).toList()));
+      return new History(group, null, List.of(), all, replacements);
+    }
+    FoundingId id = known.isEmpty() ? null : candidates.get(0);
+    List<Source> own = withId(id, all);
+    List<Source> sources =
+        all.stream()
+            .filter(one -> one.bootstrapId() == null || own.contains(one) || isInherited(one, own))
+            .toList();
+    for (Source other : all) {
+      if (!sources.contains(other) && !other.is(Flag.MOVED_ASIDE)) {
+        findings.warn(group, "ignores " + other + ", of bootstrap ID " + other.bootstrapId());
+      }
+    }
+    return new History(group, id, sources, all, replacements);
+  }
+
+  private static List<Source> withId(@Nullable FoundingId id, List<Source> all) {
+    return all.stream().filter(one -> Objects.equals(id, one.bootstrapId())).toList();
+  }
+
+  /** Returns whether a group that replaced this one has run. */
+  private static boolean isOutdated(FoundingId id, List<Source> all, List<Replacement> earlier) {
+    boolean wasRecovered =
+        all.stream()
+            .flatMap(one -> Stream.ofNullable(one.replica()))
+            .anyMatch(replica -> replica.inherits(id, 0));
+    // A plan skips so many terms that no other group of this name reaches its successor's.
+    long otherTerm =
+        all.stream()
+            .filter(one -> !id.equals(one.bootstrapId()))
+            .mapToLong(Source::term)
+            .reduce(0, Math::max);
+    return wasRecovered
+        || earlier.stream().anyMatch(one -> one.from().equals(id) && otherTerm > one.term());
+  }
+
+  /** A state from before a recovery is part of the new history, if the recovery kept its entry. */
+  private static boolean isInherited(Source state, List<Source> own) {
+    return state.kind() != Kind.LOG
+        && own.stream().anyMatch(log -> log.inherits(state) && isCompatible(log, state));
+  }
+
+  private static boolean isCompatible(Source log, Source state) {
+    return state.last().index() > log.last().index() || log.entries().includes(state.last());
+  }
+
+  /** Returns the logs that belong to the history, which excludes empty and unreadable ones. */
+  Stream<Source> logs() {
+    return sources.stream().filter(one -> one.replica() != null);
+  }
+
+  /**
+   * Returns the nodes that may hold entries of this history. A state's members count only if no log
+   * is ahead of it, because an old backup names nodes that have long gone.
+   */
+  Set<NodeId> members() {
+    long logEnd = logs().mapToLong(log -> log.last().index()).reduce(0, Math::max);
+    Set<NodeId> members = new TreeSet<>();
+    logs().forEach(log -> members.addAll(log.memberIds()));
+    sources.stream()
+        .filter(one -> one.members() != null && one.last().index() > logEnd)
+        .max(Comparator.comparingLong(one -> one.last().index()))
+        .ifPresent(state -> members.addAll(state.memberIds()));
+    return members;
+  }
+
+  /** Returns the highest term that any group of this name is known to have reached. */
+  long highestTerm() {
+    return Math.max(
+        all.stream().mapToLong(Source::term).reduce(0, Math::max),
+        replacements.stream().mapToLong(Replacement::term).reduce(0, Math::max));
+  }
+
+  /** Returns whether an earlier plan has replaced this history. */
+  boolean wasReplaced() {
+    return replacements.stream().anyMatch(one -> one.from().equals(bootstrapId));
+  }
+}

@@ -1,0 +1,134 @@
+package io.bowline.raft.storage.disaster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
+
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The text format of reports and plans: a title with a version, lines of fields, and a checksum. A
+ * text that had lost a line would hide a source.
+ *
+ * <p>People copy these files between machines, so the checksum ignores line ends, a byte order
+ * mark, and blanks around a line. Fields are ASCII, and so do not depend on the locale.
+ */
+public final class SealedText {
+  private static final int VERSION = 1;
+  private static final String NONE = "-";
+  private static final String CHECKSUM = "checksum ";
+
+  private SealedText() {}
+
+  /** Returns the whole text. {@code kind} names the format. */
+  public static String seal(String kind, List<String> lines) {
+    List<String> all = Stream.concat(Stream.of(title(kind) + VERSION), lines.stream()).toList();
+    return String.join("\n", all) + "\n" + CHECKSUM + checksum(all) + "\n";
+  }
+
+  /**
+   * Returns the lines that were sealed.
+   *
+   * @param name names the file in errors
+   * @throws IllegalArgumentException unless the text is whole, and of this kind and version
+   */
+  public static List<String> open(String kind, String name, String text) {
+    List<String> all = linesOf(text);
+    String command = "bowline disaster " + kind;
+    if (all.isEmpty() || !all.get(0).startsWith(title(kind))) {
+      throw new IllegalArgumentException(
+          name + " is not a " + kind + ": give a file that was written by " + command);
+    }
+    if (!all.get(0).equals(title(kind) + VERSION)) {
+      throw new IllegalArgumentException(
+          name + " is from another release: use the same version of bowline on every host");
+    }
+    List<String> body = all.subList(0, all.size() - 1);
+    if (!all.get(body.size()).equals(CHECKSUM + checksum(body))) {
+      throw new IllegalArgumentException(
+          name + " is incomplete or was edited: copy it again, or repeat " + command);
+    }
+    return body.subList(1, body.size());
+  }
+
+  /** Returns the checksum of a whole text, as eight hexadecimal digits. */
+  public static String checksumOf(String text) {
+    List<String> all = linesOf(text);
+    return all.get(all.size() - 1).substring(CHECKSUM.length());
+  }
+
+  static String title(String kind) {
+    return "bowline disaster " + kind + " ";
+  }
+
+  private static List<String> linesOf(String text) {
+    return text.replace("\uFEFF", "").lines().map(String::strip).filter(s -> !s.isEmpty()).toList();
+  }
+
+  private static String checksum(List<String> lines) {
+    CRC32C crc = new CRC32C();
+    lines.forEach(line -> crc.update((line.strip() + "\n").getBytes(UTF_8)));
+    return HexFormat.of().toHexDigits((int) crc.getValue());
+  }
+
+  /** Formats a line. A field may be null, or a collection. */
+  public static String line(@Nullable Object... fields) {
+    return Stream.of(fields).map(SealedText::field).collect(joining(" "));
+  }
+
+  private static String field(@Nullable Object value) {
+    if (value instanceof Collection<?> all) {
+      return all.isEmpty() ? NONE : all.stream().map(SealedText::field).collect(joining(","));
+    }
+    if (value == null) {
+      return NONE;
+    }
+    String text = URLEncoder.encode(value.toString(), UTF_8);
+    return text.equals(NONE)
+        ? "%2D"
+        : text.replace("%2F", "/").replace("%3A", ":").replace("%40", "@");
+  }
+
+  /** Reads the fields of one line, in order. */
+  public static final class Fields {
+    private final Iterator<String> remaining;
+
+    public Fields(String line) {
+      this.remaining = List.of(line.split(" ")).iterator();
+    }
+
+    public boolean hasNext() {
+      return remaining.hasNext();
+    }
+
+    public <T> List<T> list(Function<String, T> parser) {
+      String field = remaining.next();
+      return field.equals(NONE)
+          ? List.of()
+          : Stream.of(field.split(","))
+              .map(s -> parser.apply(URLDecoder.decode(s, UTF_8)))
+              .toList();
+    }
+
+    public <T> @Nullable T optional(Function<String, T> parser) {
+      return list(parser).stream().findAny().orElse(null);
+    }
+
+    public String text() {
+      return Objects.requireNonNull(optional(text -> text));
+    }
+
+    public long number() {
+      return Long.parseLong(text());
+    }
+  }
+}
