@@ -47,7 +47,7 @@ final class GroupLogReplayer {
       truncate(first);
     }
     appended.add(EntryExtent.of(entries, logPosition));
-    trackTermsAndMemberships(entries, last);
+    trackTermsAndMemberships(entries);
   }
 
   private void truncate(long first) {
@@ -60,12 +60,11 @@ final class GroupLogReplayer {
   }
 
   void moved(EntryBatch entries, long logPosition) {
-    long previous = lastMovedIndex();
-    if (moved.isEmpty() || entries.firstIndex() <= previous) {
+    if (moved.isEmpty() || entries.firstIndex() <= lastMovedIndex()) {
       moved.add(new EntryExtentList());
     }
     moved.get(moved.size() - 1).add(EntryExtent.of(entries, logPosition));
-    trackTermsAndMemberships(entries, previous);
+    trackTermsAndMemberships(entries);
   }
 
   private long lastMovedIndex() {
@@ -84,12 +83,13 @@ final class GroupLogReplayer {
   }
 
   /**
-   * Adds no term for entries that continue the term of the already replayed index {@code known}.
+   * Adds no term for entries that have the term of an earlier index. Terms never decrease along a
+   * log, so any entries between the two that are replayed later have that term too.
    */
-  private void trackTermsAndMemberships(EntryBatch entries, long known) {
+  private void trackTermsAndMemberships(EntryBatch entries) {
     for (TermRun run : entries.termRuns()) {
       Map.Entry<Long, Long> before = terms.floorEntry(run.first());
-      if (run.first() != known + 1 || before == null || before.getValue() != run.term()) {
+      if (before == null || before.getValue() != run.term()) {
         terms.put(run.first(), run.term());
       }
     }
