@@ -35,7 +35,7 @@ public final class LogCapture implements AutoCloseable {
   }
 
   /** Returns the captured lines that contain the text. */
-  List<String> lines(String text) {
+  public List<String> lines(String text) {
     return events.stream()
         .map(event -> event.getLevel() + " " + event.getFormattedMessage())
         .filter(line -> line.contains(text))

@@ -270,6 +270,33 @@ class DurableRestartTest {
     assertThat(partlyRestored.count).as("the log is not replayed onto it").isEqualTo(-1);
   }
 
+  /** Older releases know no marker, and a custom storage may have no place for one. */
+  @Test
+  void rebuildInvalidatesTheRecordsButKeepsTheirBootstrapId() throws StorageException {
+    Database database = new Database();
+    ManuallySteppedNode node = start(database);
+    node.propose(1);
+
+    DatabaseStore.invalidate(database, node.setup.storage());
+
+    var position = Objects.requireNonNull(DurableStateRecords.readPosition(database.stored()));
+    assertThat(position.incomplete()).isTrue();
+    assertThat(position.bootstrapId()).isEqualTo(node.setup.storage().identity().founding().id());
+  }
+
+  @Test
+  void rebuildOnlyMarksADatabaseThatCanSync() throws StorageException {
+    Database database = new FailingSync(new StorageException("no sync is due"));
+    ManuallySteppedNode node = start(database);
+    node.propose(1);
+    List<StateRecord> before = database.stored();
+
+    DatabaseStore.invalidate(database, node.setup.storage());
+
+    assertThat(files(node).isRestoring()).isTrue();
+    assertThat(database.stored()).isNotEmpty().isEqualTo(before);
+  }
+
   @Test
   void entriesAppliedBeforeRestartsCountTowardsTheNextSnapshot() throws StorageException {
     Database database = new Database();

@@ -233,6 +233,20 @@ class ArchiveTest {
   }
 
   @Test
+  void timeThatACorruptSegmentSuggestsCanBeRestored() throws IOException {
+    fixture.appendUpTo(11, 10_500);
+    fixture.appendUpTo(12, 11_000);
+    restart().appendUpTo(13, 11_500);
+    flipByte(disk, fixture.files(".entries").get(0), -1);
+
+    // The corrupt record may hold further entries of the time 10,500.
+    assertThatIOException()
+        .isThrownBy(() -> fixture.indexAt(10_500))
+        .withMessageContaining("Nearest possible: " + Instant.ofEpochMilli(10_499));
+    assertThat(fixture.indexAt(10_499)).isEqualTo(10);
+  }
+
+  @Test
   void tornTailIsIgnoredButEarlierCorruptionOfTheOpenSegmentIsReported() throws IOException {
     fixture.appendUpTo(11, 10_500);
     fixture.appendUpTo(12, 11_000);

@@ -2,6 +2,7 @@ package io.bowline.raft.storage.shared;
 
 import static io.bowline.raft.storage.directory.StorageFixture.CLUSTER;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
+import static io.bowline.raft.storage.directory.StorageFixture.IDENTITY;
 import static io.bowline.raft.storage.directory.StorageFixture.NODE;
 import static io.bowline.raft.storage.directory.StorageFixture.segment;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -111,6 +112,24 @@ class ReplicaListTest extends SharedLogTestBase {
     DamagedLogInventory inventory = DamagedLogInventory.read(disk, DIRECTORY, CLUSTER, NODE);
 
     assertThat(inventory.replicas().values()).containsExactly("replica " + hidden, "group 'b'");
+  }
+
+  @Test
+  void isTrustedIfTheManifestIsCorruptButKeepsItsNonce() throws IOException {
+    try (SharedLog log = open(disk, DIRECTORY)) {
+      createReplica(log, A);
+    }
+    byte[] manifest = disk.content(IDENTITY);
+    manifest[manifest.length - 1] ^= 1;
+    disk.overwrite(IDENTITY, manifest);
+    byte[] bytes = disk.content(segment(1));
+    bytes[BlockHeader.PAGE + BlockHeader.HEADER_BYTES + RecordKind.HEADER_BYTES] ^= 1;
+    disk.overwrite(segment(1), bytes);
+
+    DamagedLogInventory inventory = DamagedLogInventory.read(disk, DIRECTORY, CLUSTER, NODE);
+
+    assertThat(inventory.isComplete()).isTrue();
+    assertThat(inventory.replicas().values()).containsExactly("group 'a'");
   }
 
   @Test

@@ -4,6 +4,7 @@ import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.LogCapture;
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
@@ -26,6 +27,8 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that the cleaner always comes to rest, and does not stay there while it has work. */
 class SegmentCleanerTest extends SharedLogTestBase {
@@ -123,6 +126,23 @@ class SegmentCleanerTest extends SharedLogTestBase {
   }
 
   /** The copies may be old writes, which a damaged end of the log must not drop silently. */
+  @ParameterizedTest
+  @CsvSource({"20, 0", "40, 1"})
+  void warnsOnceIfPaddingKeepsTheLogASegmentAboveItsLimit(int largeEntries, int warnings) {
+    try (LogCapture capture = new LogCapture()) {
+      for (int i = 0; i < largeEntries; i++) {
+        appendEntry(29_000);
+        appendEntry(1);
+      }
+      runCleaner();
+      appendEntry(1);
+      runCleaner();
+
+      assertThat(log.bytes()).isGreaterThan(2 * (log.liveBytes() + SEGMENT));
+      assertThat(capture.lines("cannot shrink")).hasSize(warnings);
+    }
+  }
+
   @Test
   void manifestThatDropsASegmentRecordsItsCopiesAsDurable() {
     for (int i = 0; i < 30; i++) {
@@ -173,6 +193,16 @@ class SegmentCleanerTest extends SharedLogTestBase {
     runCleaner();
     assertThat(log.segments.manifest().firstSegment()).isOne();
     return log.storedFiles().get(1);
+  }
+
+  @Test
+  void failedReadNamesItsSegmentToTheScrubber() {
+    List<Path> suspects = new ArrayList<>();
+    log.onFailedRead(file -> suspects.add(file.path()));
+
+    StoredFile oldest = pauseAtAFailedRead();
+
+    assertThat(suspects).contains(oldest.path());
   }
 
   @Test

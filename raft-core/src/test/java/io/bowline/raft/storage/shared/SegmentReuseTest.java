@@ -11,6 +11,7 @@ import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
+import io.bowline.raft.storage.shared.format.BlockHeader;
 import io.bowline.raft.storage.shared.format.EntryExtent;
 import io.bowline.raft.storage.shared.format.SegmentFiles;
 import java.io.IOException;
@@ -84,6 +85,21 @@ class SegmentReuseTest extends SharedLogTestBase {
     appendAndCompact(storage, 100);
 
     assertThat(zeroBytes).isZero();
+  }
+
+  /**
+   * The page that is preallocated for a block's proof makes such a file exceed the segment size.
+   */
+  @Test
+  void segmentThatIsFilledToItsLastPageIsReused() throws IOException {
+    RaftStorage storage = createReplica(open(disk, DIRECTORY), A);
+    while (!files.exists(SPARE)) {
+      assertThat(acknowledged).isLessThan(100);
+      append(storage, ++acknowledged, 1, 1, 10);
+      storage.compact(acknowledged - 1);
+    }
+
+    assertThat(files.content(SPARE)).hasSize((int) SEGMENT + BlockHeader.PAGE);
   }
 
   @Test

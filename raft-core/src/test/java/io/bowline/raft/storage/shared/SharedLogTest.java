@@ -15,6 +15,7 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
+import io.bowline.raft.model.TermRun;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
@@ -162,6 +163,58 @@ class SharedLogTest extends SharedLogTestBase {
     groups.get(1).append(entries, 0, callback);
 
     assertThat(completions).hasSize(2).allMatch(failure -> failure.contains("harm"));
+  }
+
+  @Test
+  void failedFsyncIsReportedOnceToAGroupThatWritesNothing() throws IOException {
+    AtomicBoolean fails = new AtomicBoolean();
+    SharedLog log =
+        open(
+            new InterceptingDisk(new CrashDisk())
+                .before(
+                    Operation.FORCE,
+                    call -> {
+                      if (fails.get()) {
+                        throw new IOException("Input/output error");
+                      }
+                    }),
+            MEMORY);
+    RaftStorage busy = createReplica(log, A);
+    List<IOException> failures = new ArrayList<>();
+    createReplica(log, B).onFailure(failures::add);
+    fails.set(true);
+
+    busy.append(List.of(Entries.batch(1, 1, 1, 10)), 0, failure -> {});
+
+    assertThat(failures).singleElement().asString().contains("Input/output error");
+  }
+
+  @Test
+  void closeFailsAQueuedWriteWhoseFlushNeverRuns() throws IOException {
+    SharedLog log = openPausable();
+    RaftStorage storage = createReplica(log, A);
+    List<String> completions = new ArrayList<>();
+    paused.set(true);
+    storage.append(List.of(Entries.batch(1, 1, 1, 10)), 0, error -> completions.add("" + error));
+
+    log.close();
+
+    assertThat(completions).singleElement().asString().contains("the directory is closed");
+  }
+
+  @Test
+  void overwriteForgetsTheTermsOfTheOverwrittenEntries() throws IOException {
+    SharedLog log = open(new CrashDisk(), MEMORY);
+    RaftStorage storage = createReplica(log, A);
+    assertCompletes(done -> storage.saveBallot(new Ballot(3, StorageFixture.OTHER), done));
+    append(storage, 1, 1, 3, 10);
+    append(storage, 4, 2, 2, 10);
+
+    append(storage, 3, 3, 1, 10);
+    storage.close();
+
+    assertThat(resume(log, A).log().runs())
+        .containsExactly(new TermRun(1, 1, 2), new TermRun(3, 3, 3));
   }
 
   @Test
