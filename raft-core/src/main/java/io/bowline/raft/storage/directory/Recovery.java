@@ -118,7 +118,10 @@ public final class Recovery {
   static void recoverCopy(Disk disk, Path copy, RecoveryPlan plan, RandomGenerator random)
       throws IOException {
     try (OfflineDirectory stopped = OfflineDirectory.open(disk, copy, "recover")) {
-      stopped.snapshots().setRestoring(false);
+      SnapshotFiles snapshots = stopped.snapshots();
+      if (snapshots.isRestoring()) {
+        snapshots.setRestoring(false);
+      }
       // The plan's own state names the files of the original.
       execute(stopped, RecoverableState.of(stopped), prepare(stopped, plan, random), random);
     }

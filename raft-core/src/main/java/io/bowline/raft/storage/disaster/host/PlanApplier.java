@@ -57,8 +57,15 @@ public record PlanApplier(
         locks.add(logs.lock(one.folder().directory()));
       }
       List<String> results = new ArrayList<>();
+      boolean isRepeated = false;
       for (DirectoryApplier one : all) {
-        check(one);
+        isRepeated |= one.isBegun();
+      }
+      for (DirectoryApplier one : all) {
+        // A directory that stays as it is may share databases that another one has since moved.
+        if (!isRepeated || one.changesFiles()) {
+          check(one);
+        }
         results.add(one.describe());
       }
       if (!isDryRun) {
