@@ -33,7 +33,7 @@ final class RecoveryPlan {
   static final String COPY_DATABASE =
       "copy another member's database to it (docs/operations/no-leader.md#copy-a-database)";
   static final String BACK_UP_DATABASE =
-      "make a backup of the database (docs/operations/recover.md#recover-from-a-lost-majority)";
+      "make a backup of the database (docs/operations/recover.md#back-up-a-stopped-database)";
 
   /** Names the replica in refusals. */
   private final String name;
@@ -133,7 +133,7 @@ final class RecoveryPlan {
     } else if (dropsEntries) {
       remedy =
           "Keep that database, and give its last applied index as --applied:"
-              + " docs/operations/recover.md#recover-from-a-lost-majority shows how to read it";
+              + " docs/operations/recover.md#back-up-a-stopped-database shows how to read it";
     } else {
       remedy = "If this node still has that database, keep it and add --with-databases";
     }

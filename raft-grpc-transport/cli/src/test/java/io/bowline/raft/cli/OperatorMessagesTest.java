@@ -79,9 +79,9 @@ class OperatorMessagesTest {
     hosts.remove(2).close();
     hosts.remove(1).close();
 
-    awaitOutput("doctor", "^- group g has no leader.*bowline recover");
+    awaitOutput("doctor", "^- group g has no leader.*bowline disaster");
     assertThat(run("doctor").out()).doesNotContain("replace");
-    assertThat(run("doctor --only").out()).doesNotContain("bowline recover");
+    assertThat(run("doctor --only").out()).doesNotContain("bowline disaster");
     assertThat(run("admin remove n3 --within 1s").out())
         .contains("NOT_LEADER", "has no leader", "n2 at", "n3 at");
     awaitOutput(

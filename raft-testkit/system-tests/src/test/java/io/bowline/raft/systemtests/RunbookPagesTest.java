@@ -2,6 +2,7 @@ package io.bowline.raft.systemtests;
 
 import static io.bowline.raft.systemtests.ShopCluster.NODES;
 import static io.bowline.raft.systemtests.ShopCluster.TIMEOUT;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,18 +11,12 @@ import io.bowline.raft.NodeStatus;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.lab.NodeProcess;
-import io.bowline.raft.model.EntryId;
 import io.bowline.raft.storage.archive.Archive;
-import io.bowline.raft.systemtests.BowlineCli.Result;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -36,18 +31,15 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Runs the blocks of {@code recover.md} and {@code failing-command.md} with the real CLI, and then
- * checks the rows in every replica's database. Like an operator, it takes the indexes, codes and
- * IDs from the commands' output.
+ * checks the rows in every replica's database. Like an operator, it takes the paths and IDs from
+ * the commands' output.
  */
 @Isolated
 @Timeout(900)
 class RunbookPagesTest {
-  private static final Comparator<EntryId> UP_TO_DATE =
-      Comparator.comparingLong(EntryId::term).thenComparingLong(EntryId::index);
-
-  private static final Path RECOVER_PAGE = Path.of("../../docs/operations/recover.md");
-
   private static final List<String> TWO_CANDIDATES = List.of("n1", "n2");
+
+  private static final Pattern COPY = Pattern.compile("FIRST COPY +n\\d:(\\S+) to n\\d:(\\S+)");
 
   private static final String TABLES = "jvm io.bowline.raft.rocksdb.DatabaseTool --tables ";
 
@@ -58,16 +50,6 @@ class RunbookPagesTest {
   private Path directory;
 
   private ShopCluster cluster;
-
-  /** A candidate's log or database, and its last usable entry. */
-  private record Source(RunbookShell shell, EntryId last) {}
-
-  /** The best log, and the databases that the page does not leave out. */
-  private record Best(Source log, List<Source> databases) {
-    Source database() {
-      return Collections.max(databases, Comparator.comparingLong(one -> one.last().index()));
-    }
-  }
 
   @AfterEach
   void stopCluster() {
@@ -93,13 +75,9 @@ class RunbookPagesTest {
       cluster.stop(node);
     }
 
-    assertThat(on("n3").attempt(step("1. Stop the hosts", 2).get(0)).output()).contains("orders");
-    stopCopyAndList(NODES);
-    Best best = findBest("orders", NODES, "n1,n2");
-    assertThat(best.log().shell().node).isEqualTo("n1");
-    assertThat(best.database().shell().node).isEqualTo("n2");
-    recover(best);
-    runOn(List.of("n2", "n3"), step("7. Clear away the old group", 1).get(0));
+    assertThat(recover(NODES, ""))
+        .containsPattern("recovers +orders on n1, from n1's log")
+        .contains("orders may lose writes");
 
     startNewGroupsAndCheckRows(37);
   }
@@ -118,15 +96,10 @@ class RunbookPagesTest {
     cluster.damage("n2", "stock", 21);
     revertDatabase("n2", "stock");
 
-    stopCopyAndList(TWO_CANDIDATES);
-    Best orders = findBest("orders", TWO_CANDIDATES, "n2,n3");
-    Best stock = findBest("stock", TWO_CANDIDATES, "n2,n3");
-    assertThat(orders.log().shell().node).isEqualTo("n1");
-    assertThat(stock.log().shell().node).isEqualTo("n2");
-    recover(orders);
-    recover(stock);
-    removeOldReplica("n1", "stock");
-    removeOldReplica("n2", "orders");
+    assertThat(recover(TWO_CANDIDATES, ""))
+        .containsPattern("recovers +orders on n1")
+        .containsPattern("recovers +stock on n2")
+        .contains("stock may lose writes");
 
     startNewGroupsAndCheckRows(20);
   }
@@ -144,18 +117,9 @@ class RunbookPagesTest {
       cluster.damage("n3", group, 18);
     }
 
-    stopCopyAndList(NODES);
-    String backUp = step("6. Prepare the backups", 2).get(0);
+    String plan = recover(NODES, "");
     for (String group : cluster.groups()) {
-      Best best = findBest(group, NODES, "n2,n3");
-      assertThat(best.database().last().index()).isGreaterThan(best.log().last().index());
-      if (best.database().shell().attempt(backUp).output().contains("Give the levels")) {
-        best.database().shell().run(backUp + " 3 1");
-      }
-    }
-    runOn(NODES, step("7. Clear away the old group", 1).get(0));
-    for (String group : cluster.groups()) {
-      on("n1", group).run(step("8. Restore the backups", 1).get(0) + " --host-directory");
+      assertThat(plan).containsPattern("restores +" + group + " on n[23], from n[23]'s database");
     }
 
     startNewGroupsAndCheckRows(20);
@@ -169,18 +133,14 @@ class RunbookPagesTest {
     loseMajorityAfterWriting(601, 605);
     cluster.damageDatabase("n1");
 
-    stopCopyAndList(TWO_CANDIDATES);
-    Best best = findBest("orders", TWO_CANDIDATES, "n1,n3");
-    assertThat(best.log().shell().node).isEqualTo("n1");
-    assertThat(best.databases()).extracting(one -> one.shell().node).containsExactly("n2");
-    assertThat(plan(best.log().shell(), 0, "")).contains("NEEDS_DATABASE");
-    recover(best);
-    on("n2").run(step("7. Clear away the old group", 1).get(0));
+    assertThat(recover(TWO_CANDIDATES, ""))
+        .containsPattern("recovers +orders on n1, from n1's log .*, with n2's database")
+        .contains("FIRST COPY");
 
     startNewGroupsAndCheckRows(605);
   }
 
-  /** The second recovery meets every copy and moved directory that the first one left. */
+  /** The second recovery meets the files that the first one has moved aside. */
   @Test
   @Tag("long")
   void groupIsRecoveredTwiceWithAnOutdatedDatabase() throws Exception {
@@ -191,11 +151,7 @@ class RunbookPagesTest {
       loseMajorityAfterWriting(last + 5, last + 9);
       revertDatabase("n1", "orders");
 
-      stopCopyAndList(TWO_CANDIDATES);
-      Best best = findBest("orders", TWO_CANDIDATES, "n1,n3");
-      assertThat(best.log().shell().node).isEqualTo("n1");
-      recover(best);
-      on("n2").run(step("7. Clear away the old group", 1).get(0));
+      assertThat(recover(TWO_CANDIDATES, "")).containsPattern("recovers +orders on n1");
 
       startNewGroupsAndCheckRows(last + 9);
       for (String node : NODES) {
@@ -204,9 +160,8 @@ class RunbookPagesTest {
     }
 
     // Neither recovery has overwritten the other's files, or mixed its own with them.
-    on("n1").run("test -e $DATA/orders.old/CURRENT; test -e $DATA/orders.old.~1~/CURRENT");
-    assertThat(on("n2").run(TABLES + "copies/n2.earlier/$DB")).contains("\"rows\":604");
-    assertThat(on("n2").run(TABLES + "copies/n2/$DB")).contains("\"rows\":1204");
+    String listMoved = "for one in $DATA/disaster+*/databases/orders; do " + TABLES + "$one; done";
+    assertThat(on("n2").run(listMoved)).contains("\"rows\":604", "\"rows\":1204");
   }
 
   @Test
@@ -218,18 +173,23 @@ class RunbookPagesTest {
     cluster.close();
     runOn(List.of("n1", "n2"), "rm -r $DATA");
 
-    stopCopyAndList(List.of("n3"));
-    Best best = findBest("orders", List.of("n3"), "n1,n2");
-    RunbookShell shell = on("n3");
-    String listing = shell.run(withArchive(step("4. Find the best source", 3).get(2)));
-    assertThat(Long.parseLong(find("(?s)ENTRIES.*? \\d+\\.\\.(\\d+)", listing).group(1)))
-        .isGreaterThan(best.log().last().index());
-    assertThat(shell.run(withArchive(step("6. Prepare the backups", 2).get(1))))
-        .contains("nothing was written");
-    shell.run(step("7. Clear away the old group", 1).get(0));
-    shell.run(step("8. Restore the backups", 1).get(0).replace("\"$GROUP.backup\"", ARCHIVE));
+    assertThat(recover(List.of("n3"), "--archive " + ARCHIVE))
+        .containsPattern("restores +orders on n3, from n3's archive");
 
     startNewGroupsAndCheckRows(20);
+  }
+
+  @Test
+  @Tag("long")
+  void oldReplicasAreRemovedAfterOneSurvivorIsRecoveredByHand() throws Exception {
+    bootstrap(/* hasHostDirectories= */ true);
+    cluster.close();
+
+    on("n1", "stock").run("bowline recover $DATA/$LOG $SELECT --with-databases");
+    removeOldReplica("n2", "stock");
+    removeOldReplica("n3", "stock");
+
+    startNewGroupsAndCheckRows(10);
   }
 
   /** A host directory records few commits, so its log alone does not prove the later writes. */
@@ -255,24 +215,14 @@ class RunbookPagesTest {
       cluster.write(group, 301, 310);
     }
     cluster.close();
-    on("n1").run("rm -r $DATA/db");
+    on("n1").run("rm -r $DATA/db; mkdir $DATA/db");
     runOn(List.of("n2", "n3"), "rm -r $DATA");
 
-    stopCopyAndList(List.of("n1"));
-    List<Source> logs = new ArrayList<>();
+    String plan =
+        recover(List.of("n1"), "--backup orders=orders.backup --backup stock=stock.backup");
     for (String group : cluster.groups()) {
-      Source log = findLog(on("n1", group).set("LOST", "n1,n2,n3"));
-      assertThat(plan(log.shell(), 0, "")).contains("NEEDS_DATABASE");
-      logs.add(log);
-    }
-    on("n1").run(step("7. Clear away the old group", 1).get(0));
-    String restore = step("8. Restore the backups", 1).get(0) + " --host-directory ";
-    String options = find("`(--log \"[^`]+)`", Files.readString(RECOVER_PAGE)).group(1);
-    for (Source log : logs) {
-      String last = Long.toString(log.last().index());
-      assertThat(log.shell().attempt(restore + "--log copies/$NODE/$LOG").output())
-          .contains("give --applied " + last + ".");
-      log.shell().set("LAST", last).run(restore + options);
+      assertThat(plan)
+          .containsPattern("restores +" + group + " on n1, from n1's log .*, with n1's backup");
     }
 
     startNewGroupsAndCheckRows(310);
@@ -382,10 +332,6 @@ class RunbookPagesTest {
                 Archive.find(new FileDisk(), archive).get(0).locateLast().last().index() >= index);
   }
 
-  private static String withArchive(String block) {
-    return block.replace(" /archive", " " + ARCHIVE);
-  }
-
   private void saveDatabase(String node, String group) throws Exception {
     cluster.stop(node);
     on(node, group).run("cp -a $DATA/$DB $NODE.flushed");
@@ -417,72 +363,33 @@ class RunbookPagesTest {
         .toString();
   }
 
-  private void stopCopyAndList(List<String> candidates) throws Exception {
-    runOn(candidates, step("1. Stop the hosts", 2).get(1));
-    runOn(candidates, step("2. Copy the files", 1).get(0));
-    if (!cluster.hasHostDirectories) {
-      return;
-    }
-    List<String> blocks = step("3. List each host's groups", 3);
+  /**
+   * Follows the page's four steps, and returns the plan. All other nodes count as lost.
+   *
+   * @param options are added to the first candidate's report
+   */
+  private String recover(List<String> candidates, String options) throws Exception {
+    runOn(candidates, step("1. Stop every host", 1).get(0));
+    String report = step("2. Report each directory", 2).get(cluster.hasHostDirectories ? 1 : 0);
     for (String node : candidates) {
-      Result listing = on(node).attempt(blocks.get(0));
-      if (listing.exitCode() == 1) {
-        String code = find("--confirm (\\S+)", on(node).attempt(blocks.get(1)).output()).group(1);
-        listing = on(node).set("CODE", code).attempt(blocks.get(2));
-      }
-      assertThat(listing.exitCode()).as(listing.output()).isZero();
-      assertThat(listing.output()).contains(cluster.groups());
+      String added = node.equals(candidates.get(0)) ? options : "";
+      on(node).run(asNode(node, report).replace(" > ", " " + added + " > "));
     }
-  }
-
-  private Best findBest(String group, List<String> candidates, String lost) throws Exception {
-    List<String> blocks = step("4. Find the best source", 3);
-    List<Source> logs = new ArrayList<>();
-    List<Source> databases = new ArrayList<>();
+    String lost = NODES.stream().filter(node -> !candidates.contains(node)).collect(joining(","));
+    String block = step("3. Make the plan", 1).get(0);
+    String plan = on("n1").run(block.replace("--lost n1", lost.isEmpty() ? "" : "--lost " + lost));
+    for (MatchResult copy : COPY.matcher(plan).results().toList()) {
+      on("n1").run("cp -a " + copy.group(1) + " " + copy.group(2));
+    }
     for (String node : candidates) {
-      RunbookShell shell = on(node, group).set("LOST", lost);
-      logs.add(findLog(shell));
-      Result tables = shell.attempt(blocks.get(1));
-      if (tables.exitCode() == 0) {
-        databases.add(new Source(shell, entry("index (\\d+), term (\\d+)", tables.output())));
-      }
+      assertThat(on(node).run(asNode(node, step("4. Apply the plan", 1).get(0))))
+          .contains("APPLIED");
     }
-    assertThat(databases).isNotEmpty();
-    return new Best(
-        Collections.max(logs, Comparator.comparing(Source::last, UP_TO_DATE)), databases);
+    return plan;
   }
 
-  private static Source findLog(RunbookShell shell) throws Exception {
-    String plan = shell.attempt(step("4. Find the best source", 3).get(0)).output();
-    return new Source(shell, entry("(?:\nlast|usable only up to) +(\\d+)@(\\d+)", plan));
-  }
-
-  private static void recover(Best best) throws Exception {
-    List<String> blocks = step("5. Recover the best log", 3);
-    RunbookShell survivor = best.log().shell();
-    Optional<Source> own =
-        best.databases().stream().filter(one -> one.shell().node.equals(survivor.node)).findAny();
-    // Until the damaged end is given up, the command refuses for that, and checks no database.
-    String firstPlan = plan(survivor, 0, "");
-    String options =
-        firstPlan.contains("DAMAGED") ? find(" --give-up \\d+-\\d+", firstPlan).group() : "";
-    String plan = own.isEmpty() ? "" : plan(survivor, own.get().last().index(), options);
-    if (own.isEmpty() || plan.contains("NEEDS_DATABASE")) {
-      survivor.set("BEST", best.database().shell().node).run(blocks.get(0));
-      assertThat(survivor.run(TABLES + "$DATA/$DB"))
-          .contains("index " + best.database().last().index() + ",");
-      plan = plan(survivor, best.database().last().index(), options);
-    }
-    assertThat(plan)
-        .containsPattern("keeps +entries up to " + best.log().last().index() + "\n")
-        .contains("Nothing was changed");
-    assertThat(survivor.run(blocks.get(2) + options)).contains("RECOVERED");
-  }
-
-  /** Sets {@code APPLIED}, and returns the plan or the refusal of step 5. */
-  private static String plan(RunbookShell survivor, long applied, String options) throws Exception {
-    String block = step("5. Recover the best log", 3).get(1);
-    return survivor.set("APPLIED", Long.toString(applied)).attempt(block + options).output();
+  private static String asNode(String node, String block) {
+    return block.replace("n2", node).replace("'service/lib/*'", "\"$CLASSPATH\"");
   }
 
   private void removeOldReplica(String node, String group) throws Exception {
@@ -503,7 +410,7 @@ class RunbookPagesTest {
     }
     awaitEqualReplicas();
     for (String group : cluster.groups()) {
-      assertThat(on("n1", group).run(blocks.get(1)).lines())
+      assertThat(on("n1").run(blocks.get(1).replace("orders", group)).lines())
           .filteredOn(line -> line.contains(" voter "))
           .hasSameSizeAs(NODES);
     }
@@ -538,11 +445,6 @@ class RunbookPagesTest {
     for (String node : nodes) {
       on(node).run(block);
     }
-  }
-
-  private static EntryId entry(String regex, String output) {
-    MatchResult match = find(regex, output);
-    return new EntryId(Long.parseLong(match.group(1)), Long.parseLong(match.group(2)));
   }
 
   private static MatchResult find(String regex, String output) {

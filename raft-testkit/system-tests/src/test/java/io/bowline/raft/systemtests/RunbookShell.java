@@ -18,7 +18,6 @@ final class RunbookShell {
   private static final String PROLOGUE =
       """
       jvm() { "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC "$@"; }
-      java() { [ "$1" = -cp ] && jvm "${@:3}"; }
       bowline() { jvm io.bowline.raft.cli.BowlineMain "$@"; }
       systemctl() { echo "$*"; }
       """;
@@ -37,10 +36,7 @@ final class RunbookShell {
     set("JAVA_HOME", System.getProperty("java.home"));
     set("CLASSPATH", System.getProperty("java.class.path"));
     set("BOWLINE_NODES", String.join(",", cluster.addresses())).set("BOWLINE_PLAINTEXT", "true");
-    set("CLUSTER", "shop")
-        .set("GROUP", group)
-        .set("NODE", node)
-        .set("ADDRESS", cluster.address(node));
+    set("GROUP", group).set("NODE", node).set("ADDRESS", cluster.address(node));
   }
 
   /** Returns a section's blocks. The count fails a walk that has not kept up with its page. */

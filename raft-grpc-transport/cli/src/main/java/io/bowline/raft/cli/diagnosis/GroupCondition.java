@@ -370,7 +370,7 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
           ("group %1$s is orphaned, because the hosts of most of its voters run without it"
                   + " (missing: %2$s). If you deleted the group, destroy each leftover, as in bowline"
                   + " admin destroy %3$s --group %1$s --confirm %4$s. If those hosts lost their data"
-                  + " for good, use bowline recover instead: see"
+                  + " for good, use bowline disaster instead: see"
                   + " docs/operations/recover.md#recover-from-a-lost-majority")
               .formatted(id(), missing, reports.get(0).host().getNode(), best().getFounding()));
     } else if (hasLostMajority()) {
@@ -380,7 +380,7 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
               + ", because no majority of its voters responds (missing: "
               + missing
               + "). Check from a member's machine whether they are reachable, and start them with their data. If they are lost or refuse to start,"
-              + " compare all members before you use bowline recover: see"
+              + " recover the group with bowline disaster: see"
               + " docs/operations/recover.md#recover-from-a-lost-majority");
     }
     List<String> withoutState =

@@ -32,6 +32,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description = {
       "Recovers a group that has permanently lost its majority, or that one command halts.",
+      "After a lost majority, prefer bowline disaster, which compares all members' files.",
       "This node becomes the only member. Writes that only other members stored are" + " lost.",
       "Stop the surviving members and copy the directory and any database first; see docs/operations/recover.md.",
       "Exit code: 0 recovered, 1 refused (nothing changed), 2 read or write error."
@@ -47,7 +48,7 @@ public final class RecoverCommand implements Callable<Integer> {
         members again: they would serve as a second group. Keep this node's database. Remove the
         old replicas of the recovered groups from the other hosts, but keep a host directory that
         holds other groups. Then start the hosts, and restart the clients: see
-        docs/operations/recover.md#recover-from-a-lost-majority.""";
+        docs/operations/recover.md#start-the-new-group.""";
   private static final String AFTER_STOP_BEFORE =
       """
         RECOVERED. The plan above lists the dropped entries and whether any may have been acknowledged.

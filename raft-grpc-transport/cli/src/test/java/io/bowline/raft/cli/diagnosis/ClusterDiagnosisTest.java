@@ -338,7 +338,7 @@ class ClusterDiagnosisTest {
     assertThat(findingsFromOutside(leader))
         .hasSize(2)
         .allMatch(finding -> finding.contains("check the route from this machine"));
-    assertThat(findingsFromOutside(host("n2"))).anyMatch(one -> one.contains("bowline recover"));
+    assertThat(findingsFromOutside(host("n2"))).anyMatch(one -> one.contains("bowline disaster"));
   }
 
   @Test

@@ -57,7 +57,7 @@ class PlacementDiagnosisTest {
     cluster.close("n2", "broken");
 
     assertThat(row().state()).isEqualTo("leaderless");
-    assertThat(findings()).contains("not open on n1, n2").doesNotContain("bowline recover");
+    assertThat(findings()).contains("not open on n1, n2").doesNotContain("bowline disaster");
   }
 
   @Test
@@ -65,7 +65,7 @@ class PlacementDiagnosisTest {
     cluster.host("n1").clearGroups();
     cluster.host("n2").clearGroups();
     assertThat(row().state()).isEqualTo("orphaned");
-    assertThat(findings()).contains("admin destroy n3 --group g --confirm f", "bowline recover");
+    assertThat(findings()).contains("admin destroy n3 --group g --confirm f", "bowline disaster");
 
     cluster.silent.add("n2");
     assertThat(row().state()).isEqualTo("leaderless");
