@@ -1,0 +1,101 @@
+package io.bowline.raft.storage.disaster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.bowline.raft.model.StartPair;
+import io.bowline.raft.storage.disaster.Report.Replacement;
+import io.bowline.raft.storage.disaster.Source.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ReportAndPlanFormatTest {
+  private static final Path GOLDEN = Path.of("src/test/resources/golden/disaster-report-1.txt");
+
+  private final Disaster left = new Disaster();
+  private Report report;
+  private String text;
+
+  @BeforeEach
+  void describeAHost() {
+    left.log("n1", "0@0 5@1 6@2 9@3").recoveredAt("6@2").onceHeld("12@3");
+    left.add(Kind.DATABASE, "n1", "4@1").members();
+    left.peerStarts.put(-5L, new StartPair(3, -4));
+    left.replacements.add(new Replacement(Disaster.GROUP, Disaster.OLD_ID, 2));
+    left.levels.add(Choices.Levels.parse("g=3,1"));
+    report = left.reports().get(0);
+    text = ReportFormat.encode(report);
+  }
+
+  @Test
+  void reportOfTheFirstVersionIsAsciiAndStaysReadable() throws IOException {
+    assertThat(text).matches("\\p{ASCII}*").isEqualTo(Files.readString(GOLDEN));
+    assertThat(ReportFormat.decode("n1.report", text)).isEqualTo(report);
+  }
+
+  @Test
+  void lineEndsAByteOrderMarkAndBlanksDoNoHarm() {
+    Plan plan = left.plan();
+
+    assertThat(ReportFormat.decode("n1.report", asFromWindows(text))).isEqualTo(report);
+    assertThat(PlanFormat.decode(asFromWindows(PlanFormat.encode(plan)))).isEqualTo(plan);
+  }
+
+  private static String asFromWindows(String text) {
+    return "\uFEFF" + text.replace("\n", " \r\n") + "\r\n";
+  }
+
+  @Test
+  void reportThatIsCutAnywhereOrLacksAnyLineIsRefused() {
+    for (int end = 0; end < text.strip().length(); end++) {
+      assertRefused(text.substring(0, end), "n1.report is ");
+    }
+    for (int i = 1; i < text.lines().count(); i++) {
+      List<String> lines = new ArrayList<>(text.lines().toList());
+      lines.remove(i);
+      assertRefused(String.join("\n", lines), "copy it again");
+    }
+  }
+
+  @Test
+  void editedForeignAndNewerReportsAreRefused() {
+    assertRefused(text.replace("9@3", "8@3"), "was edited");
+    assertRefused(PlanFormat.encode(left.plan()), "is not a report");
+    assertRefused(text.replace("report 1", "report 2"), "another release");
+    assertRefused(SealedText.seal("report", List.of("directory shop")), "is malformed");
+  }
+
+  private static void assertRefused(String text, String message) {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> ReportFormat.decode("n1.report", text))
+        .withMessageContaining(message);
+  }
+
+  @Test
+  void planWhoseTextDiffersFromTheDecisionsOfThisReleaseIsRefused() {
+    List<String> lines =
+        SealedText.open("plan", "shop.plan", PlanFormat.encode(left.plan())).stream()
+            .map(line -> line.replace("recovers", "restores"))
+            .toList();
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> PlanFormat.decode(SealedText.seal("plan", lines)))
+        .withMessageContaining("would decide otherwise");
+  }
+
+  @Test
+  void anyTextSurvivesAsAField() {
+    List<String> values = List.of("-", "a b,c", "%2D", "line\nbreak", "é+\u001b");
+
+    SealedText.Fields fields = new SealedText.Fields(SealedText.line(values, null, "-"));
+
+    assertThat(fields.list(value -> value)).isEqualTo(values);
+    assertThat(fields.list(value -> value)).isEmpty();
+    assertThat(fields.text()).isEqualTo("-");
+  }
+}
