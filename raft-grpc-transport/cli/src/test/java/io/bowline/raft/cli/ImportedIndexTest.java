@@ -58,7 +58,8 @@ class ImportedIndexTest {
 
     assertThat(restored.exit()).as(restored.err()).isZero();
     assertThat(restored.out())
-        .containsPattern("drops +the entries " + entry.replaceAll("@.*", "") + " to ");
+        .containsPattern(
+            "log +keeps .*, and drops the entries " + entry.replaceAll("@.*", "") + " to ");
     assertThat(recovered.exit()).as(recovered.err()).isZero();
   }
 

@@ -258,10 +258,7 @@ public final class RestoreCommand implements Callable<Integer> {
               ? plan.writeToHost(disk, directory, options, new SecureRandom(), progress)
               : plan.writeTo(disk, directory, options, new SecureRandom(), progress);
       ResultFields fields = describe(done, plan.term(options), "");
-      plan.droppedEntries()
-          .ifPresent(
-              entries -> fields.add("drops", entries + ", which may have been acknowledged"));
-      return fields;
+      return target.log == null ? fields : fields.add("log", plan);
     }
   }
 
