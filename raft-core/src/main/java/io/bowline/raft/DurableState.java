@@ -227,12 +227,14 @@ public interface DurableState extends Snapshottable {
    * <p>It prints to standard output, and blocks. It verifies a database by writing its snapshot,
    * and takes it for corrupt only after {@code StorageException.corrupt} or {@code unreadable}.
    *
+   * @param <C> the command type
+   * @param <R> the reply type
    * @param factory opens a {@code DurableState} on the given file or directory. That is a temporary
    *     copy beside the database, so it needs as much free space, and the original never changes
    * @param args the arguments of {@code main}
    * @return the exit code: 0 done, 1 failed, 2 wrong usage
    */
-  static int runDatabaseTool(StateMachineFactory<?, ?> factory, String... args) {
+  static <C, R> int runDatabaseTool(StateMachineFactory<C, R> factory, String... args) {
     PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
     return DatabaseProgram.run(new CopiedDatabaseOpener(factory), out, args);
   }

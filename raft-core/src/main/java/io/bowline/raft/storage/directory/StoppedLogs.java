@@ -82,10 +82,7 @@ final class StoppedLogs implements LogStore.Logs {
     if (data.isEmpty()) {
       return;
     }
-    boolean isHost =
-        !data.contains(TermVoteFile.NAME)
-            && !data.contains(PeersFile.NAME)
-            && (SharedLogInspection.isHostDirectory(disk, path) || given.group() == null);
+    boolean isHost = isHostDirectory(data, given);
     owner = new Owner(null, null, null, null, isHost);
     try {
       if (isHost) {
@@ -102,6 +99,16 @@ final class StoppedLogs implements LogStore.Logs {
     if (problem != null) {
       findStrayMarkers();
     }
+  }
+
+  /** The identity file may be corrupt or missing, so the other files count too. */
+  private boolean isHostDirectory(List<String> data, Owner given) throws IOException {
+    return SharedLogInspection.isHostDirectory(disk, path)
+        || disk.exists(path.resolve("replicas"))
+        || (given.group() == null
+            && data.contains(SegmentedStorage.LOG)
+            && !data.contains(TermVoteFile.NAME)
+            && !data.contains(PeersFile.NAME));
   }
 
   private void readOwn() throws IOException {

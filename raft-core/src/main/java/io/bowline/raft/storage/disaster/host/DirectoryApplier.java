@@ -180,7 +180,7 @@ final class DirectoryApplier {
     if (decision.recipe().isRecovery()) {
       builder.recover(decision, pathOfLog(end));
     } else if (end.kind() == Kind.DATABASE) {
-      Path backup = folder.work().resolve("database.backup");
+      Path backup = folder.work().resolve(decision.group() + ".backup");
       databases.backUp(Path.of(end.path()), backup, decision.initial());
       builder.restore(decision, backup, null);
       WholeFile.deleteIfThere(disk, backup);
@@ -226,7 +226,7 @@ final class DirectoryApplier {
       return directory.path() + " stays as it is.";
     }
     long recovered = builds.stream().filter(one -> one.recipe().isRecovery()).count();
-    return "%s has %s recovered, %s restored and %s kept groups. Its old files are in %s."
+    return "In %s, the plan recovers %s, restores %s and keeps %s groups. It moves the old files to %s."
         .formatted(
             directory.path(),
             recovered,
