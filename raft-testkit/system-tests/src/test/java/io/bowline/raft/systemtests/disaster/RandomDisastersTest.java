@@ -1,0 +1,85 @@
+package io.bowline.raft.systemtests.disaster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Damages random histories in random ways, and recovers each {@link Disaster}.
+ *
+ * <p>{@code -Dbowline.disasters} sets their number, and {@code -Dbowline.seed} the seed of the
+ * first history. A seed fixes the steps and the damage, but not the elections, so a repeated run
+ * differs in detail. A failure therefore keeps its files, in {@code java.io.tmpdir}.
+ */
+@Tag("long")
+class RandomDisastersTest {
+  private static final int DISASTERS = Integer.getInteger("bowline.disasters", 200);
+  private static final long FIRST_SEED =
+      Long.getLong("bowline.seed", ThreadLocalRandom.current().nextInt(1_000_000_000));
+
+  /** A history takes longer to write than a disaster takes to recover. */
+  private static final int DISASTERS_PER_HISTORY = 10;
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path temp;
+
+  private final Map<String, Integer> counts = new TreeMap<>();
+  private final List<String> failures = new ArrayList<>();
+
+  @Test
+  void noGroupHasLessThanPromisedWithoutAWarning() throws Exception {
+    for (int done = 0; done < DISASTERS; done += DISASTERS_PER_HISTORY) {
+      long seed = FIRST_SEED + done / DISASTERS_PER_HISTORY;
+      runHistory(seed, Math.min(DISASTERS_PER_HISTORY, DISASTERS - done));
+    }
+
+    System.out.println(DISASTERS + " disasters from seed " + FIRST_SEED + ":");
+    counts.forEach((what, count) -> System.out.printf("%6d %s%n", count, what));
+    assertThat(failures).as("failed disasters, with their files in " + temp).isEmpty();
+  }
+
+  private void runHistory(long seed, int disasters) throws Exception {
+    Path directory = temp.resolve("seed-" + seed);
+    Dice dice = new Dice(seed);
+    History history = RandomHistory.write(directory.resolve("history"), dice.split());
+    System.out.println("seed " + seed + ": " + history.topology() + ": " + history.steps());
+    int earlierFailures = failures.size();
+    for (int number = 0; number < disasters; number++) {
+      runDisaster(history, directory.resolve("disaster-" + number), dice.split());
+    }
+    if (failures.size() == earlierFailures) {
+      FileTrees.delete(directory);
+    }
+  }
+
+  private void runDisaster(History history, Path directory, Dice dice) throws Exception {
+    Damage damage = new Damage(history, directory);
+    new RandomDamage(damage, dice).strike();
+    Disaster disaster = new Disaster(damage, dice.pick(damage.survivingNodes()));
+    try {
+      for (Disaster.Result result : disaster.recover().values()) {
+        String warning = result.wasWarned() ? " with a warning" : " without a warning";
+        counts.merge("groups " + result.verdict() + warning, 1, Integer::sum);
+        if (result.verdict() == Verdict.SHORT) {
+          System.out.println("SHORT: " + disaster);
+        }
+      }
+      disaster.coverage().forEach(met -> counts.merge("disasters with " + met, 1, Integer::sum));
+      FileTrees.delete(directory);
+    } catch (AssertionError e) {
+      e.printStackTrace(System.out);
+      Files.writeString(Path.of(directory + ".txt"), e.getMessage());
+      failures.add(temp.relativize(directory) + ": " + e.getMessage().lines().findFirst().get());
+    }
+  }
+}
