@@ -71,6 +71,11 @@ public record CoreStatus(
       @Nullable Condition condition,
       @Nullable Incarnation unexpectedIncarnation,
       @Nullable ServingProblem problem) {
+    /** Whether the leader has found where this follower's log matches, and streams entries. */
+    public boolean isReplicating() {
+      return state.equals(FollowerProgress.State.REPLICATE.toString());
+    }
+
     /** Whether the leader is sending this follower a snapshot. */
     public boolean isReceivingSnapshot() {
       return state.equals(FollowerProgress.State.SNAPSHOT.toString());

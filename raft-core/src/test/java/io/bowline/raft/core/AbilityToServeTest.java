@@ -7,6 +7,7 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeRole;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -217,6 +218,112 @@ class AbilityToServeTest {
     assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
     runHeartbeats(15, "applied=2", "applied=2");
     assertThat(successors()).isNotEmpty();
+  }
+
+  @Test
+  void leaderWhoseDiskTrailsGivesWayAfterOneAndAHalfTimeouts() {
+    writeWithoutTheLeader(0);
+    runWithBusyDisk(16, "applied=2", "applied=2");
+    assertThat(successors()).isEmpty();
+    runWithBusyDisk(1, "applied=2", "applied=2");
+    assertThat(successors()).containsExactly("n2");
+  }
+
+  @Test
+  void leaderMustTrailForTwiceAsLongAsTheQuorumTook() {
+    writeWithoutTheLeader(14);
+    runWithBusyDisk(29, "applied=2", "applied=2");
+    assertThat(successors()).isEmpty();
+    runWithBusyDisk(1, "applied=2", "applied=2");
+    assertThat(successors()).containsExactly("n2");
+  }
+
+  @Test
+  void leaderWithASlowDiskStaysIfASuccessorWouldNeedThatDisk() {
+    writeWithoutTheLeader(0);
+    runWithBusyDisk(40, "applied=2", SILENT);
+    assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
+  }
+
+  @Test
+  void leaderWithASlowDiskStaysIfTheOthersHaveTriedToo() {
+    writeWithoutTheLeader(0);
+    runWithBusyDisk(40, DECLINING, DECLINING);
+    assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
+  }
+
+  @Test
+  void failedTransfersForASlowDiskDoNotLengthenThePenalty() {
+    writeWithoutTheLeader(0);
+    runWithBusyDisk(100, "applied=2", "applied=2");
+    assertThat(transferReasons())
+        .filteredOn(why -> why.contains("disk is slower"))
+        .hasSizeGreaterThan(1);
+    assertThat(penaltyTimeoutsOnceReplaced()).isEqualTo(20);
+  }
+
+  @Test
+  void failedTransfersForQueriesDoNotLengthenThePenalty() {
+    overloadWithQueries();
+    runHeartbeats(100, "applied=2", "applied=2");
+    assertThat(transferReasons()).hasSizeGreaterThan(1);
+    assertThat(penaltyTimeoutsOnceReplaced()).isEqualTo(20);
+  }
+
+  @Test
+  void successorThatCampaignsAfterTheTransferTimedOutStillCausesThePenalty() {
+    writeWithoutTheLeader(0);
+    runWithBusyDisk(40, "applied=2", "applied=2");
+    assertThat(effects).contains(new Effect.TransferInProgress(null));
+    assertThat(penaltyTimeoutsOnceReplaced()).isEqualTo(20);
+  }
+
+  @Test
+  void leaderWhoseDiskRecoversAfterAFailedTransferGetsNoPenalty() {
+    writeWithoutTheLeader(0);
+    runWithBusyDisk(20, "applied=2", "applied=2");
+    step("Durable write=1");
+    step("Applied index=2");
+    runHeartbeats(40, "applied=2", "applied=2");
+    assertThat(transferReasons()).hasSize(1);
+    assertThat(penaltyTimeoutsOnceReplaced()).isZero();
+  }
+
+  /** Appends entry 2, which only the followers store, after the given number of heartbeats. */
+  private void writeWithoutTheLeader(int heartbeats) {
+    step("Applied index=1");
+    step("Propose ticket=1 count=1 bytes=9");
+    runWithBusyDisk(heartbeats, "applied=1", "applied=1");
+    acknowledge(2, "n2", "n3");
+  }
+
+  /** Runs heartbeats while the leader's disk completes only the writes of other groups. */
+  private void runWithBusyDisk(int heartbeats, String replyOfN2, String replyOfN3) {
+    for (int i = 0; i < heartbeats; i++) {
+      step("Durable write=0");
+      runHeartbeats(1, replyOfN2, replyOfN3);
+    }
+  }
+
+  private List<String> transferReasons() {
+    return effects(Effect.TransferInProgress.class).stream()
+        .map(Effect.TransferInProgress::why)
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  /** Lets n2 take over, and returns for how many election timeouts n1 declines leadership. */
+  private int penaltyTimeoutsOnceReplaced() {
+    step("Heartbeat from=n2 term=3 replication=1 round=1");
+    step("Durable write=2"); // the new term
+    for (int timeouts = 0; ; timeouts++) {
+      effects.clear();
+      step("Heartbeat from=n2 term=3 replication=1 round=" + (timeouts + 2));
+      if (!effects.toString().contains("declinesLeadership=true")) {
+        return timeouts;
+      }
+      world.advance(10 * HEARTBEAT_NANOS);
+    }
   }
 
   @Test

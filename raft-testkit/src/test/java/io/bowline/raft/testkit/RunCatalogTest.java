@@ -120,6 +120,20 @@ class RunCatalogTest {
         .anyMatch(report -> report.marks().containsKey(event.text()));
   }
 
+  @Test
+  @Tag("slow")
+  void slowDiskCaseMakesTheLeaderGiveWay() {
+    Stream<RunReport> reports =
+        seedsOf("slow_disk")
+            .limit(4)
+            .mapToObj(seed -> new SimulatedRun(RunPlan.of(seed), RunObserver.NONE).run());
+
+    assertThat(reports.map(RunReport::requirePassed))
+        .anyMatch(
+            report ->
+                report.marks().containsKey(LivenessCoverage.HANDED_OVER_TO_FASTER_DISKS.text()));
+  }
+
   /** Random faults reach this required coverage point so rarely that a campaign could miss it. */
   @Test
   @Tag("slow")

@@ -23,6 +23,7 @@ sealed interface LivenessFault extends Fault {
     LARGE_MESSAGE_LOSS,
     BANDWIDTH_LIMIT,
     FULL_DISK,
+    SLOW_DISK,
     STALLED_DISK,
     PARTITION
   }

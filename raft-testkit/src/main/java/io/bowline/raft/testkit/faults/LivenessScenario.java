@@ -46,6 +46,9 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
   private @Nullable ApplyDelays applyDelays;
   private boolean transferred;
 
+  /** When the leader's slow disk can first cause a transfer for its apply backlog, or 0. */
+  private long slowDiskBacklogAt;
+
   private LivenessScenario(Cluster cluster) {
     this.cluster = cluster;
     this.network = cluster.network();
@@ -91,6 +94,9 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
   public void sent(int from, int to, Message message) {
     boolean isTransfer = message instanceof Message.TimeoutNow;
     transferred |= isTransfer;
+    marks.hitIf(
+        isTransfer && from == leader && isOnlyLeadersDiskSlow(),
+        LivenessCoverage.HANDED_OVER_TO_FASTER_DISKS);
     if (applyDelays != null) {
       applyDelays.sample();
       if (isTransfer && applyDelays.isPrompt(to)) {
@@ -110,6 +116,13 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
           .protocol()
           .fail("SUCCESSOR_CAUGHT_UP", to, "is offered the leadership, but lags far behind");
     }
+  }
+
+  /** Whether the leader's disk is slow, but neither a backlog nor a stall explains a transfer. */
+  private boolean isOnlyLeadersDiskSlow() {
+    long now = cluster.simulation().now();
+    long writeBegan = cluster.protocol().node(leader).writes().busySince();
+    return now < slowDiskBacklogAt && writeBegan <= now && writeBegan > now - SECOND;
   }
 
   private boolean lagsEvidently(int slot) {
@@ -147,6 +160,15 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
       case SLOW_STATE_MACHINE ->
           inject(new ForeignFault.SlowApply(node, random.logUniform(SECOND / 5, 12 * SECOND)));
       case FULL_DISK -> inject(new DiskFault.DiskFull(node));
+      case SLOW_DISK -> {
+        // Each fsync ends with the stall in which it began.
+        long fsyncNanos = random.logUniform(SECOND * 9 / 10, SECOND * 12 / 10);
+        steps.repeat(fsyncNanos, () -> cluster.stallDisk(slot, fsyncNanos));
+        if (slot == leader) {
+          slowDiskBacklogAt = cluster.simulation().now() + 5 * SECOND;
+        }
+        undo.add(cluster::endDiskStalls);
+      }
       case STALLED_DISK -> {
         cluster.stallDisk(slot, FOREVER);
         undo.add(cluster::endDiskStalls);

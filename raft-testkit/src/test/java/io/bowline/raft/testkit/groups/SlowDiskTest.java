@@ -4,7 +4,9 @@ import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Disk;
@@ -27,14 +29,19 @@ import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a slow disk is told from a stalled one. The election timeout is one second. */
+/**
+ * Tests that a slow disk is told from a stalled one, and loses its leaders only if the other disks
+ * are faster. The election timeout is one second.
+ */
 class SlowDiskTest {
   private final List<SlowDisk> disks = new ArrayList<>();
   private final List<Boolean> healthReports = new ArrayList<>();
   private final List<Long> newTerms = new ArrayList<>();
   private DamageCluster cluster;
+  private boolean balancesLeaders;
 
   @ParameterizedTest
   @CsvSource({
@@ -101,6 +108,94 @@ class SlowDiskTest {
     assertThat(leader.node(GROUP).isLeader()).isFalse();
   }
 
+  @ParameterizedTest
+  @EnumSource(Layout.class)
+  void leaderWithTheOnlySlowDiskGivesWayOnce(Layout layout) {
+    start(layout);
+    Machine slow = cluster.leader(GROUP);
+    disks.get(slow.slot).fsyncMillis = 950;
+
+    writeSteadily(List.of(GROUP), 3);
+    assertThat(slow.node(GROUP).isLeader()).isFalse();
+    writeSteadily(List.of(GROUP), 60);
+
+    assertThat(newTerms).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Layout.class)
+  void equallySlowDisksKeepTheLeaderUnderSteadyWrites(Layout layout) {
+    start(layout);
+    disks.forEach(disk -> disk.fsyncMillis = 950);
+
+    writeSteadily(List.of(GROUP), 120);
+
+    assertThat(newTerms).isEmpty();
+  }
+
+  /** The disk is slow only while its replica leads, so only the penalty delays the return. */
+  @Test
+  void higherPriorityBringsASlowLeaderBackOnceForEachPenalty() {
+    start(Layout.GROUP_DIRECTORY);
+    Machine preferred = cluster.leader(GROUP);
+    cluster.get(() -> preferred.node(GROUP).admin().describe(preferred.id, 1, List.of()));
+    List<Integer> secondsAway = new ArrayList<>();
+
+    for (int round = 0; round < 3; round++) {
+      disks.get(preferred.slot).fsyncMillis = 950;
+      writeSteadily(List.of(GROUP), 3);
+      disks.get(preferred.slot).fsyncMillis = 0;
+      long since = cluster.simulation.now();
+      cluster.await("the preferred voter leads", preferred.node(GROUP)::isLeader);
+      secondsAway.add((int) Duration.ofNanos(cluster.simulation.now() - since).toSeconds());
+      run(1_000);
+    }
+
+    assertThat(secondsAway.get(0)).isBetween(18, 20);
+    assertThat(secondsAway.get(1)).isBetween(38, 40);
+    assertThat(secondsAway.get(2)).isBetween(78, 80);
+    assertThat(newTerms).hasSize(6);
+  }
+
+  @Test
+  void groupQuiescesAfterThePenaltyOfItsSlowLeader() {
+    start(Layout.GROUP_DIRECTORY);
+    SlowDisk disk = disks.get(cluster.leader(GROUP).slot);
+    disk.fsyncMillis = 950;
+    writeSteadily(List.of(GROUP), 3);
+    disk.fsyncMillis = 0;
+    run(25_000);
+    List<Message> sent = new ArrayList<>();
+    cluster.network.onSend((group, to, message) -> sent.add(message));
+
+    run(5_000);
+
+    assertThat(newTerms).hasSize(1);
+    assertThat(sent).isEmpty();
+  }
+
+  /** Two of the nine groups are quiet, so the host looks able to serve in those. */
+  @ParameterizedTest
+  @CsvSource({"/data, 0", "/data/g0, 3"})
+  void balancerAvoidsAHostWithASlowDiskButNotWithOneSlowReplica(String slowPath, int leaders) {
+    balancesLeaders = true;
+    start(Layout.GROUP_DIRECTORY, 9, 1 << 20);
+    List<GroupId> busy = cluster.groups.keySet().stream().limit(7).toList();
+    RaftHost host = cluster.machines.get(2).host();
+    cluster.get(() -> host.drain(Duration.ofMinutes(1), progress -> {}));
+    run(70_000); // The balancer moves no group twice within a minute.
+    disks.get(2).slowDirectory = slowPath;
+    disks.get(2).fsyncMillis = 2_000;
+    writeSteadily(busy, 10);
+    newTerms.clear();
+
+    cluster.simulation.run(host::undrain);
+    writeSteadily(busy, 20);
+
+    assertThat(host.groups().values()).filteredOn(RaftNode::isLeader).hasSize(leaders);
+    assertThat(newTerms).hasSize(leaders);
+  }
+
   @Test
   void quiescentReplicaServesAgainAfterAStalledSaveWithoutWakingItsGroup() {
     start(Layout.GROUP_DIRECTORY);
@@ -148,6 +243,20 @@ class SlowDiskTest {
     assertThat(disks).allSatisfy(disk -> assertThat(disk.renamedSegments).isGreaterThan(20));
   }
 
+  /** Proposes five commands a second to each group, without waiting for their outcomes. */
+  private void writeSteadily(List<GroupId> groups, int seconds) {
+    for (int i = 0; i < 5 * seconds; i++) {
+      for (GroupId group : groups) {
+        RaftNode<String, Long> leader = cluster.leader(group).node(group);
+        cluster.simulation.run(
+            () -> {
+              var unused = leader.propose("x");
+            });
+      }
+      run(200);
+    }
+  }
+
   private void start(Layout layout) {
     start(layout, 1, 1 << 20);
   }
@@ -155,7 +264,13 @@ class SlowDiskTest {
   private void start(Layout layout, int groups, int segmentBytes) {
     cluster = new DamageCluster(1, layout, 3, groups);
     cluster.storageOptions = DamageCluster.OPTIONS.withSegmentBytes(segmentBytes);
-    cluster.hostOptions = host -> host.quiesceAfter(Duration.ofSeconds(1));
+    cluster.hostOptions =
+        host -> {
+          host.quiesceAfter(Duration.ofSeconds(1));
+          if (balancesLeaders) {
+            host.balanceLeaders();
+          }
+        };
     SnapshotConfig snapshots = SnapshotConfig.defaults().withEveryLogBytes(segmentBytes);
     cluster.groupOptions = group -> group.snapshots(snapshots).listener(new Recorder());
     for (Machine machine : cluster.machines) {
@@ -206,6 +321,7 @@ class SlowDiskTest {
   private final class SlowDisk extends ForwardingDisk {
     private final int slot;
     int fsyncMillis;
+    String slowDirectory = "/data";
     int saves;
 
     /** Counts the segments that began as a prepared or reused file. */
@@ -274,7 +390,7 @@ class SlowDiskTest {
         @Override
         public void force(Completion done) {
           saves += path.endsWith("ballot") ? 1 : 0;
-          if (fsyncMillis == 0) {
+          if (fsyncMillis == 0 || !path.startsWith(slowDirectory)) {
             file.force(done);
             return;
           }

@@ -9,6 +9,7 @@ import java.util.List;
  */
 public enum LivenessCoverage implements Mark {
   FAULTY_LEADER_REPLACED,
+  HANDED_OVER_TO_FASTER_DISKS,
   REMOVAL_REFUSED_DURING_FAULT,
   REMOVAL_DONE_DURING_FAULT,
   READ_WITH_ALL_DISKS_FULL,

@@ -195,6 +195,9 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     if (lead.laggingSince <= now - BACKLOG_TIMEOUTS * timeout(slot)) {
       lead.hadReasonAt = now;
     }
+    if (lead.laggingSince <= now - timeout(slot) && lacksOldCommit(slot, lead)) {
+      lead.hadReasonAt = now;
+    }
     WriteOrderChecks disk = protocol.node(slot).writes();
     if (disk.busySince() < now - timeout(slot) || disk.fullSince() != Long.MAX_VALUE) {
       lead.diskWasBadAt = now;
@@ -202,6 +205,13 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     } else if (hasReason.test(slot) || !protocol.persistence().ranSince(slot, now - SLACK_NANOS)) {
       lead.hadReasonAt = now;
     }
+  }
+
+  /** Whether the leader has not stored an entry that was committed an election timeout ago. */
+  private boolean lacksOldCommit(int slot, LeaderState lead) {
+    Map.Entry<Long, Long> oldest =
+        lead.unapplied.higherEntry(protocol.node(slot).durable().log().last());
+    return oldest != null && oldest.getValue() <= simulation.now() - timeout(slot);
   }
 
   /**
