@@ -58,7 +58,7 @@ final class Operator {
   }
 
   /** Reads the databases in this JVM, because a child JVM would take most of the time. */
-  private static ToolProvider databaseTool() throws ReflectiveOperationException {
+  static ToolProvider databaseTool() throws ReflectiveOperationException {
     var constructor =
         Class.forName("io.bowline.raft.rocksdb.DisasterTool").getDeclaredConstructor();
     constructor.setAccessible(true);
@@ -72,7 +72,8 @@ final class Operator {
     }
   }
 
-  private Plan recover(Set<GroupId> groups) throws IOException {
+  /** Reports, plans, and makes the copies that the plan names. */
+  Plan prepare(Set<GroupId> groups) throws IOException {
     List<String> reports = new ArrayList<>();
     for (String node : damage.survivingNodes()) {
       for (Directory directory : topology.directories(node)) {
@@ -82,8 +83,14 @@ final class Operator {
     Plan plan = planUntilAccepted(reports, groups);
     plans.add(plan);
     for (MatchResult copy : COPY.matcher(PlanText.of(plan)).results().toList()) {
+      FileTrees.delete(Path.of(copy.group(2))); // An earlier plan may have asked for it too.
       FileTrees.copy(Path.of(copy.group(1)), Path.of(copy.group(2)));
     }
+    return plan;
+  }
+
+  private Plan recover(Set<GroupId> groups) throws IOException {
+    Plan plan = prepare(groups);
     for (String node : damage.survivingNodes()) {
       recovery
           .apply(PlanFormat.encode(plan), NodeId.of(node), false)
