@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.disaster;
 
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
@@ -15,8 +16,9 @@ public sealed interface Decision {
   /** Returns the logs and databases that their hosts move aside. All others stay in place. */
   List<Source> removed();
 
-  /** The group keeps its bootstrap ID, because these voters are a majority that can start. */
-  record Leave(GroupId group, List<Source> removed, Set<NodeId> voters) implements Decision {}
+  /** The group keeps its bootstrap ID, because these voters can start, and reach {@code last}. */
+  record Leave(GroupId group, List<Source> removed, Set<NodeId> voters, EntryId last)
+      implements Decision {}
 
   /** The plan does not decide the group's future. */
   record Skip(GroupId group, List<Source> removed) implements Decision {}

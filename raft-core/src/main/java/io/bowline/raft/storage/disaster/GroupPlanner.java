@@ -83,7 +83,8 @@ final class GroupPlanner {
     if (canContinue(voters, furthest)) {
       List<Source> open =
           history.sources().stream().filter(one -> startup.opens(one, history.all())).toList();
-      return new Decision.Leave(group, inPlaceExcept(open, history.all()), nodesOf(voters));
+      EntryId last = voters.stream().max(rank).orElseThrow().last();
+      return new Decision.Leave(group, inPlaceExcept(open, history.all()), nodesOf(voters), last);
     }
     Recipe best =
         recipes()

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.disaster;
 
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -52,12 +53,48 @@ record History(
         all.stream()
             .filter(one -> one.bootstrapId() == null || own.contains(one) || isInherited(one, own))
             .toList();
+    History history = new History(group, id, sources, all, replacements);
     for (Source other : all) {
       if (!sources.contains(other) && !other.is(Flag.MOVED_ASIDE)) {
-        findings.warn(group, "ignores " + other + ", of bootstrap ID " + other.bootstrapId());
+        history.ignore(other, id != null && named.contains(id), findings);
       }
     }
-    return new History(group, id, sources, all, replacements);
+    return history;
+  }
+
+  /**
+   * A host that an earlier plan left out may have later writes than the group that replaced its
+   * own. Both then have writes that the other lacks, and only the operator knows which matter.
+   */
+  private void ignore(Source other, boolean isOperatorsChoice, Findings findings) {
+    String ignores = "ignores " + other + ", of bootstrap ID " + other.bootstrapId();
+    if (isOperatorsChoice || !isAheadOfItsSuccessor(other)) {
+      findings.warn(group, ignores);
+      return;
+    }
+    String loss = "loses writes: it " + ignores + ", which has more than an earlier recovery kept";
+    String remedy =
+        "To keep those instead of the writes since that recovery, add --bootstrap-id "
+            + other.bootstrapId();
+    if (other.kind() == Kind.LOG) {
+      findings.askAbout(group, loss, remedy);
+    } else {
+      // A state without its log is usually a leftover, which nobody can start by mistake.
+      findings.warn(group, loss + ". " + remedy);
+    }
+  }
+
+  private boolean isAheadOfItsSuccessor(Source old) {
+    EntryId last = old.last();
+    boolean isAheadOfPlan =
+        replacements.stream()
+            .filter(one -> one.from().equals(old.bootstrapId()))
+            .anyMatch(one -> !one.kept().atLeastAsUpToDateAs(last));
+    return isAheadOfPlan
+        || logs()
+            .flatMap(log -> Objects.requireNonNull(log.replica()).recoveries().stream())
+            .anyMatch(
+                one -> one.from().equals(old.bootstrapId()) && last.index() >= one.entry().index());
   }
 
   private static List<Source> withId(@Nullable FoundingId id, List<Source> all) {

@@ -64,7 +64,9 @@ public final class PlanText {
       add(
           "leaves",
           decision.group()
-              + " alone, because it has a majority on "
+              + " alone at "
+              + leave.last()
+              + ", because it has a majority on "
               + leave.voters()
               + (leave.removed().isEmpty() ? "" : ", and moves aside " + leave.removed()));
     } else if (decision instanceof Decision.GiveUp) {

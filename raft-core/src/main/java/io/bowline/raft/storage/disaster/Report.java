@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.disaster;
 
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.StartPair;
@@ -32,7 +33,8 @@ public record Report(
    * Records that a plan has replaced a group by a new one, whose bootstrap ID most hosts never
    * learn.
    *
+   * @param kept the last of the old entries that the new group has
    * @param term the term of the new group's first own entry. Its leaders have higher terms
    */
-  public record Replacement(GroupId group, FoundingId from, long term) {}
+  public record Replacement(GroupId group, FoundingId from, EntryId kept, long term) {}
 }

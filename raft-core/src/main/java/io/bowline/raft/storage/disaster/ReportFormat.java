@@ -115,12 +115,13 @@ public final class ReportFormat {
   }
 
   public static String format(Replacement one) {
-    return line("replaced", one.group(), one.from(), one.term());
+    return line("replaced", one.group(), one.from(), one.kept(), one.term());
   }
 
   public static Replacement parseReplacement(String line) {
     Fields in = afterLabel(line);
-    return new Replacement(GroupId.of(in.text()), FoundingId.parse(in.text()), in.number());
+    return new Replacement(
+        GroupId.of(in.text()), FoundingId.parse(in.text()), parseEntry(in.text()), in.number());
   }
 
   private static String format(Source one) {

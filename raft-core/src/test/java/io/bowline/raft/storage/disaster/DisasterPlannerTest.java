@@ -9,6 +9,7 @@ import static io.bowline.raft.storage.disaster.Source.Kind.DATABASE;
 import static io.bowline.raft.storage.disaster.Source.Kind.LOG;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.disaster.Report.Replacement;
@@ -71,7 +72,22 @@ class DisasterPlannerTest {
     left.add(DATABASE, "n1", "30@1");
     left.log("n3", "0@0 5@1 6@2 15@3").recoveredAt("6@2").onceHeld("16@3");
 
-    assertThat(left.text()).contains("from n3's log at 15@3", "g ignores n1's database at 30@1");
+    assertThat(left.text())
+        .contains("from n3's log at 15@3", "g loses writes: it ignores n1's database at 30@1");
+  }
+
+  @Test
+  void logThatAnEarlierPlanLeftOutIsRefusedOnlyIfItHasMoreThanThatPlanKept() {
+    left.replacements.add(new Replacement(GROUP, OLD_ID, new EntryId(33, 1), 1_000_001));
+    left.log("n3", "33@1 34@1000001 35@1000002").ofNewGroup().members("n3");
+    left.log("n1", "0@0 33@1");
+    assertThat(left.text()).contains("leaves g alone at 35@1000002", "warning g ignores n1's log");
+
+    left.log("n2", "0@0 44@1").onceHeld("45@1");
+    assertThat(left.text()).contains("REFUSED g loses writes", "--bootstrap-id " + OLD_ID);
+
+    left.bootstrapIds.add(OLD_ID);
+    assertThat(left.text()).contains("from n2's log at 44@1", "g ignores n3's log");
   }
 
   @Test
@@ -92,7 +108,7 @@ class DisasterPlannerTest {
 
   @Test
   void groupThatAnEarlierPlanRestoredOutdatesTheOldOneOnlyInTheSkippedTerms() {
-    left.replacements.add(new Replacement(GROUP, OLD_ID, 1_000_001));
+    left.replacements.add(new Replacement(GROUP, OLD_ID, new EntryId(50, 1), 1_000_001));
     left.log("n1", "0@0 50@1").with(Flag.MOVED_ASIDE);
     left.log("n2", "0@0 2@1").ofNewGroup();
     assertThat(left.text("n3")).contains("several bootstrap IDs");
@@ -147,7 +163,7 @@ class DisasterPlannerTest {
     left.log("n3", "0@0 3@1").onceHeld("9@1");
 
     assertThat(left.text())
-        .contains("leaves g alone, because it has a majority on [n1, n2]")
+        .contains("leaves g alone at 9@1, because it has a majority on [n1, n2]")
         .contains("moves aside [n3's log at 3@1]")
         .doesNotContain("warning", "old voters");
   }

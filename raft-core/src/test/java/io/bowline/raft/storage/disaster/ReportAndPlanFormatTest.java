@@ -3,6 +3,7 @@ package io.bowline.raft.storage.disaster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.disaster.Report.Replacement;
 import io.bowline.raft.storage.disaster.Source.Kind;
@@ -26,7 +27,7 @@ class ReportAndPlanFormatTest {
     left.log("n1", "0@0 5@1 6@2 9@3").recoveredAt("6@2").onceHeld("12@3");
     left.add(Kind.DATABASE, "n1", "4@1").members();
     left.peerStarts.put(-5L, new StartPair(3, -4));
-    left.replacements.add(new Replacement(Disaster.GROUP, Disaster.OLD_ID, 2));
+    left.replacements.add(new Replacement(Disaster.GROUP, Disaster.OLD_ID, new EntryId(5, 1), 2));
     left.levels.add(Choices.Levels.parse("g=3,1"));
     report = left.reports().get(0);
     text = ReportFormat.encode(report);

@@ -72,8 +72,9 @@ final class DirectoryApplier {
     for (Decision decision : plan.decisions()) {
       decision.removed().stream().filter(this::isHere).forEach(removed::add);
       if (decision instanceof Replace replace && reported.contains(decision.group())) {
-        replacements.add(new Replacement(replace.group(), replace.from(), replace.term()));
-        if (isHere(replace.recipe().end())) {
+        Source end = replace.recipe().end();
+        replacements.add(new Replacement(end.group(), replace.from(), end.last(), replace.term()));
+        if (isHere(end)) {
           builds.add(replace);
         }
       }
