@@ -115,6 +115,14 @@ final class Damage {
     return hits(block.file(), block.start(), block.start() + 1);
   }
 
+  /** Takes two intact blocks of one log, in either order. */
+  boolean hitsBetween(Block one, Block other) {
+    return ranges.stream()
+        .anyMatch(
+            range ->
+                one.precedes(range.path, range.start) != other.precedes(range.path, range.start));
+  }
+
   private boolean hits(Path file, int start, int end) {
     return ranges.stream()
         .anyMatch(range -> file.startsWith(range.path) && range.start < end && start < range.end);

@@ -15,6 +15,7 @@ import io.bowline.raft.storage.disaster.DisasterPlanner;
 import io.bowline.raft.storage.disaster.Plan;
 import io.bowline.raft.storage.disaster.PlanFormat;
 import io.bowline.raft.storage.disaster.PlanText;
+import io.bowline.raft.storage.disaster.Report;
 import io.bowline.raft.storage.disaster.ReportFormat;
 import io.bowline.raft.systemtests.disaster.History.Backup;
 import io.bowline.raft.systemtests.disaster.Topology.Directory;
@@ -66,7 +67,8 @@ final class Operator {
   }
 
   void recover() throws IOException {
-    Set<GroupId> skipped = groupsIn(recover(Set.of()).warnings(), SKIPPED);
+    recover(Set.of());
+    Set<GroupId> skipped = groupsIn(warnings(), SKIPPED);
     if (!skipped.isEmpty()) {
       recover(skipped);
     }
@@ -74,10 +76,10 @@ final class Operator {
 
   /** Reports, plans, and makes the copies that the plan names. */
   Plan prepare(Set<GroupId> groups) throws IOException {
-    List<String> reports = new ArrayList<>();
+    List<Report> reports = new ArrayList<>();
     for (String node : damage.survivingNodes()) {
       for (Directory directory : topology.directories(node)) {
-        reports.add(report(directory));
+        reports.add(ReportFormat.decode("report", report(directory)));
       }
     }
     Plan plan = planUntilAccepted(reports, groups);
@@ -89,8 +91,11 @@ final class Operator {
     return plan;
   }
 
-  private Plan recover(Set<GroupId> groups) throws IOException {
+  private void recover(Set<GroupId> groups) throws IOException {
     Plan plan = prepare(groups);
+    if (!plan.refusals().isEmpty()) {
+      return; // No file is left.
+    }
     for (String node : damage.survivingNodes()) {
       recovery
           .apply(PlanFormat.encode(plan), NodeId.of(node), false)
@@ -98,7 +103,6 @@ final class Operator {
       // An operator who is unsure whether the command has run repeats it.
       recovery.apply(PlanFormat.encode(plan), NodeId.of(node), false);
     }
-    return plan;
   }
 
   private String report(Directory directory) throws IOException {
@@ -160,9 +164,8 @@ final class Operator {
         .toList();
   }
 
-  /** Answers each refusal as its message says. Fails if a refusal remains. */
-  private Plan planUntilAccepted(List<String> texts, Set<GroupId> groups) {
-    var reports = texts.stream().map(text -> ReportFormat.decode("report", text)).toList();
+  /** Answers each refusal as its message says. Fails if one remains although a file is left. */
+  private Plan planUntilAccepted(List<Report> reports, Set<GroupId> groups) {
     Set<NodeId> lost = damage.lostNodes.stream().map(NodeId::of).collect(toSet());
     Set<GroupId> accepted = new HashSet<>();
     List<Choices.Levels> levels = new ArrayList<>();
@@ -170,7 +173,7 @@ final class Operator {
       Plan plan =
           DisasterPlanner.plan(reports, new Choices(groups, lost, accepted, Set.of(), 0, levels));
       transcript.append(PlanText.of(plan)).append('\n');
-      if (plan.refusals().isEmpty()) {
+      if (plan.refusals().isEmpty() || reports.stream().allMatch(one -> one.sources().isEmpty())) {
         return plan;
       }
       boolean isAnswered = accepted.addAll(groupsIn(plan.refusals(), LOSS));
@@ -189,10 +192,13 @@ final class Operator {
         .collect(toSet());
   }
 
+  private List<String> warnings() {
+    return plans.stream().flatMap(plan -> plan.warnings().stream()).toList();
+  }
+
   /** Returns whether an applied plan has warned that the group may lose writes. */
   boolean wasWarnedAbout(String group) {
-    return plans.stream()
-        .flatMap(plan -> plan.warnings().stream())
+    return warnings().stream()
         .anyMatch(warning -> warning.matches("(?s)" + group + " (loses|may lose) writes.*"));
   }
 

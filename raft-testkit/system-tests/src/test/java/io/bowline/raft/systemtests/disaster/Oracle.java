@@ -67,6 +67,12 @@ final class Oracle {
   /** The highest index that each verdict requires. */
   private final Map<Verdict, Long> required = new EnumMap<>(Verdict.class);
 
+  /**
+   * The changes of term across a lost block of a host directory, at which a salvage may cut a log.
+   * They are the usual reason for {@link Verdict#SHORT}, and serve only to explain it.
+   */
+  private final List<String> doubtfulTermChanges = new ArrayList<>();
+
   Oracle(Damage damage, String group) throws IOException {
     this.damage = damage;
     this.history = damage.history;
@@ -122,6 +128,13 @@ final class Oracle {
       (isIntact ? log.intact : log.damaged).add(entry.index());
       if (opens && (directory.isShared() ? isIntact : beforeDamage.contains(entry.block()))) {
         log.usable.add(entry.index());
+      }
+      Entry previous = replica.entries.get(entry.index() - 1);
+      if (directory.isShared()
+          && log.usable.containsAll(List.of(entry.index() - 1, entry.index()))
+          && previous.term() != entry.term()
+          && damage.hitsBetween(previous.block(), entry.block())) {
+        doubtfulTermChanges.add(directory.node() + " after " + previous.index());
       }
     }
     for (Snapshot snapshot : snapshots.stream().filter(Snapshot::isFull).toList()) {
@@ -250,8 +263,10 @@ final class Oracle {
   @Override
   public String toString() {
     return Arrays.stream(Verdict.values())
-        .map(verdict -> verdict + " " + requiredWrites(verdict))
-        .toList()
-        .toString();
+            .map(verdict -> verdict + " " + requiredWrites(verdict))
+            .toList()
+        + (doubtfulTermChanges.isEmpty()
+            ? ""
+            : ", with doubtful term changes " + doubtfulTermChanges);
   }
 }

@@ -46,10 +46,14 @@ final class StoredReplica {
    * @param file relative to the cluster's root
    * @param commit the commit index in the header; 0 in a host directory
    */
-  record Block(Path file, int start, int end, long commit) {}
+  record Block(Path file, int start, int end, long commit) {
+    boolean precedes(Path otherFile, int offset) {
+      return file.equals(otherFile) ? start < offset : file.compareTo(otherFile) < 0;
+    }
+  }
 
   /** An entry of the log. {@code offset} is that of its frame in the block's file. */
-  record Entry(long index, String payload, Block block, int offset) {
+  record Entry(long index, long term, String payload, Block block, int offset) {
     int payloadOffset() {
       return offset + FRAME_HEADER;
     }
@@ -146,7 +150,8 @@ final class StoredReplica {
   private void put(ByteBuffer in, Block block, int from, int to) {
     for (int at = from; at < to; at += FRAME_HEADER + in.getInt(at)) {
       long index = in.getLong(at + 16);
-      entries.put(index, new Entry(index, text(in, at + FRAME_HEADER, in.getInt(at)), block, at));
+      String payload = text(in, at + FRAME_HEADER, in.getInt(at));
+      entries.put(index, new Entry(index, in.getLong(at + 8), payload, block, at));
     }
   }
 

@@ -17,7 +17,7 @@ enum Verdict {
   /** Less by the uncommitted entries before a lost block header (durability.md rule D-g). */
   EDGE,
 
-  /** Less, for any other reason. */
+  /** Less, for any other reason, such as a change of term across a lost block. */
   SHORT;
 
   boolean keepsPromise() {
