@@ -12,6 +12,7 @@ import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.calls.SnapshotRoundTrip;
 import io.bowline.raft.testkit.checks.calls.TypedQueryChecks;
 import io.bowline.raft.testkit.checks.coverage.NodeCoverage;
+import io.bowline.raft.testkit.checks.model.CommandRecorder;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
 import io.bowline.raft.testkit.cluster.Cluster;
@@ -143,7 +144,8 @@ public final class SimulatedRun {
     boolean hashesOnlyOneVersion = ServiceUnderTest.hashesOnlyOneVersion(served);
     this.plan = plan;
     this.simulation = new Simulation(plan.seed(), text);
-    simulation.observe(observer);
+    // An observed run describes its events, which costs time and calls the user's toString.
+    simulation.observe(observer instanceof CommandRecorder ? RunObserver.NONE : observer);
     Prng database = simulation.random("database");
     FaultSchedule given = plan.schedule();
     long tightLogBytes = given == null ? 0 : Nemesis.snapshotLogBytesOnTightVolumes(given);
@@ -196,6 +198,8 @@ public final class SimulatedRun {
     }
     if (plan.startsWithPreviousVersion()) {
       cluster.service().startRandomUpgrade(hashesOnlyOneVersion);
+    } else if (observer instanceof CommandRecorder recorder) {
+      cluster.service().recordTo(recorder); // One state machine could not repeat two versions.
     }
     if (served instanceof Ledger) { // Their latency bounds assume the ledger's small commands.
       FaultFreeChecks.install(cluster, settings);

@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit;
 
+import io.bowline.raft.logging.GuardedLogger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,6 +56,20 @@ public final class NestedTestRun implements TestExecutionListener {
     NestedTestRun launched = new NestedTestRun();
     LauncherFactory.create().execute(request, launched);
     return launched;
+  }
+
+  /**
+   * Runs the tests, and returns the messages that would reach the process's log from this thread.
+   */
+  public static List<String> logOf(Class<?> tests) {
+    List<String> log = new ArrayList<>();
+    GuardedLogger.Diversion before = GuardedLogger.divert((level, text) -> log.add(text.get()));
+    try {
+      run(tests);
+    } finally {
+      GuardedLogger.divert(before);
+    }
+    return log;
   }
 
   @Override

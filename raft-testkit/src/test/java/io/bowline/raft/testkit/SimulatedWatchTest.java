@@ -214,7 +214,8 @@ class SimulatedWatchTest {
     assertThat(watch).isNotDone();
 
     assertThatThrownBy(() -> counters.write("b"))
-        .hasMessageContainingAll("WATCH_IS_SIGNALLED", "a key that starts with 'b'");
+        .hasMessageContainingAll(
+            "WATCH_IS_SIGNALLED", "Call tx.signal", "a key that starts with 'b'");
   }
 
   @Test

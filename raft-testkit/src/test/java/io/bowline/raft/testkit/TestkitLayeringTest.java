@@ -45,6 +45,7 @@ class TestkitLayeringTest {
           "picture",
           "report",
           "campaign",
+          "jqwik.hook",
           "jqwik",
           "junit",
           "junit.conformance");

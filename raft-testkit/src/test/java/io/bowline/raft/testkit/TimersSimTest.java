@@ -265,6 +265,8 @@ class TimersSimTest {
   void timedModelFindsALateExpiryInAProperty() {
     assertThatThrownBy(() -> RaftProperty.run(SHORT_RUN, modelled(ExpiresLate::new)))
         .hasMessageStartingWith("MODEL")
+        .hasMessageContaining("tick -> 1\n           but the model expects 0")
+        .cause()
         .hasMessageContaining("after advancing to");
   }
 

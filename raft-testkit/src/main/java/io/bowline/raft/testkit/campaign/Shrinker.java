@@ -4,6 +4,7 @@ import io.bowline.raft.testkit.Application;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.faults.FaultSchedule.Strike;
+import io.bowline.raft.testkit.report.ReportLines;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -84,7 +85,7 @@ public final class Shrinker {
    * The result of shrinking.
    *
    * @param failure the failure and plan of the smallest failing run
-   * @param strikesBefore the number of faults in the original run
+   * @param strikesBefore the number of faults in the original run, without its calm periods
    * @param replays the number of replays performed
    * @param reproduced false if the run had many groups or is not deterministic, in which case the
    *     plan is unchanged
@@ -102,7 +103,7 @@ public final class Shrinker {
       return new Shrunk(found, 0, replays, false);
     }
     operations = first.operations();
-    int strikes = schedule.strikes().size();
+    int strikes = ReportLines.faultCount(recorded);
     if (!tryCandidate(recorded, "the recorded faults")) {
       return new Shrunk(found, strikes, replays, false);
     }
@@ -173,7 +174,8 @@ public final class Shrinker {
       for (int from = 0; from < all.size() && !dropped; from += size) {
         List<Strike> rest = new ArrayList<>(all.subList(0, from));
         rest.addAll(all.subList(Math.min(all.size(), from + size), all.size()));
-        dropped = tryCandidate(withFaults(rest), rest.size() + " faults");
+        RunPlan fewer = withFaults(rest);
+        dropped = tryCandidate(fewer, ReportLines.faultCount(fewer) + " faults");
       }
       if (dropped) {
         parts = Math.max(2, parts - 1);
@@ -279,7 +281,7 @@ public final class Shrinker {
             same ? "reproduced" : "not reproduced",
             smallest.nodes(),
             smallest.clients(),
-            scheduledFaults().size()));
+            ReportLines.faultCount(smallest)));
     return same;
   }
 }

@@ -1,8 +1,6 @@
 package io.bowline.raft.testkit.jqwik;
 
-import io.bowline.raft.testkit.campaign.Drawing;
-import io.bowline.raft.testkit.campaign.Repetition;
-import java.io.IOException;
+import io.bowline.raft.testkit.jqwik.hook.PropertyFailure;
 import java.util.List;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.AroundTryHook;
@@ -39,14 +37,11 @@ public final class PictureHook implements AroundPropertyHook, AroundTryHook {
     }
     TryExecutionResult result = attempt.execute(parameters);
     if (first.get() == FirstFailure.NONE_YET
-        && result.throwable().orElse(null) instanceof RaftProperty.ReplayableFailure failed) {
-      boolean repeats = Repetition.holds(failed.campaignFailure, failed.application);
+        && result.throwable().orElse(null) instanceof PropertyFailure failed) {
+      boolean repeats = failed.repeats();
       first.update(none -> repeats ? FirstFailure.REPRODUCIBLE : FirstFailure.NOT_REPRODUCIBLE);
       if (!repeats) {
-        return TryExecutionResult.falsified(
-            new AssertionError(
-                Repetition.DOES_NOT_REPEAT + "\nthis time " + failed.campaignFailure.message(),
-                failed));
+        return TryExecutionResult.falsified(failed.asUnrepeatable());
       }
     }
     return result;
@@ -56,23 +51,11 @@ public final class PictureHook implements AroundPropertyHook, AroundTryHook {
   public PropertyExecutionResult aroundProperty(
       PropertyLifecycleContext context, PropertyExecutor property) {
     PropertyExecutionResult result = property.execute();
-    if (result.throwable().orElse(null) instanceof RaftProperty.ReplayableFailure failed) {
+    if (result.throwable().orElse(null) instanceof PropertyFailure failed) {
       String name =
           context.containerClass().getSimpleName() + "." + context.targetMethod().getName();
-      return result.mapToFailed(
-          new AssertionError(
-              failed.getMessage() + "\npicture  " + writeDiagram(name, failed), failed));
+      return result.mapToFailed(failed.withCommands().withPicture(name));
     }
     return result;
-  }
-
-  private static String writeDiagram(String name, RaftProperty.ReplayableFailure failed) {
-    try {
-      return Drawing.of(name, failed.campaignFailure.plan(), failed.application)
-          .toAbsolutePath()
-          .toString();
-    } catch (IOException e) {
-      return "not written: " + e;
-    }
   }
 }

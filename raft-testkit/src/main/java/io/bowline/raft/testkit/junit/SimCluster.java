@@ -8,8 +8,8 @@ import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.StateCalls;
 import io.bowline.raft.testkit.checks.calls.DeclarationCheck;
+import io.bowline.raft.testkit.checks.model.CommandRecorder;
 import io.bowline.raft.testkit.checks.model.QueryModel;
-import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,8 +54,9 @@ public final class SimCluster {
    * every step.
    *
    * @return the run's report, for further assertions
-   * @throws AssertionError if a check detects a violation; the message gives the check, a replay
-   *     command, a shrunk fault schedule and the path of a diagram
+   * @throws AssertionError if a check detects a violation; the message gives the check, the few
+   *     commands that show the bug if they alone do, a replay command, a shrunk fault schedule and
+   *     the path of a diagram
    */
   public RunReport run(Application<?, ?> application) {
     return run(plan, application);
@@ -68,14 +69,15 @@ public final class SimCluster {
     DeclarationCheck.requireCompatible(application);
     QueryModel.requireSupported(application);
     upgrades.onRun(customPlan, application);
+    CommandRecorder recorder = new CommandRecorder();
     RunReport report;
     try {
-      SimulatedRun run = new SimulatedRun(customPlan, RunObserver.NONE, application);
+      SimulatedRun run = new SimulatedRun(customPlan, recorder, application);
       report = run.run();
       totals.add(customPlan, requireNonNull(run.recordedPlan().length()), report);
       run.timeUntilPendingTimer().ifPresent(timers::onPendingTimer);
     } catch (RuntimeException | AssertionError thrown) {
-      throw failure.of(customPlan, application, FailureReport.UNCAUGHT, 0, thrown);
+      throw failure.of(customPlan, application, FailureReport.UNCAUGHT, 0, thrown, recorder);
     }
     stateCalls.add(report.stateCalls());
     SimulationFailure violation = report.failure();
@@ -83,7 +85,8 @@ public final class SimCluster {
     // Making them explicit does not change the run.
     if (violation != null) {
       RunPlan drawn = customPlan.withNodes(report.nodes()).withClients(report.clients());
-      throw failure.of(drawn, application, violation.check(), violation.step(), violation);
+      throw failure.of(
+          drawn, application, violation.check(), violation.step(), violation, recorder);
     }
     return report;
   }

@@ -98,7 +98,8 @@ public @interface SimTest {
 
   /**
    * The maximum number of extra runs spent on reducing a failure to the fewest faults that cause
-   * it, 0 to 500. Zero disables this shrinking.
+   * it, 0 to 500. Zero disables this shrinking, and the search for the few commands that show the
+   * bug.
    */
   int shrinking() default 150;
 }

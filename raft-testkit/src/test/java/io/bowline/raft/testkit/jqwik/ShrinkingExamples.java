@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.jqwik;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.RunReport;
@@ -17,9 +18,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
+import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 
@@ -86,6 +90,52 @@ final class ShrinkingExamples {
     @Provide
     Arbitrary<List<Long>> commands() {
       return RaftArbitraries.commands(Arbitraries.longs().between(1, 9));
+    }
+  }
+
+  /** Fails at the first command of every try, and counts the state machines of the search. */
+  @Pictured
+  static class Counted {
+    static final AtomicInteger TRIES = new AtomicInteger();
+    static final AtomicInteger SEARCHES = new AtomicInteger();
+
+    @Property(seed = "1", shrinking = ShrinkingMode.FULL, edgeCases = EdgeCasesMode.NONE)
+    void fails(@ForAll @LongRange(min = 5, max = 1_000_000) long command) {
+      TRIES.incrementAndGet();
+      RaftProperty.run(
+          RunPlan.of(1).withNodes(1).withClients(1).withSchedule(FaultSchedule.none()),
+          ServiceUnderTest.of(Counted::newMachine, Codec.int64(), Codec.int64())
+              .asking(List.of(command))
+              .explainedBy(0L, (last, asked) -> asked, (last, asked) -> 4L));
+    }
+
+    /** Each search ends with one such replay. */
+    private static EchoStateMachine newMachine() {
+      if (StackWalker.getInstance()
+          .walk(frames -> frames.anyMatch(f -> f.getMethodName().equals("replayAsOneBatch")))) {
+        SEARCHES.incrementAndGet();
+      }
+      return new EchoStateMachine();
+    }
+  }
+
+  /** Logs at the end of each run, outside the nodes, as a handler does in the snapshot checks. */
+  static class Logging {
+    static final AtomicInteger ENDED_RUNS = new AtomicInteger();
+
+    @Pictured
+    @Property(seed = "1", shrinking = ShrinkingMode.FULL, edgeCases = EdgeCasesMode.NONE)
+    void fails(@ForAll @LongRange(min = 5, max = 1_000_000) long command) {
+      RaftProperty.run(
+          RunPlan.of(1).withNodes(1).withClients(1).withLength(Duration.ofSeconds(1)),
+          ServiceUnderTest.of(EchoStateMachine::new, Codec.int64(), Codec.int64())
+              .asking(List.of(command))
+              .endingWith(
+                  end -> {
+                    ENDED_RUNS.incrementAndGet();
+                    GuardedLogger.of(Logging.class).warn(null, "a handler threw");
+                    throw new AssertionError("planted");
+                  }));
     }
   }
 

@@ -34,10 +34,34 @@ class ShrinkingTest {
     List<String> lines =
         NestedTestRun.run(ShrinkingExamples.Drawn.class).message().lines().toList();
 
-    assertThat(lines.get(0)).startsWith("MODEL broken").contains("was answered 5");
-    assertThat(lines.get(3)).startsWith("picture ").endsWith("Drawn.echoes-1.html");
-    assertThat(Files.readString(Path.of(lines.get(3).substring("picture ".length()).strip())))
+    assertThat(lines.get(0)).startsWith("MODEL broken");
+    assertThat(lines.subList(1, 3))
+        .containsExactly("   0.000s  5 -> 5", "           but the model expects 4");
+    assertThat(lines.get(5))
+        .startsWith("picture  of the run in the replay line: ")
+        .endsWith("Drawn.echoes-1.html");
+    assertThat(Files.readString(Path.of(lines.get(5).split(": ", 2)[1])))
         .contains("was answered 5");
+  }
+
+  @Test
+  void propertySearchesOnlyForItsFinalFailure() {
+    ShrinkingExamples.Counted.TRIES.set(0);
+    ShrinkingExamples.Counted.SEARCHES.set(0);
+
+    assertThat(NestedTestRun.run(ShrinkingExamples.Counted.class).message()).contains("5 -> 5");
+    assertThat(ShrinkingExamples.Counted.TRIES).hasValueGreaterThan(1);
+    assertThat(ShrinkingExamples.Counted.SEARCHES).hasValue(1);
+  }
+
+  @Test
+  void onlyTheFirstFailingTryLogs() {
+    ShrinkingExamples.Logging.ENDED_RUNS.set(0);
+
+    List<String> log = NestedTestRun.logOf(ShrinkingExamples.Logging.class);
+
+    assertThat(ShrinkingExamples.Logging.ENDED_RUNS).hasValueGreaterThan(4);
+    assertThat(log).hasSize(1);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
@@ -73,6 +74,37 @@ final class Examples {
               .holding(any -> {})
               .querying(random -> null)
               .explainedBy(0L, Long::sum, (before, after, amount) -> before + amount));
+    }
+  }
+
+  static class EndsBadly {
+    @SimTest(
+        seeds = 1,
+        nodes = 1,
+        clients = 1,
+        seconds = 2,
+        schedule = "0.2s for 0.1s Crash node=n1\n1s for 0.5s Calm")
+    void fails(SimCluster cluster) {
+      cluster.run(
+          BankStateMachine.service(BankStateMachine::new)
+              .endingWith(end -> assertThat(end.replicas()).isEmpty()));
+    }
+  }
+
+  /** Logs at the end of each run, outside the nodes, as a handler does in the snapshot checks. */
+  static class Logging {
+    static final AtomicLong ENDED_RUNS = new AtomicLong();
+
+    @SimTest(seeds = 1, nodes = 1, clients = 1, seconds = 1, shrinking = 3)
+    void fails(SimCluster cluster) {
+      cluster.run(
+          BankStateMachine.service(BankStateMachine::new)
+              .endingWith(
+                  end -> {
+                    ENDED_RUNS.incrementAndGet();
+                    GuardedLogger.of(Logging.class).warn(null, "a handler threw");
+                    throw new AssertionError("planted");
+                  }));
     }
   }
 

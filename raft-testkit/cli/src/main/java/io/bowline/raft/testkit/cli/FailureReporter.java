@@ -9,6 +9,7 @@ import io.bowline.raft.testkit.campaign.Regression;
 import io.bowline.raft.testkit.campaign.Shrinker;
 import io.bowline.raft.testkit.cluster.settings.RunCatalog;
 import io.bowline.raft.testkit.picture.RunPicture;
+import io.bowline.raft.testkit.report.ReportLines;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.io.IOException;
@@ -103,7 +104,6 @@ final class FailureReporter {
             String.format(Locale.ROOT, "%s-%X.plan", failure.check(), failure.plan().seed()));
     Files.createDirectories(output);
     Files.writeString(file, PlanFile.format(plan));
-    int faultCount = plan.schedule() == null ? 0 : plan.schedule().strikes().size();
     System.out.println(
         String.format(
             Locale.ROOT,
@@ -111,7 +111,7 @@ final class FailureReporter {
                 + " --replay %s",
             shrunk.replays(),
             shrunk.strikesBefore(),
-            faultCount,
+            ReportLines.faultCount(plan),
             plan.nodes(),
             plan.clients(),
             file));

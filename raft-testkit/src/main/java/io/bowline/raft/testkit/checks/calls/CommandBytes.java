@@ -7,7 +7,7 @@ import java.util.IdentityHashMap;
 /**
  * The command codec of a run with two versions of a service. The checks see every command in the
  * current version's type. Encoding that object again can give other bytes, such as a new field, so
- * this codec keeps the bytes that were really sent.
+ * this codec keeps the bytes that were really sent. A failure report also replays them.
  */
 final class CommandBytes<C> implements Codec<C> {
   private final Codec<C> current;

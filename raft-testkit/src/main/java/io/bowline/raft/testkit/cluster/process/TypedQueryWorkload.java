@@ -7,6 +7,7 @@ import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.calls.TypedQueryChecks;
+import io.bowline.raft.testkit.checks.model.CommandList;
 import io.bowline.raft.testkit.checks.model.QueryModel;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.QueryWorkload;
@@ -14,6 +15,7 @@ import io.bowline.raft.testkit.simulation.Event;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
 import io.bowline.raft.watch.WatchProtocol;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -107,7 +109,15 @@ public final class TypedQueryWorkload {
     Consumer<Outcome<A>> modelCheck =
         model == null || workload.expected() == null
             ? outcome -> {}
-            : outcome -> model.check(workload, request, mode, outcome);
+            : outcome -> {
+              try {
+                model.check(workload, request, mode, outcome);
+              } catch (SimulationFailure wrong) {
+                long index = ((Outcome.Committed<A>) outcome).index();
+                service.onCheckFailed(index, new CommandList.Read<>(workload, request));
+                throw wrong;
+              }
+            };
     return checks.read(
         life, type, request, mode, modelCheck, () -> target.read(type, request, mode));
   }

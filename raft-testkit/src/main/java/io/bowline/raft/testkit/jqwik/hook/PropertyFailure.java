@@ -1,0 +1,107 @@
+package io.bowline.raft.testkit.jqwik.hook;
+
+import io.bowline.raft.testkit.Application;
+import io.bowline.raft.testkit.RunPlan;
+import io.bowline.raft.testkit.campaign.CampaignFailure;
+import io.bowline.raft.testkit.campaign.Drawing;
+import io.bowline.raft.testkit.campaign.Repetition;
+import io.bowline.raft.testkit.checks.model.CommandRecorder;
+import io.bowline.raft.testkit.report.CommandReport;
+import io.bowline.raft.testkit.report.Replays;
+import io.bowline.raft.testkit.report.ReportLines;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
+import java.io.IOException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The failure of one try of a property. It carries what a replay needs, because jqwik discards most
+ * failures, and only the final one is worth a search or a picture.
+ */
+public final class PropertyFailure extends AssertionError {
+  private static final long serialVersionUID = 1L;
+
+  private record Run(
+      RunPlan plan, Application<?, ?> application, SimulationFailure violation, String advice) {}
+
+  private final transient Run run;
+
+  /** Null if no list can explain the failure, or if the search has been done. */
+  private final transient @Nullable CommandReport<?, ?> commands;
+
+  private PropertyFailure(String message, Run run, @Nullable CommandReport<?, ?> commands) {
+    super(message, run.violation);
+    this.run = run;
+    this.commands = commands;
+  }
+
+  /**
+   * Creates the failure of a run, without calling the user's code.
+   *
+   * @param recorded the plan with the run's faults, for the replay line
+   */
+  public static PropertyFailure of(
+      RunPlan plan,
+      RunPlan recorded,
+      Application<?, ?> application,
+      SimulationFailure violation,
+      CommandRecorder recorder) {
+    String advice =
+        "\n" + ReportLines.suspect(violation) + "\nreplay   " + ReportLines.source(recorded);
+    return new PropertyFailure(
+        violation.getMessage() + advice,
+        new Run(plan, application, violation, advice),
+        CommandReport.of(application, violation, recorder).orElse(null));
+  }
+
+  /** Replays the run, and returns whether it is deterministic. */
+  public boolean repeats() {
+    SimulationFailure seen = run.violation;
+    var found = new CampaignFailure(run.plan, seen.check(), seen.step(), summary());
+    return Replays.silently(() -> Repetition.holds(found, run.application));
+  }
+
+  /** Returns this failure with a list of commands at its start, if they alone repeat it. */
+  public PropertyFailure withCommands() {
+    if (commands == null) {
+      return this;
+    }
+    String text = repeats() ? search(true).orElse(summary()) + run.advice : describeUnrepeatable();
+    return new PropertyFailure(text, run, null);
+  }
+
+  /** Returns the report for a run that is not deterministic. */
+  public AssertionError asUnrepeatable() {
+    return new AssertionError(describeUnrepeatable(), run.violation);
+  }
+
+  /** Draws the run, and returns the complete report. */
+  public AssertionError withPicture(String name) {
+    String picture = Replays.silently(() -> writeDiagram(name));
+    return new AssertionError(
+        getMessage() + "\npicture  of the run in the replay line: " + picture, run.violation);
+  }
+
+  private String describeUnrepeatable() {
+    return search(false)
+        .map(list -> list + "\n" + Repetition.DOES_NOT_REPEAT)
+        .orElse(Repetition.DOES_NOT_REPEAT + "\nthis time " + summary());
+  }
+
+  private Optional<String> search(boolean repeats) {
+    return Replays.silently(
+        () -> Optional.ofNullable(commands).flatMap(report -> report.search(repeats)));
+  }
+
+  private String summary() {
+    return String.valueOf(run.violation.getMessage());
+  }
+
+  private String writeDiagram(String name) {
+    try {
+      return Drawing.of(name, run.plan, run.application).toAbsolutePath().toString();
+    } catch (IOException e) {
+      return "not written: " + e;
+    }
+  }
+}

@@ -1,0 +1,286 @@
+package io.bowline.raft.testkit.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.Snapshottable;
+import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.testkit.Application;
+import io.bowline.raft.testkit.RunPlan;
+import io.bowline.raft.testkit.RunReport;
+import io.bowline.raft.testkit.ServiceUnderTest;
+import io.bowline.raft.testkit.SimulatedRun;
+import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.jqwik.RaftProperty;
+import io.bowline.raft.testkit.simulation.RunObserver;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests which failures of a plain state machine get a list of commands, and how it reads. */
+class CommandReportTest {
+  private static final RunPlan PLAN =
+      RunPlan.of(1)
+          .withNodes(3)
+          .withClients(3)
+          .withLength(Duration.ofSeconds(3))
+          .withSchedule(FaultSchedule.none());
+
+  private static class Counter implements StateMachine<Long, Long>, Snapshottable {
+    long total;
+
+    long add(CommittedBatch<Long, Long> batch) {
+      total += batch.command();
+      return total;
+    }
+
+    @Override
+    public void apply(CommittedBatch<Long, Long> batch) {
+      while (batch.next()) {
+        batch.reply(add(batch));
+      }
+    }
+
+    @Override
+    public Long query(Long unused) {
+      return total;
+    }
+
+    @Override
+    public StateSnapshot snapshot() {
+      long copy = total;
+      return out -> new DataOutputStream(out).writeLong(copy);
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+      total = new DataInputStream(in).readLong();
+    }
+  }
+
+  private record Echo<T>() implements StateMachine<T, T> {
+    @Override
+    public void apply(CommittedBatch<T, T> batch) {
+      while (batch.next()) {
+        batch.reply(batch.command());
+      }
+    }
+
+    @Override
+    public T query(T request) {
+      return request;
+    }
+  }
+
+  private static ServiceUnderTest<Long, Long, Counter> counter(Supplier<Counter> machine) {
+    return ServiceUnderTest.of(machine, Codec.int64(), Codec.int64())
+        .asking(random -> 2L)
+        .explainedBy(0L, Long::sum, (total, request) -> total);
+  }
+
+  private static Throwable failure(RunPlan plan, Application<?, ?> service) {
+    return catchThrowable(() -> RaftProperty.run(plan, service));
+  }
+
+  /** Returns the lines that precede the suspect. */
+  private static List<String> head(Application<?, ?> service) {
+    String report = failure(PLAN, service).getMessage();
+    return report.lines().takeWhile(line -> !line.startsWith("suspect")).toList();
+  }
+
+  /** Checks that the first seed that fails the check keeps the run's own message. */
+  private static void assertNoList(RunPlan plan, Application<?, ?> service, String check) {
+    Throwable report =
+        LongStream.rangeClosed(1, 10)
+            .mapToObj(seed -> failure(plan.withSeed(seed), service))
+            .filter(failed -> failed != null && failed.getMessage().startsWith(check))
+            .findFirst()
+            .orElseThrow();
+
+    assertThat(report).hasMessageStartingWith(report.getCause().getMessage());
+  }
+
+  @Test
+  void wrongReplyGetsAListAndKeepsTheRunsFailureAsItsCause() {
+    class Overwrites extends Counter {
+      @Override
+      long add(CommittedBatch<Long, Long> batch) {
+        total = batch.command();
+        return total;
+      }
+    }
+
+    Throwable report = failure(PLAN, counter(Overwrites::new));
+
+    assertThat(report)
+        .hasMessageStartingWith(
+            """
+            MODEL broken with seed 0x1. A new state machine fails after these 2 calls:
+               0.000s  2 -> 2
+               0.000s  2 -> 2
+                       but the model expects 4
+            suspect  your service\
+            """)
+        .hasNoSuppressedExceptions();
+    assertThat(report.getCause()).isInstanceOf(SimulationFailure.class);
+    assertThat(report.getCause().getStackTrace()).isNotEmpty();
+    assertThat(report.getCause().getSuppressed())
+        .extracting(Throwable::getMessage)
+        .containsExactly("SERVICE");
+  }
+
+  @Test
+  void divergingStateGetsAList() {
+    AtomicLong shared = new AtomicLong();
+
+    assertThat(head(counter(Counter::new).hashedBy(any -> shared.incrementAndGet())))
+        .startsWith(
+            "STATE_MACHINE_EQUALITY broken with seed 0x1. A new state machine fails after this call:",
+            "   0.000s  2 -> 2",
+            "           then another replica has another state");
+  }
+
+  @Test
+  void listShowsAnIndexAndAnExactTimeThatTheFailureNeeds() {
+    class Unlucky extends Counter {
+      @Override
+      long add(CommittedBatch<Long, Long> batch) {
+        return batch.index() >= 7 && batch.timeNanos() % 1_000_000 != 0 ? -1 : super.add(batch);
+      }
+    }
+
+    assertThat(head(counter(Unlucky::new)).get(1))
+        .matches(" +\\d\\.\\d{9}s  2 -> -1  \\(index \\d+, application level 1\\)");
+  }
+
+  @Test
+  void listEscapesAndShortensTheUsersText() {
+    var echo =
+        ServiceUnderTest.of(Echo<String>::new, Codec.utf8(), Codec.utf8())
+            .asking(random -> "a\n\033[2J")
+            .explainedBy("", (last, text) -> text, (last, text) -> "b".repeat(9_000));
+
+    List<String> head = head(echo);
+
+    assertThat(head.get(1)).endsWith("a\\n\\u001b[2J -> a\\n\\u001b[2J");
+    assertThat(head.get(2)).endsWith("b... (9000 characters)").hasSizeLessThan(600);
+  }
+
+  @Test
+  void listShowsTheBytesOfAValueWithoutATextOfItsOwn() {
+    var echo =
+        ServiceUnderTest.of(Echo<byte[]>::new, Codec.bytes(), Codec.bytes())
+            .asking(random -> new byte[] {'k', 0})
+            .holding(any -> assertThat("state").isEmpty());
+
+    assertThat(head(echo).get(1)).endsWith("bytes 'k\\x00' -> bytes 'k\\x00'");
+  }
+
+  @Test
+  void bugInRestoreGetsNoList() {
+    class LosesOne extends Counter {
+      @Override
+      public void restore(InputStream in) throws IOException {
+        super.restore(in);
+        total--;
+      }
+    }
+
+    assertNoList(
+        RunPlan.of(1).withNodes(3).withClients(2),
+        counter(LosesOne::new),
+        "STATE_MACHINE_EQUALITY");
+  }
+
+  @Test
+  void bugThatNeedsTwoCommandsInOneBatchGetsNoList() {
+    class ReadsOncePerBatch extends Counter {
+      @Override
+      public void apply(CommittedBatch<Long, Long> batch) {
+        long before = total;
+        while (batch.next()) {
+          total = before + batch.command();
+          batch.reply(total);
+        }
+      }
+    }
+
+    assertNoList(PLAN.withNodes(1), counter(ReadsOncePerBatch::new), "MODEL");
+  }
+
+  @Test
+  void bugThatNeedsTwoBatchesGetsNoList() {
+    class ForgetsEachBatch extends Counter {
+      @Override
+      public void apply(CommittedBatch<Long, Long> batch) {
+        super.apply(batch);
+        total = 0;
+      }
+    }
+
+    assertNoList(PLAN.withNodes(1).withClients(1), counter(ForgetsEachBatch::new), "MODEL");
+  }
+
+  @Test
+  void failureThatTheCommandsRepeatOnlyAtAnEarlierCommandGetsNoList() {
+    class FailsSoonerOutsideANode extends Counter {
+      @Override
+      long add(CommittedBatch<Long, Long> batch) {
+        boolean isReplay = batch.getClass().getName().contains("CommandReplayer");
+        return total >= (isReplay ? 4 : 8) ? -1 : super.add(batch);
+      }
+    }
+
+    assertThat(head(counter(FailsSoonerOutsideANode::new)).get(0))
+        .startsWith("MODEL broken at step");
+  }
+
+  @Test
+  void wrongReplyOfANondeterministicServiceGetsNoList() {
+    AtomicLong shared = new AtomicLong();
+    class SharesItsTotal extends Counter {
+      @Override
+      long add(CommittedBatch<Long, Long> batch) {
+        return shared.addAndGet(batch.command()) > 6 ? -1 : super.add(batch);
+      }
+    }
+
+    assertThat(failure(PLAN.withNodes(1), counter(SharesItsTotal::new)))
+        .hasMessageStartingWith("the same plan does not repeat")
+        .hasMessageContaining("\nthis time MODEL broken at step");
+  }
+
+  @Test
+  void recordingChangesNeitherAPassingRunNorItsCallsOfTheUsersCode() {
+    AtomicLong calls = new AtomicLong();
+    Codec<Long> counted =
+        Codec.of(
+            value -> {
+              calls.incrementAndGet();
+              return Codec.int64().encode(value);
+            },
+            bytes -> {
+              calls.incrementAndGet();
+              return Codec.int64().decode(bytes);
+            });
+    var service = ServiceUnderTest.of(Counter::new, counted, counted).asking(random -> 2L);
+
+    RunReport plain = new SimulatedRun(PLAN, RunObserver.NONE, service).run();
+    long plainCalls = calls.getAndSet(0);
+    RunReport recorded = RaftProperty.run(PLAN, service);
+
+    assertThat(recorded.hash()).isEqualTo(plain.hash());
+    assertThat(calls).hasValue(plainCalls);
+  }
+}
