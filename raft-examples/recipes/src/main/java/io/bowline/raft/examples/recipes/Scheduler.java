@@ -137,8 +137,12 @@ class Scheduler {
     unassign(job, tx);
     tx.delete(JOBS, job.id());
     tx.delete(FREE, job.id());
-    RELEASES.remove(tx, job.id());
+    endLease(job, tx);
     return true;
+  }
+
+  void endLease(Job job, RocksTransaction tx) {
+    RELEASES.remove(tx, job.id());
   }
 
   /** The worker may have another job by now, if its lease on this one ended. */

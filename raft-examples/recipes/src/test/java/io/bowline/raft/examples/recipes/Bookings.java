@@ -33,6 +33,8 @@ final class Bookings {
   static final QueryType<Long, Feed> FEED =
       QueryType.of("feed", Codec.int64(), JacksonCodec.stable(Feed.class))
           .waitingOn(seen -> "feed", (seen, feed) -> feed.revision() > seen);
+  static final QueryType<String, Long> MILLIS_LEFT =
+      QueryType.of("millis-left", Codec.utf8(), Codec.int64());
 
   static final Table<String, String> GUESTS = Table.of("guests", KeyCodec.utf8(), Codec.utf8());
   static final Table<Long, String> EVENTS = Table.of("events", KeyCodec.int64(), Codec.utf8());
@@ -43,7 +45,8 @@ final class Bookings {
           .command(HOLD, Bookings::hold)
           .command(BOOK, Bookings::book)
           .timers(HOLDS, Bookings::expire)
-          .lookup(FEED, Bookings::feed);
+          .lookup(FEED, Bookings::feed)
+          .lookup(MILLIS_LEFT, Bookings::millisLeft);
 
   static boolean hold(Claim in, RocksTransaction tx) {
     boolean free = tx.get(GUESTS, in.seat()).isEmpty();
@@ -77,5 +80,10 @@ final class Bookings {
   static Feed feed(RocksView view, long seen) {
     var events = view.scan(EVENTS.range().after(seen)).limit(100).map(Map.Entry::getValue).toList();
     return new Feed(seen + events.size(), events);
+  }
+
+  static long millisLeft(RocksView view, String seat) {
+    long nanos = HOLDS.get(view, seat).orElse(0) - view.timeNanos();
+    return Math.max(0, Duration.ofNanos(nanos).toMillis());
   }
 }

@@ -57,6 +57,12 @@ record BookingsModel(long now, Map<String, Hold> seats, List<String> events) {
     return new Feed(seen + page.size(), page);
   }
 
+  long millisLeft(String seat) {
+    Hold hold = seats.get(seat);
+    boolean expires = hold != null && hold.deadline() != Long.MAX_VALUE;
+    return expires ? Duration.ofNanos(hold.deadline() - now).toMillis() : 0;
+  }
+
   private boolean isFree(Claim claim) {
     return !seats.containsKey(claim.seat());
   }

@@ -44,8 +44,12 @@ class BookingsTest {
     return () -> {};
   }
 
+  private static String anySeat(RandomGenerator random) {
+    return "B" + random.nextInt(50);
+  }
+
   private static Command anyCommand(RandomGenerator random) {
-    var claim = new Bookings.Claim("B" + random.nextInt(50), random.nextBoolean() ? "ada" : "bob");
+    var claim = new Bookings.Claim(anySeat(random), random.nextBoolean() ? "ada" : "bob");
     return (random.nextInt(50) == 0 ? Bookings.BOOK : Bookings.HOLD).command(claim);
   }
 
@@ -56,6 +60,7 @@ class BookingsTest {
         .explainedBy(BookingsModel.EMPTY, BookingsModel::after, BookingsModel::reply)
         .advancingTime(BookingsModel::at)
         .reading(Bookings.FEED, random -> random.nextLong(500), BookingsModel::feed)
+        .reading(Bookings.MILLIS_LEFT, BookingsTest::anySeat, BookingsModel::millisLeft)
         .watching(Bookings.FEED, random -> 0L, (seen, feed) -> feed.revision())
         .whileLeader(BookingsTest::holdBestSeat);
   }
@@ -74,18 +79,19 @@ class BookingsTest {
 
   @Test
   void detectsATimerThatIsATenthLate() {
-    RocksService late =
-        bookingsWith(
-            (claim, tx) -> {
-              boolean held = Bookings.hold(claim, tx);
-              if (held) {
-                Bookings.HOLDS.schedule(tx, claim.seat(), Duration.ofMillis(2_200));
-              }
-              return held;
-            },
-            Bookings::expire);
+    assertThat(RecipeSimulations.firstFailure(simulated(withLateTimer()))).startsWith("MODEL");
+  }
 
-    assertThat(RecipeSimulations.firstFailure(simulated(late))).startsWith("MODEL");
+  static RocksService withLateTimer() {
+    return bookingsWith(
+        (claim, tx) -> {
+          boolean held = Bookings.hold(claim, tx);
+          if (held) {
+            Bookings.HOLDS.schedule(tx, claim.seat(), Duration.ofMillis(2_200));
+          }
+          return held;
+        },
+        Bookings::expire);
   }
 
   @Test
@@ -103,7 +109,8 @@ class BookingsTest {
         .command(Bookings.HOLD, hold)
         .command(Bookings.BOOK, Bookings::book)
         .timers(Bookings.HOLDS, expire)
-        .lookup(Bookings.FEED, Bookings::feed);
+        .lookup(Bookings.FEED, Bookings::feed)
+        .lookup(Bookings.MILLIS_LEFT, Bookings::millisLeft);
   }
 
   @Test

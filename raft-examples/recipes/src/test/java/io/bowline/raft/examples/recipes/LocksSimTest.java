@@ -32,15 +32,16 @@ class LocksSimTest {
     return RecipeSimulations.any(random, "ann", "bob", "eve");
   }
 
+  static Command command(RandomGenerator random, long serial) {
+    return random.nextInt(3) == 0
+        ? Locks.RELEASE.command(new Release("leader", random.nextLong(1 + serial / 8)))
+        : Locks.ACQUIRE.command(
+            new Acquire("leader", owner(random), random.nextInt(300), random.nextInt(300)));
+  }
+
   private static ServiceUnderTest<Command, Reply, ?> service(Locks locks) {
     return ServiceUnderTest.of(locks.service())
-        .asking(
-            (random, serial) ->
-                random.nextInt(3) == 0
-                    ? Locks.RELEASE.command(new Release("leader", random.nextLong(1 + serial / 8)))
-                    : Locks.ACQUIRE.command(
-                        new Acquire(
-                            "leader", owner(random), random.nextInt(300), random.nextInt(300))))
+        .asking(LocksSimTest::command)
         .explainedBy(LockModel.FREE, LockModel::after, LockModel::reply)
         .advancingTime(LockModel::at)
         .reading(
@@ -91,13 +92,13 @@ class LocksSimTest {
 
   @Test
   void detectsTokenReuseAfterRelease() {
-    class Broken extends Locks {
-      @Override
-      long nextToken(RocksTransaction tx) {
-        return tx.scan(HOLDS).mapToLong(row -> row.getValue().token()).max().orElse(0) + 1;
-      }
-    }
+    assertThat(RecipeSimulations.firstFailure(service(new ReusesTokens()))).startsWith("MODEL");
+  }
 
-    assertThat(RecipeSimulations.firstFailure(service(new Broken()))).startsWith("MODEL");
+  static final class ReusesTokens extends Locks {
+    @Override
+    long nextToken(RocksTransaction tx) {
+      return tx.scan(HOLDS).mapToLong(row -> row.getValue().token()).max().orElse(0) + 1;
+    }
   }
 }
