@@ -57,11 +57,11 @@ final class DisasterTool implements ToolProvider, DatabaseProgram.Opener {
     }
     Path inner = database.resolve("database"); // where a RocksService keeps it
     if (Files.exists(inner)) {
-      throw new IOException("it holds no RocksDB database, but " + inner + " does");
+      throw new IllegalArgumentException(database + " holds no database, but " + inner + " does");
     }
     try (Stream<Path> files = Files.list(database)) {
       if (files.noneMatch(file -> file.getFileName().toString().matches(OWN_FILE))) {
-        throw new IOException("it holds no RocksDB database");
+        throw new IllegalArgumentException(database + " holds no RocksDB database");
       }
     }
     throw StorageException.corrupt("its file CURRENT is missing");

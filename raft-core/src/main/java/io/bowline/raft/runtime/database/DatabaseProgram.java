@@ -102,6 +102,8 @@ public final class DatabaseProgram {
     try {
       opener.read(database, (records, snapshot) -> result[0] = describe(records, snapshot));
       return result[0];
+    } catch (IllegalArgumentException wrongPathOrProgram) {
+      throw new IOException(wrongPathOrProgram.getMessage(), wrongPathOrProgram);
     } catch (Exception e) {
       // Any other error, such as a missing permission, would hide an intact database.
       StorageException cause = CauseChain.find(e, StorageException.class);

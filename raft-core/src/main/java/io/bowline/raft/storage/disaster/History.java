@@ -43,7 +43,7 @@ record History(
             : known.stream().filter(id -> !isOutdated(id, all, replacements)).toList();
     if (candidates.size() != 1 && !known.isEmpty()) {
       findings.refuse(
-          "%s has several bootstrap IDs: %s. Name the one that served last with --bootstrap-id"
+          "%s has several bootstrap IDs: %s. Name the one whose writes you need with --bootstrap-id"
               .formatted(group, known.stream().map(id -> id + " in " + withId(id, all)).toList()));
       return new History(group, null, List.of(), all, replacements);
     }

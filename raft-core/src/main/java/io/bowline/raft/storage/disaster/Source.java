@@ -141,6 +141,6 @@ public record Source(
         + "'s "
         + kind.name().toLowerCase(Locale.ROOT)
         + (isInPlace() ? "" : " " + path)
-        + (bootstrapId == null ? "" : " at " + last());
+        + (last().index() == 0 ? "" : " at " + last());
   }
 }

@@ -311,7 +311,7 @@ class DisasterPlannerTest {
 
     assertThat(left.text("n3"))
         .contains("from n1's log at 40@1")
-        .contains("g may lose writes: it ends at 40@1, but n2's log at 7@1 has reached index 10");
+        .contains("g may lose writes: it ends at 40@1, but n2's log at 7@1 once reached index 10");
   }
 
   @Test

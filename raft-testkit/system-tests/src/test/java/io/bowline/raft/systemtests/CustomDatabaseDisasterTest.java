@@ -130,9 +130,12 @@ class CustomDatabaseDisasterTest {
                 + address
                 + program);
     Files.writeString(temp.resolve("n1.report"), report);
-    assertThat(run("plan TEMP/n1.report --levels 1,1 --write TEMP/shop.plan"))
-        .containsPattern("restores +notes on n1, from n1's database");
-    run("apply TEMP/shop.plan --node n1" + program);
+    String plan = run("plan TEMP/n1.report --levels 1,1 --write TEMP/shop.plan");
+    assertThat(plan).containsPattern("restores +notes on n1, from n1's database");
+    String applied = "APPLIED plan " + plan.replaceFirst("(?s).*Wrote plan (\\w{8}) .*", "$1");
+    String apply = "apply TEMP/shop.plan --node n1" + program;
+    assertThat(run(apply)).contains(applied).doesNotContain("ALREADY");
+    assertThat(run(apply)).contains(applied, "ALREADY");
 
     try (var files = Files.walk(temp)) {
       assertThat(files.filter(file -> file.endsWith("databases/notes")))

@@ -226,6 +226,10 @@ final class DirectoryApplier {
     if (!changesFiles()) {
       return directory.path() + " stays as it is.";
     }
+    if (isBegun() && !isUnfinished()) {
+      return "%s had this plan ALREADY. If you have made a later plan, apply that one instead."
+          .formatted(directory.path());
+    }
     long recovered = builds.stream().filter(one -> one.recipe().isRecovery()).count();
     return "In %s, the plan recovers %s, restores %s and keeps %s groups. It moves the old files to %s."
         .formatted(

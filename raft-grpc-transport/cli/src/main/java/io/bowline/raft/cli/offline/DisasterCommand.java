@@ -17,6 +17,7 @@ import io.bowline.raft.storage.disaster.PlanFormat;
 import io.bowline.raft.storage.disaster.PlanText;
 import io.bowline.raft.storage.disaster.Report;
 import io.bowline.raft.storage.disaster.ReportFormat;
+import io.bowline.raft.storage.disaster.SealedText;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -261,17 +262,20 @@ public final class DisasterCommand {
         System.out.println("To save this plan, add --write FILE.");
         return DONE;
       }
-      write(target, plan);
-      EscapingPrinter.println("Wrote " + target + ". Apply it on every host that has a report.");
+      String text = PlanFormat.encode(plan);
+      write(target, text);
+      EscapingPrinter.println(
+          "Wrote plan %s to %s. Apply it on every host that has a report."
+              .formatted(SealedText.checksumOf(text), target));
       return DONE;
     }
 
     /** Replaces only an earlier plan, because a mistyped name may be a report's or a backup's. */
-    private static void write(Path file, Plan plan) throws IOException {
+    private static void write(Path file, String plan) throws IOException {
       if (Files.exists(file) && Files.size(file) > 0 && !PlanFormat.isPlan(read(file))) {
         throw new IllegalArgumentException(file + " exists, and is no plan: choose another name");
       }
-      Files.writeString(file, PlanFormat.encode(plan));
+      Files.writeString(file, plan);
     }
 
     private static <T> Set<T> parse(List<String> words, Function<String, T> parser) {
@@ -301,14 +305,16 @@ public final class DisasterCommand {
 
     @Override
     int run() throws IOException {
+      String plan = read(file);
       databases
           .recovery(spec)
-          .apply(read(file), NodeId.of(node), isDryRun)
+          .apply(plan, NodeId.of(node), isDryRun)
           .forEach(EscapingPrinter::println);
       System.out.println(
           isDryRun
               ? "The checks have passed. Nothing was changed."
-              : "APPLIED. Start the hosts only after each of them has applied this plan.");
+              : "APPLIED plan %s. Start the hosts only after each of them has printed this code."
+                  .formatted(SealedText.checksumOf(plan)));
       return DONE;
     }
   }
