@@ -12,12 +12,14 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicReference;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
+import net.jqwik.api.lifecycle.AfterContainer;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
@@ -31,7 +33,7 @@ class ReadmeReportTest {
               Visits.VISIT, (guest, tx) -> tx.merge(Visits.COUNTS, guest, 1L, (n, one) -> one));
 
   @Property(seed = "1", shrinking = ShrinkingMode.FULL)
-  @AddLifecycleHook(ExpectsTheReadmeReport.class)
+  @AddLifecycleHook(KeepsTheFailure.class)
   void failsAsTheReadmeShows(@ForAll("seeds") long seed) {
     RaftProperty.run(
         RunPlan.of(seed).withNodes(3).withClients(2).withSchedule(FaultSchedule.none()),
@@ -45,23 +47,24 @@ class ReadmeReportTest {
     return RaftArbitraries.seeds();
   }
 
-  static final class ExpectsTheReadmeReport implements AroundPropertyHook {
-    /** Runs outside the testkit's hook, and so sees the complete report. */
-    @Override
-    public int aroundPropertyProximity() {
-      return -1;
-    }
+  /** The report is complete only after the property's hooks have run. */
+  @AfterContainer
+  static void checkTheReport() throws IOException {
+    Throwable report = KeepsTheFailure.FAILURE.get();
+    String start = report.getMessage().substring(0, report.getMessage().indexOf("replay "));
+
+    assertThat(Files.readString(Path.of("../../README.md"))).contains("```text\n" + start + "```");
+    assertThat(report.getCause()).isInstanceOf(SimulationFailure.class);
+  }
+
+  static final class KeepsTheFailure implements AroundPropertyHook {
+    static final AtomicReference<Throwable> FAILURE = new AtomicReference<>();
 
     @Override
     public PropertyExecutionResult aroundProperty(
-        PropertyLifecycleContext context, PropertyExecutor property) throws IOException {
+        PropertyLifecycleContext context, PropertyExecutor property) {
       PropertyExecutionResult result = property.execute();
-      Throwable report = result.throwable().orElseThrow();
-      String start = report.getMessage().substring(0, report.getMessage().indexOf("replay "));
-
-      assertThat(Files.readString(Path.of("../../README.md")))
-          .contains("```text\n" + start + "```");
-      assertThat(report.getCause()).isInstanceOf(SimulationFailure.class);
+      FAILURE.set(result.throwable().orElseThrow());
       return result.mapToSuccessful();
     }
   }

@@ -45,7 +45,6 @@ class TestkitLayeringTest {
           "picture",
           "report",
           "campaign",
-          "jqwik.hook",
           "jqwik",
           "junit",
           "junit.conformance");

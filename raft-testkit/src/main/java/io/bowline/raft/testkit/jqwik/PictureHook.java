@@ -1,6 +1,5 @@
 package io.bowline.raft.testkit.jqwik;
 
-import io.bowline.raft.testkit.jqwik.hook.PropertyFailure;
 import java.util.List;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.AroundTryHook;
@@ -54,7 +53,7 @@ public final class PictureHook implements AroundPropertyHook, AroundTryHook {
     if (result.throwable().orElse(null) instanceof PropertyFailure failed) {
       String name =
           context.containerClass().getSimpleName() + "." + context.targetMethod().getName();
-      return result.mapToFailed(failed.withCommands().withPicture(name));
+      return result.mapToFailed(failed.addCommands().withPicture(name));
     }
     return result;
   }

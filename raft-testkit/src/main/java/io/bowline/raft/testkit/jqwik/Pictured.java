@@ -12,9 +12,6 @@ import net.jqwik.api.lifecycle.PropagationMode;
  * Writes a space-time diagram of the shrunk run when a property fails, and adds the file's path to
  * the failure message. Put it on a property that calls {@link RaftProperty#run}, or on its class.
  *
- * <p>On the module path, a report starts with the commands that show the bug only with this
- * annotation.
- *
  * <p>A failure that cannot be reproduced is reported as such and is not shrunk.
  */
 @Target({ElementType.METHOD, ElementType.TYPE, ElementType.ANNOTATION_TYPE})

@@ -94,7 +94,6 @@ final class ShrinkingExamples {
   }
 
   /** Fails at the first command of every try, and counts the state machines of the search. */
-  @Pictured
   static class Counted {
     static final AtomicInteger TRIES = new AtomicInteger();
     static final AtomicInteger SEARCHES = new AtomicInteger();
@@ -136,6 +135,19 @@ final class ShrinkingExamples {
                     GuardedLogger.of(Logging.class).warn(null, "a handler threw");
                     throw new AssertionError("planted");
                   }));
+    }
+  }
+
+  /** Its commands differ in a replay after the try, although the service is deterministic. */
+  static class CounterInGenerator {
+    @Property(seed = "1", tries = 1)
+    void echoes(@ForAll boolean unused) {
+      AtomicLong next = new AtomicLong();
+      RaftProperty.run(
+          RunPlan.of(1).withNodes(1).withClients(1).withSchedule(FaultSchedule.none()),
+          ServiceUnderTest.of(EchoStateMachine::new, Codec.int64(), Codec.int64())
+              .asking(random -> next.incrementAndGet())
+              .explainedBy(0L, (last, asked) -> asked, (last, asked) -> Math.min(asked, 4L)));
     }
   }
 

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import net.jqwik.api.lifecycle.LifecycleHook;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -52,6 +53,20 @@ class ShrinkingTest {
     assertThat(NestedTestRun.run(ShrinkingExamples.Counted.class).message()).contains("5 -> 5");
     assertThat(ShrinkingExamples.Counted.TRIES).hasValueGreaterThan(1);
     assertThat(ShrinkingExamples.Counted.SEARCHES).hasValue(1);
+  }
+
+  @Test
+  void failureThatALaterReplayCannotRepeatKeepsItsReport() {
+    assertThat(NestedTestRun.run(ShrinkingExamples.CounterInGenerator.class).message())
+        .startsWith("MODEL broken")
+        .contains("\nreplay ");
+  }
+
+  /** jqwik would load such a class, which cannot link if only the testkit is on the module path. */
+  @Test
+  void testkitRegistersNoGlobalHook() {
+    assertThat(Path.of("src/main/resources/META-INF/services/" + LifecycleHook.class.getName()))
+        .doesNotExist();
   }
 
   @Test

@@ -257,8 +257,8 @@ class CommandReportTest {
     }
 
     assertThat(failure(PLAN.withNodes(1), counter(SharesItsTotal::new)))
-        .hasMessageStartingWith("the same plan does not repeat")
-        .hasMessageContaining("\nthis time MODEL broken at step");
+        .hasMessageStartingWith("MODEL broken at step")
+        .hasMessageNotContaining(" -> ");
   }
 
   @Test

@@ -1,4 +1,4 @@
-package io.bowline.raft.testkit.jqwik.hook;
+package io.bowline.raft.testkit.jqwik;
 
 import io.bowline.raft.testkit.Application;
 import io.bowline.raft.testkit.RunPlan;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * The failure of one try of a property. It carries what a replay needs, because jqwik discards most
  * failures, and only the final one is worth a search or a picture.
  */
-public final class PropertyFailure extends AssertionError {
+final class PropertyFailure extends AssertionError {
   private static final long serialVersionUID = 1L;
 
   private record Run(
@@ -27,10 +27,14 @@ public final class PropertyFailure extends AssertionError {
   private final transient Run run;
 
   /** Null if no list can explain the failure, or if the search has been done. */
-  private final transient @Nullable CommandReport<?, ?> commands;
+  private transient @Nullable CommandReport<?, ?> commands;
+
+  /** Changes once, because jqwik lets only a registered hook replace a property's failure. */
+  private volatile String message;
 
   private PropertyFailure(String message, Run run, @Nullable CommandReport<?, ?> commands) {
     super(message, run.violation);
+    this.message = message;
     this.run = run;
     this.commands = commands;
   }
@@ -40,7 +44,7 @@ public final class PropertyFailure extends AssertionError {
    *
    * @param recorded the plan with the run's faults, for the replay line
    */
-  public static PropertyFailure of(
+  static PropertyFailure of(
       RunPlan plan,
       RunPlan recorded,
       Application<?, ?> application,
@@ -55,28 +59,37 @@ public final class PropertyFailure extends AssertionError {
   }
 
   /** Replays the run, and returns whether it is deterministic. */
-  public boolean repeats() {
+  boolean repeats() {
     SimulationFailure seen = run.violation;
     var found = new CampaignFailure(run.plan, seen.check(), seen.step(), summary());
     return Replays.silently(() -> Repetition.holds(found, run.application));
   }
 
-  /** Returns this failure with a list of commands at its start, if they alone repeat it. */
-  public PropertyFailure withCommands() {
-    if (commands == null) {
-      return this;
+  @Override
+  public String getMessage() {
+    return message;
+  }
+
+  /**
+   * Puts a list of commands at the start of the message, if they alone repeat the failure. A replay
+   * may differ only because the try has ended, so without a list the message stays as it is.
+   */
+  PropertyFailure addCommands() {
+    if (commands != null) {
+      boolean repeats = repeats();
+      String rest = repeats ? run.advice : "\n" + Repetition.DOES_NOT_REPEAT + run.advice;
+      search(repeats).ifPresent(list -> message = list + rest);
     }
-    String text = repeats() ? search(true).orElse(summary()) + run.advice : describeUnrepeatable();
-    return new PropertyFailure(text, run, null);
+    return this;
   }
 
   /** Returns the report for a run that is not deterministic. */
-  public AssertionError asUnrepeatable() {
+  AssertionError asUnrepeatable() {
     return new AssertionError(describeUnrepeatable(), run.violation);
   }
 
   /** Draws the run, and returns the complete report. */
-  public AssertionError withPicture(String name) {
+  AssertionError withPicture(String name) {
     String picture = Replays.silently(() -> writeDiagram(name));
     return new AssertionError(
         getMessage() + "\npicture  of the run in the replay line: " + picture, run.violation);
@@ -89,8 +102,9 @@ public final class PropertyFailure extends AssertionError {
   }
 
   private Optional<String> search(boolean repeats) {
-    return Replays.silently(
-        () -> Optional.ofNullable(commands).flatMap(report -> report.search(repeats)));
+    Optional<CommandReport<?, ?>> report = Optional.ofNullable(commands);
+    commands = null;
+    return Replays.silently(() -> report.flatMap(one -> one.search(repeats)));
   }
 
   private String summary() {
