@@ -55,7 +55,9 @@ final class StoppedLogs implements LogStore.Logs {
   private final Map<Long, StartPair> peerStarts = new TreeMap<>();
   private final Set<GroupId> destroying = new TreeSet<>();
 
-  /** The groups that a corrupt host directory lists, whether or not their logs can be read. */
+  /**
+   * The groups that a corrupt or salvaged directory lists, whether or not their logs can be read.
+   */
   private final Set<GroupId> listed = new TreeSet<>();
 
   private Owner owner = Owner.UNKNOWN;
@@ -87,6 +89,7 @@ final class StoppedLogs implements LogStore.Logs {
     try {
       if (isHost) {
         readHost(given);
+        addSalvageLosses();
       } else {
         readOwn();
       }
@@ -165,6 +168,23 @@ final class StoppedLogs implements LogStore.Logs {
                 true));
       }
     }
+  }
+
+  /** Marks the logs that an earlier salvage has shortened, unless they have grown since. */
+  private void addSalvageLosses() throws IOException {
+    SalvageRecords.shortenedLogs(disk, path)
+        .forEach(
+            (group, kept) -> {
+              StoppedReplica replica = replicas.get(group);
+              if (replica == null) {
+                if (kept == 0) {
+                  listed.add(group);
+                }
+              } else if (replica.survivor().last().index() <= kept + 1) {
+                // A recovery has appended one entry.
+                replicas.put(group, replica.with(Flag.OPEN_ENDED));
+              }
+            });
   }
 
   private void readCorruptHost(@Nullable ClusterId cluster, @Nullable NodeId node)

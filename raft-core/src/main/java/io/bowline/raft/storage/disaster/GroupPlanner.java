@@ -83,6 +83,7 @@ final class GroupPlanner {
     if (canContinue(voters, furthest)) {
       List<Source> open =
           history.sources().stream().filter(one -> startup.opens(one, history.all())).toList();
+      warnIfOutvoted(furthest, voters);
       EntryId last = voters.stream().max(rank).orElseThrow().last();
       return new Decision.Leave(group, inPlaceExcept(open, history.all()), nodesOf(voters), last);
     }
@@ -119,6 +120,7 @@ final class GroupPlanner {
     return history
         .logs()
         .filter(log -> log.is(Flag.VOTES) && startup.opens(log, history.all()))
+        .filter(log -> history.logs().anyMatch(one -> Startup.isVoter(log, one.members())))
         .toList();
   }
 
@@ -135,6 +137,21 @@ final class GroupPlanner {
     return Startup.isQuorum(voters, newest.members())
         && Startup.isQuorum(voters, candidate.members())
         && lacking.stream().noneMatch(log -> Startup.isQuorum(lacking, log.members()));
+  }
+
+  /**
+   * Entries that a quorum lacks are normally uncommitted. But a log that has lost its end in a
+   * crash can look intact, so they may have been acknowledged.
+   */
+  private void warnIfOutvoted(Source furthest, List<Source> voters) {
+    List<Source> lacking =
+        voters.stream().filter(log -> !log.entries().includes(furthest.last())).toList();
+    if (lacking.stream().anyMatch(log -> Startup.isQuorum(lacking, log.members()))) {
+      findings.warn(
+          group,
+          "may lose writes: %s can elect a leader without the last entries of %s. Those are uncommitted, unless one of these logs has lost its end"
+              .formatted(nodesOf(lacking), furthest));
+    }
   }
 
   private Stream<Recipe> recipes() {

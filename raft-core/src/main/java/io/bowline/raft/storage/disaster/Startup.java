@@ -80,6 +80,12 @@ final class Startup {
         && isMajority(logs, membership, Member.Role::votesOutgoing);
   }
 
+  /** Returns whether the membership counts the log's vote. A renewed replica's does not count. */
+  static boolean isVoter(Source log, @Nullable Membership membership) {
+    return membership != null
+        && membership.members().stream().anyMatch(one -> one.role().votes() && is(one, log));
+  }
+
   private static boolean isMajority(
       List<Source> logs, Membership membership, Predicate<Member.Role> votes) {
     List<Member> voters =

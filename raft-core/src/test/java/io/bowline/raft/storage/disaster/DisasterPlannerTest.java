@@ -169,6 +169,17 @@ class DisasterPlannerTest {
   }
 
   @Test
+  void majorityThatLacksTheLastEntryOfAnotherLogIsLeftAloneWithAWarning() {
+    left.log("n1", "0@0 9@1");
+    left.log("n2", "0@0 9@1");
+    left.log("n4", "0@0 10@1");
+
+    assertThat(left.text("n3"))
+        .contains("leaves g alone at 9@1, because it has a majority on [n1, n2]")
+        .contains("g may lose writes: [n1, n2] can elect a leader without");
+  }
+
+  @Test
   void majorityIsNotLeftAloneIfOnlyALearnerHasACommittedEntry() {
     String[] members = {"n1", "n2", "n3", "n4:LEARNER"};
     left.log("n1", "0@0 7@1").members(members);

@@ -115,6 +115,10 @@ final class Damage {
     return hits(block.file(), block.start(), block.start() + 1);
   }
 
+  boolean hitsAnyIn(Path directory) {
+    return ranges.stream().anyMatch(range -> range.path.startsWith(directory));
+  }
+
   /** Takes two intact blocks of one log, in either order. */
   boolean hitsBetween(Block one, Block other) {
     return ranges.stream()

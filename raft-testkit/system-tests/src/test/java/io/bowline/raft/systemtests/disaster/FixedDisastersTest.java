@@ -7,6 +7,7 @@ import io.bowline.raft.systemtests.disaster.Topology.Layout;
 import io.bowline.raft.systemtests.disaster.Topology.State;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -94,6 +95,20 @@ class FixedDisastersTest {
     corruptWrite(damage, "n3", 9);
 
     assertKeepsAllIntactWrites(damage, 10);
+  }
+
+  @Test
+  void planWarnsOfTheEntriesThatAnEarlierSalvageHasDropped() throws Exception {
+    bootstrap(new Topology(Layout.HOST_DIRECTORY, State.MEMORY, 3, 3).withoutCleaning());
+    cluster.write("g0", 9);
+    Damage damage = stopAll(Stop.GRACEFUL);
+    damage.lose("n1", "n2");
+    corruptWrite(damage, "n3", 5);
+    damage.salvage(damage.history.topology().directory("n3", "g0"), new SplittableRandom(1));
+
+    Disaster.Result result = new Disaster(damage, "n3").recover().get("g0");
+
+    assertThat(result).isEqualTo(new Disaster.Result(Verdict.ALL, true, 4));
   }
 
   private void bootstrap(Topology topology) throws Exception {

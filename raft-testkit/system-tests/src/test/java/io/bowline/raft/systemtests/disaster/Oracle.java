@@ -129,12 +129,8 @@ final class Oracle {
       if (opens && (directory.isShared() ? isIntact : beforeDamage.contains(entry.block()))) {
         log.usable.add(entry.index());
       }
-      Entry previous = replica.entries.get(entry.index() - 1);
-      if (directory.isShared()
-          && log.usable.containsAll(List.of(entry.index() - 1, entry.index()))
-          && previous.term() != entry.term()
-          && damage.hitsBetween(previous.block(), entry.block())) {
-        doubtfulTermChanges.add(directory.node() + " after " + previous.index());
+      if (directory.isShared() && isIntact && changesTermAcrossDamage(replica, entry)) {
+        doubtfulTermChanges.add(directory.node() + " after " + (entry.index() - 1));
       }
     }
     for (Snapshot snapshot : snapshots.stream().filter(Snapshot::isFull).toList()) {
@@ -144,6 +140,17 @@ final class Oracle {
       }
     }
     return log;
+  }
+
+  private boolean changesTermAcrossDamage(StoredReplica replica, Entry entry) {
+    Entry previous = replica.entries.get(entry.index() - 1);
+    if (previous != null) {
+      return previous.term() != entry.term() && damage.hitsBetween(previous.block(), entry.block());
+    }
+    // The record that names the compacted entry may be anywhere in the log.
+    return damage.hitsAnyIn(entry.block().file().getParent())
+        && replica.snapshots.stream()
+            .anyMatch(one -> one.index() == entry.index() - 1 && one.term() != entry.term());
   }
 
   /** A log that has a committed write also has the committed entries before it. */

@@ -59,7 +59,7 @@ final class StoredReplica {
     }
   }
 
-  record Snapshot(Path file, long index, boolean isFull) {}
+  record Snapshot(Path file, long index, long term, boolean isFull) {}
 
   /** The log, without overwritten and compacted entries. */
   final NavigableMap<Long, Entry> entries = new TreeMap<>();
@@ -89,9 +89,11 @@ final class StoredReplica {
       StoredReplica replica = owner.getValue();
       replica.entries.headMap(replica.compactedUpTo, true).clear();
       for (Path file : FileTrees.files(home.resolve("snapshots/" + owner.getKey()), ".snapshot")) {
-        long index = Long.parseLong(file.getFileName().toString().substring(0, 20));
+        String[] name = file.getFileName().toString().split("[-.]", -1);
         boolean isFull = read(file).getInt(12) != METADATA_ONLY;
-        replica.snapshots.add(new Snapshot(root.relativize(file), index, isFull));
+        replica.snapshots.add(
+            new Snapshot(
+                root.relativize(file), Long.parseLong(name[0]), Long.parseLong(name[1]), isFull));
       }
       byGroup.put(directory.isShared() ? replica.group : directory.groups().get(0), replica);
     }
