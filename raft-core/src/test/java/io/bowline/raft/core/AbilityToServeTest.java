@@ -246,6 +246,21 @@ class AbilityToServeTest {
   }
 
   @Test
+  void leaderWithASlowDiskStaysUntilAFollowersSlowSpellIsTwentyTimeoutsOld() {
+    writeTo("n2");
+    step("Applied index=2");
+    runHeartbeats(15, "applied=2", "applied=1");
+    acknowledge(2, "n3");
+    runHeartbeats(170, "applied=2", "applied=2");
+    step("Propose ticket=2 count=1 bytes=9");
+    acknowledge(3, "n2", "n3");
+    runWithBusyDisk(30, "applied=3", "applied=3");
+    assertThat(successors()).isEmpty();
+    runWithBusyDisk(1, "applied=3", "applied=3");
+    assertThat(transferReasons()).singleElement().asString().contains("disk is slower");
+  }
+
+  @Test
   void leaderWithASlowDiskStaysIfTheOthersHaveTriedToo() {
     writeWithoutTheLeader(0);
     runWithBusyDisk(40, DECLINING, DECLINING);
