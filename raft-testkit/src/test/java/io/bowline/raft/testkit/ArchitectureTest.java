@@ -42,6 +42,7 @@ class ArchitectureTest {
           "io.bowline.raft.disk.ReadAheadScanner",
           "io.bowline.raft.disk.DirectIoChannel",
           "io.bowline.raft.model.DeflateCompression",
+          "io.bowline.raft.storage.common.FileTrees",
           "io.bowline.raft.storage.directory.DirectoryInspector",
           "io.bowline.raft.storage.directory.LegacyDirectory",
           "io.bowline.raft.storage.log.LegacyLog",

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -35,10 +36,12 @@ final class DisasterLogStore implements LogStore {
   /** Grants every lock, because the caller already holds the one that counts. */
   private final Disk disk;
 
+  private final RandomGenerator random;
   private final Consumer<String> progress;
 
-  DisasterLogStore(Disk disk, Consumer<String> progress) {
+  DisasterLogStore(Disk disk, RandomGenerator random, Consumer<String> progress) {
     this.locking = disk;
+    this.random = random;
     this.progress = progress;
     this.disk =
         new ForwardingDisk(disk) {
@@ -103,6 +106,6 @@ final class DisasterLogStore implements LogStore {
   @Override
   public Builder create(Directory directory, Path target, Path old, Set<GroupId> kept)
       throws IOException {
-    return new DisasterBuilder(disk, progress, directory, target).keep(old, kept);
+    return new DisasterBuilder(disk, random, progress, directory, target).keep(old, kept);
   }
 }

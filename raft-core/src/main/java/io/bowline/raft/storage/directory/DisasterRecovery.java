@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import java.util.spi.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * command if the host has a custom {@link Disk}. See docs/operations/recover.md.
  *
  * <pre>{@code
- * var recovery = new DisasterRecovery(disk, null, System.err::println);
+ * var recovery = new DisasterRecovery(disk, new SecureRandom(), null, System.err::println);
  * String report = recovery.report(directory, "none", List.of(), List.of(), null, null, null, null);
  * // Give all hosts' reports to "bowline disaster plan", which reads no other file.
  * recovery.apply(Files.readString(Path.of("shop.plan")), NodeId.of("n2"), false);
@@ -41,15 +42,19 @@ public final class DisasterRecovery {
    * Creates an instance without accessing any file.
    *
    * @param disk the host's disk, which must keep its files in the local file system
+   * @param random generates the new incarnations and bootstrap IDs; use a {@code SecureRandom}
    * @param databaseProgram runs a program that calls {@code DurableState.runDatabaseTool} with the
    *     given arguments, and passes on its output and exit code; null if the state is in memory
    * @param progress receives a line before each long step, and the program's other output
    */
   public DisasterRecovery(
-      Disk disk, @Nullable ToolProvider databaseProgram, Consumer<String> progress) {
+      Disk disk,
+      RandomGenerator random,
+      @Nullable ToolProvider databaseProgram,
+      Consumer<String> progress) {
     this.disk = requireNonNull(disk, "disk");
     this.progress = requireNonNull(progress, "progress");
-    this.logs = new DisasterLogStore(disk, progress);
+    this.logs = new DisasterLogStore(disk, requireNonNull(random, "random"), progress);
     this.databases = new DatabaseClient(databaseProgram, progress);
   }
 

@@ -2,7 +2,6 @@ package io.bowline.raft.storage.disaster;
 
 import static java.util.Comparator.comparing;
 import static java.util.stream.Collectors.toCollection;
-import static java.util.stream.Collectors.toSet;
 
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
@@ -10,7 +9,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.disaster.Report.Replacement;
 import io.bowline.raft.storage.disaster.Source.Kind;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -67,8 +66,8 @@ public final class DisasterPlanner {
         sources.stream()
             .filter(one -> one.kind() == Kind.LOG && one.isInPlace())
             .map(Source::directory)
-            .collect(toSet());
-    Set<String> seen = new HashSet<>();
+            .collect(toCollection(LinkedHashSet::new));
+    Set<String> seen = new LinkedHashSet<>();
     return sources.stream()
         .sorted(comparing(one -> !withLog.contains(one.directory())))
         .filter(one -> one.kind() != Kind.DATABASE || seen.add(one.node() + ":" + one.path()))
@@ -117,7 +116,7 @@ public final class DisasterPlanner {
     if (clusters.size() > 1) {
       findings.refuse("the reports belong to the clusters " + clusters + ": give those of one");
     }
-    Set<String> seen = new HashSet<>();
+    Set<String> seen = new LinkedHashSet<>();
     for (String name : directories().map(one -> one.node() + ":" + one.path()).toList()) {
       if (!seen.add(name)) {
         findings.refuse(name + " has several reports: give only the newest");
@@ -142,7 +141,7 @@ public final class DisasterPlanner {
     for (GroupId group : named) {
       findings.refuse("no report has a file of group " + group + ": check its name");
     }
-    Set<FoundingId> unknown = new HashSet<>(choices.bootstrapIds());
+    Set<FoundingId> unknown = new LinkedHashSet<>(choices.bootstrapIds());
     groups.values().forEach(all -> all.forEach(one -> unknown.remove(one.bootstrapId())));
     for (FoundingId id : unknown) {
       findings.refuse("no report has the bootstrap ID " + id + ": check --bootstrap-id");

@@ -1,16 +1,17 @@
 package io.bowline.raft.storage.disaster;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.regex.Matcher.quoteReplacement;
 import static java.util.stream.Collectors.joining;
 
-import java.net.URLDecoder;
-import java.net.URLEncoder;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * mark, and blanks around a line. Fields are ASCII, and so do not depend on the locale.
  */
 public final class SealedText {
+  private static final Pattern NOT_PLAIN = Pattern.compile("[^\\w./:@+-]");
+  private static final Pattern ESCAPED = Pattern.compile("%(\\p{XDigit}{2})");
   private static final int VERSION = 1;
   private static final String NONE = "-";
   private static final String CHECKSUM = "checksum ";
@@ -92,10 +95,23 @@ public final class SealedText {
     if (value == null) {
       return NONE;
     }
-    String text = URLEncoder.encode(value.toString(), UTF_8);
-    return text.equals(NONE)
-        ? "%2D"
-        : text.replace("%2F", "/").replace("%3A", ":").replace("%40", "@");
+    return value.toString().equals(NONE) ? "%2D" : escape(value.toString());
+  }
+
+  /** Percent-encodes the UTF-8 bytes that are not plain. */
+  private static String escape(String text) {
+    return NOT_PLAIN
+        .matcher(new String(text.getBytes(UTF_8), ISO_8859_1))
+        .replaceAll(one -> "%" + HexFormat.of().formatHex(one.group().getBytes(ISO_8859_1)));
+  }
+
+  private static String unescape(String field) {
+    String bytes =
+        ESCAPED
+            .matcher(field)
+            .replaceAll(
+                one -> quoteReplacement(Character.toString(HexFormat.fromHexDigits(one.group(1)))));
+    return new String(bytes.getBytes(ISO_8859_1), UTF_8);
   }
 
   /** Reads the fields of one line, in order. */
@@ -114,9 +130,7 @@ public final class SealedText {
       String field = remaining.next();
       return field.equals(NONE)
           ? List.of()
-          : Stream.of(field.split(","))
-              .map(s -> parser.apply(URLDecoder.decode(s, UTF_8)))
-              .toList();
+          : Stream.of(field.split(",")).map(s -> parser.apply(unescape(s))).toList();
     }
 
     public <T> @Nullable T optional(Function<String, T> parser) {

@@ -12,6 +12,7 @@ import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.ArchiveSearch;
 import io.bowline.raft.storage.archive.DatedEntries;
+import io.bowline.raft.storage.common.FileTrees;
 import io.bowline.raft.storage.common.ReadErrors;
 import io.bowline.raft.storage.disaster.Directory;
 import io.bowline.raft.storage.disaster.Entries;
@@ -20,7 +21,6 @@ import io.bowline.raft.storage.disaster.Source.Flag;
 import io.bowline.raft.storage.disaster.Source.Kind;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -62,7 +62,7 @@ final class BackupReader {
         Set.of(),
         meta.membership().membership(),
         meta.founding(),
-        Files.size(file),
+        FileTrees.bytes(disk, file),
         null);
   }
 
@@ -138,7 +138,7 @@ final class BackupReader {
     Set<Flag> flags = EnumSet.noneOf(Flag.class);
     EntryId last = backup.last();
     Membership members = backup.membership().membership();
-    long bytes = Files.size(file);
+    long bytes = FileTrees.bytes(disk, file);
     try {
       Archive.Cursor cursor = folder.read(last.index() + 1, Long.MAX_VALUE);
       DatedEntries next = cursor.next();

@@ -1,6 +1,6 @@
 package io.bowline.raft.storage.disaster.host;
 
-import static java.util.stream.Collectors.toSet;
+import static java.util.stream.Collectors.toCollection;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.WholeFile;
@@ -18,7 +18,7 @@ import io.bowline.raft.storage.disaster.Source.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -68,7 +68,8 @@ final class DirectoryApplier {
     this.report = report;
     this.directory = report.directory();
     this.folder = new ApplyFolder(disk, Path.of(directory.path()), code);
-    Set<GroupId> reported = report.sources().stream().map(Source::group).collect(toSet());
+    Set<GroupId> reported =
+        report.sources().stream().map(Source::group).collect(toCollection(LinkedHashSet::new));
     for (Decision decision : plan.decisions()) {
       decision.removed().stream().filter(this::isHere).forEach(removed::add);
       if (decision instanceof Replace replace && reported.contains(decision.group())) {
@@ -117,11 +118,11 @@ final class DirectoryApplier {
 
   /** Returns the groups whose replicas the new directory takes over. */
   Set<GroupId> keptGroups() {
-    Set<Source> gone = new HashSet<>(removed);
+    Set<Source> gone = new LinkedHashSet<>(removed);
     return report.sources().stream()
         .filter(one -> one.kind() == Kind.LOG && one.isInPlace() && !gone.contains(one))
         .map(Source::group)
-        .collect(toSet());
+        .collect(toCollection(LinkedHashSet::new));
   }
 
   /** Does step 1, unless the plan has begun or changes nothing here. */
@@ -134,7 +135,7 @@ final class DirectoryApplier {
         report.sources().stream()
             .filter(one -> !kept.contains(one.group()) || one.is(Flag.SET_ASIDE))
             .map(Source::group)
-            .collect(toSet());
+            .collect(toCollection(LinkedHashSet::new));
     List<String> earlier =
         ApplyFolder.findAll(disk, folder.directory()).stream().map(ApplyFolder::code).toList();
     folder.prepare(new ApplyFolder.Summary(directory, earlier, moved, replacements), plan);

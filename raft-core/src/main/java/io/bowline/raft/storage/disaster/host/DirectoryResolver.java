@@ -8,7 +8,6 @@ import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.disaster.Directory;
 import io.bowline.raft.storage.disaster.host.LogStore.Owner;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -23,7 +22,7 @@ record DirectoryResolver(Disk disk, Path path) {
 
   /** Checks the path before a lock file is created in it. */
   void requireLogDirectory() throws IOException {
-    if (!Files.isDirectory(path)) {
+    if (!FileTrees.leadsToDirectory(path)) {
       throw new IllegalArgumentException(
           path + " does not exist: check the path and the mount. If it is lost, create it empty");
     }
@@ -111,7 +110,10 @@ record DirectoryResolver(Disk disk, Path path) {
     if (NO_DATABASE.equals(given)) {
       return chosen == null ? null : chosen.toString();
     }
-    if (chosen == null || (!Files.exists(chosen) && !wasMovedAside(chosen))) {
+    if (chosen == null
+        || (!FileTrees.leadsToFile(chosen)
+            && !FileTrees.leadsToDirectory(chosen)
+            && !wasMovedAside(chosen))) {
       throw new IllegalArgumentException(
           (chosen == null ? "no database lies beside " + path : chosen + " does not exist")
               + ": give its path with --database. If the database is lost, create an empty"
@@ -143,7 +145,7 @@ record DirectoryResolver(Disk disk, Path path) {
 
   /** The databases may all be lost, but then their root holds no other data. */
   private void requireMatch(Directory directory, Path root) throws IOException {
-    if (!Files.isDirectory(root)) {
+    if (!FileTrees.leadsToDirectory(root)) {
       throw new IllegalArgumentException(
           root + " does not exist: check --database. If all databases are lost, create it empty");
     }

@@ -16,7 +16,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -127,11 +127,11 @@ public record PlanApplier(
   private void requireUnchanged(Report before, Path path) throws IOException {
     Report now =
         new Reporter(disk, logs, databases, progress, path).reportAgain(before.directory());
-    Set<Source> expected = new HashSet<>(before.sources());
+    Set<Source> expected = new LinkedHashSet<>(before.sources());
     expected.removeIf(one -> one.kind() == Kind.BACKUP || one.kind() == Kind.ARCHIVE);
     if (!Objects.equals(now.starts(), before.starts())
         || now.needsSalvage() != before.needsSalvage()
-        || !expected.equals(new HashSet<>(now.sources()))) {
+        || !expected.equals(new LinkedHashSet<>(now.sources()))) {
       throw new IllegalArgumentException(
           path
               + " or its databases have changed since their report, as after a start. Report every"
@@ -194,7 +194,7 @@ public record PlanApplier(
     Path directory = applier.folder().directory();
     long bytes = MARGIN_BYTES;
     long largestState = 0;
-    Set<String> usedLogs = new HashSet<>();
+    Set<String> usedLogs = new LinkedHashSet<>();
     for (Replace decision : applier.builds()) {
       Recipe recipe = decision.recipe();
       if (recipe.end().kind() == Kind.LOG && usedLogs.add(recipe.end().path())) {

@@ -2,6 +2,7 @@ package io.bowline.raft.storage.disaster.host;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.storage.common.FileTrees;
 import io.bowline.raft.storage.disaster.Directory;
 import io.bowline.raft.storage.disaster.Report;
 import io.bowline.raft.storage.disaster.Report.Replacement;
@@ -15,11 +16,10 @@ import io.bowline.raft.storage.disaster.host.LogStore.Logs;
 import io.bowline.raft.storage.disaster.host.LogStore.Owner;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -49,7 +49,7 @@ public final class Reporter {
   private final List<String> problems = new ArrayList<>();
 
   /** The logs that each earlier plan has moved aside, by the plan's code. */
-  private final Map<String, Logs> movedLogs = new HashMap<>();
+  private final Map<String, Logs> movedLogs = new LinkedHashMap<>();
 
   /** Prepares the report of the log directory {@code path}. */
   public Reporter(
@@ -192,7 +192,7 @@ public final class Reporter {
       throw new IllegalArgumentException(
           "--backup %s names no group that %s can hold: give GROUP=FILE".formatted(option, path));
     }
-    if (!Files.isRegularFile(file)) {
+    if (!FileTrees.leadsToFile(file)) {
       throw new IllegalArgumentException("--backup " + option + " is not a file: check the path");
     }
     sources.add(reader.readBackup(group, file.toRealPath()));

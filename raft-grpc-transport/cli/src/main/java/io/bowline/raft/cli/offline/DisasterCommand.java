@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -106,6 +107,7 @@ public final class DisasterCommand {
       }
       return new DisasterRecovery(
           new FileDisk(),
+          new SecureRandom(),
           classPath == null ? null : new ChildJvm(classPath, mainClass),
           line -> EscapingPrinter.printError(spec, line));
     }

@@ -19,6 +19,7 @@ import io.bowline.raft.systemtests.disaster.Topology.State;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -212,7 +213,8 @@ class ApplyTest {
   }
 
   private void apply(NodeId node, Disk disk) throws Exception {
-    new DisasterRecovery(disk, Operator.databaseTool(), progress -> {}).apply(plan, node, false);
+    new DisasterRecovery(disk, new SecureRandom(), Operator.databaseTool(), progress -> {})
+        .apply(plan, node, false);
   }
 
   private void killApply(int step) {

@@ -22,6 +22,7 @@ import io.bowline.raft.systemtests.disaster.Topology.Directory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -55,7 +56,8 @@ final class Operator {
     this.topology = damage.history.topology();
     this.root = damage.root;
     this.keeper = keeper;
-    this.recovery = new DisasterRecovery(new FileDisk(), databaseTool(), progress -> {});
+    this.recovery =
+        new DisasterRecovery(new FileDisk(), new SecureRandom(), databaseTool(), progress -> {});
   }
 
   /** Reads the databases in this JVM, because a child JVM would take most of the time. */
