@@ -30,11 +30,18 @@ class RandomDisastersTest {
   /** A history takes longer to write than a disaster takes to recover. */
   private static final int DISASTERS_PER_HISTORY = 10;
 
+  /**
+   * About one disaster in 250 leaves a group {@link Verdict#SHORT}. Many more mean that the plans
+   * choose badly, which their warnings would otherwise excuse.
+   */
+  private static final int MAX_SHORT_GROUPS = 3 + DISASTERS / 50;
+
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path temp;
 
   private final Map<String, Integer> counts = new TreeMap<>();
   private final List<String> failures = new ArrayList<>();
+  private int shortGroups;
 
   @Test
   void noGroupHasLessThanPromisedWithoutAWarning() throws Exception {
@@ -46,6 +53,7 @@ class RandomDisastersTest {
     System.out.println(DISASTERS + " disasters from seed " + FIRST_SEED + ":");
     counts.forEach((what, count) -> System.out.printf("%6d %s%n", count, what));
     assertThat(failures).as("failed disasters, with their files in " + temp).isEmpty();
+    assertThat(shortGroups).as("SHORT groups").isLessThanOrEqualTo(MAX_SHORT_GROUPS);
   }
 
   private void runHistory(long seed, int disasters) throws Exception {
@@ -53,11 +61,11 @@ class RandomDisastersTest {
     Dice dice = new Dice(seed);
     History history = RandomHistory.write(directory.resolve("history"), dice.split());
     System.out.println("seed " + seed + ": " + history.topology() + ": " + history.steps());
-    int earlierFailures = failures.size();
+    int earlierFindings = failures.size() + shortGroups;
     for (int number = 0; number < disasters; number++) {
       runDisaster(history, directory.resolve("disaster-" + number), dice.split());
     }
-    if (failures.size() == earlierFailures) {
+    if (failures.size() + shortGroups == earlierFindings) {
       FileTrees.delete(directory);
     }
   }
@@ -66,16 +74,20 @@ class RandomDisastersTest {
     Damage damage = new Damage(history, directory);
     new RandomDamage(damage, dice).strike();
     Disaster disaster = new Disaster(damage, dice.pick(damage.survivingNodes()));
+    int earlierShortGroups = shortGroups;
     try {
       for (Disaster.Result result : disaster.recover().values()) {
         String warning = result.wasWarned() ? " with a warning" : " without a warning";
         counts.merge("groups " + result.verdict() + warning, 1, Integer::sum);
         if (result.verdict() == Verdict.SHORT) {
+          shortGroups++;
           System.out.println("SHORT: " + disaster);
         }
       }
       disaster.coverage().forEach(met -> counts.merge("disasters with " + met, 1, Integer::sum));
-      FileTrees.delete(directory);
+      if (shortGroups == earlierShortGroups) {
+        FileTrees.delete(directory);
+      }
     } catch (AssertionError e) {
       e.printStackTrace(System.out);
       Files.writeString(Path.of(directory + ".txt"), e.getMessage());
