@@ -71,7 +71,7 @@ class CommandLineTest {
 
   @Test
   void everyCommandLineOfTheRunbooksParses() throws IOException {
-    Pattern commandLine = Pattern.compile("(?m)^ *bowline ([^#|\\n]+)");
+    Pattern commandLine = Pattern.compile("(?m)^ *bowline ([^#|>\\n]+)");
     List<String> commands = new ArrayList<>();
     try (Stream<Path> files = Files.list(Path.of("../../docs/operations"))) {
       for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
