@@ -105,6 +105,7 @@ class MixedClusterTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "88447292",
         "9c87c000",
         "3b50ae62",
         "712cc152",

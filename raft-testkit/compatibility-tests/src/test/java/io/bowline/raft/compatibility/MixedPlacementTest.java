@@ -67,6 +67,7 @@ class MixedPlacementTest {
   @ValueSource(
       strings = {
         ReleasedBuild.LATEST,
+        "88447292",
         "9c87c000",
         "3b50ae62",
         "712cc152",
@@ -110,6 +111,7 @@ class MixedPlacementTest {
   @ValueSource(
       strings = {
         ReleasedBuild.LATEST,
+        "88447292",
         "9c87c000",
         "3b50ae62",
         "712cc152",

@@ -24,7 +24,7 @@ final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
 
   /** The only release that the slow tier builds. Tests of older ones are in the long tier. */
-  static final String LATEST = "88447292";
+  static final String LATEST = "d79d6d01";
 
   /** The libraries that users depend on. A release need not have all of them. */
   private static final List<String> MODULES =
@@ -40,6 +40,7 @@ final class ReleasedBuild {
   private static final List<String> WITH_CLI =
       List.of(
           LATEST,
+          "88447292",
           "9c87c000",
           "3b50ae62",
           "712cc152",

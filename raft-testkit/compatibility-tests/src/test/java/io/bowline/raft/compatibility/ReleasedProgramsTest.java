@@ -29,13 +29,14 @@ class ReleasedProgramsTest {
   Path directory;
 
   @ParameterizedTest
-  @ValueSource(strings = "InMemoryTwin")
+  @ValueSource(strings = "LostMajority")
   void programOfTheLatestReleaseKeepsWorking(String program) throws Exception {
     assertWorksWithoutRecompilation(ReleasedBuild.LATEST, program);
   }
 
   @ParameterizedTest
   @CsvSource({
+    "88447292, InMemoryTwin",
     "9c87c000, ManyConnections",
     "3b50ae62, PublishedPort",
     "712cc152, WrappedStorage",
