@@ -17,12 +17,14 @@ import io.bowline.raft.disk.CountingDisk;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskReserve;
+import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Ballot;
 import io.bowline.raft.storage.RaftStorage;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -246,6 +248,37 @@ class FailingDiskTest {
     assertThat(done.get(0)).isInstanceOf(StorageException.class);
     disk.limitTo(Long.MAX_VALUE);
     assertThat(recovered(resume(disk.afterPowerCut(false)))).isEmpty();
+  }
+
+  /** On a copy-on-write file system, even a write to a preallocated segment needs free space. */
+  @Test
+  void idleLogPostponesItsCommitIndexWhileSpaceIsShort() throws Exception {
+    CrashDisk disk = new CrashDisk();
+    RaftStorage storage =
+        bootstrap(
+            new ForwardingDisk(disk) {
+              @Override
+              public boolean isCopyOnWrite(Path directory) {
+                return true;
+              }
+            });
+    saveBallot(storage, 1);
+    append(storage, Entries.batch(1, 1, 3, 30));
+    StorageFixture.idle(storage);
+    List<@Nullable IOException> done = new ArrayList<>();
+
+    disk.limitTo(disk.used() + (1 << 20));
+    storage.idle(3, done::add);
+    assertThat(storedCommitIndexAfterPowerCut(disk)).isZero();
+
+    disk.limitTo(Long.MAX_VALUE);
+    storage.idle(3, done::add);
+    assertThat(storedCommitIndexAfterPowerCut(disk)).isEqualTo(3);
+    assertThat(done).containsExactly(null, null);
+  }
+
+  private static long storedCommitIndexAfterPowerCut(CrashDisk disk) throws StorageException {
+    return resume(disk.afterPowerCut(true)).storedCommitIndex();
   }
 
   @Test
