@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: a marker with the current boot ID is true. It is durably deleted before the state
  * machine receives an entry that it covers. Failing to write one only loses the proof.
  *
+ * <p>There is one exception. A leader that stops without a marker, and without having stored the
+ * entries that it applied, leaves no trace of them (durability.md rule O5). Its next start receives
+ * them again, and takes them for new.
+ *
  * <p>Thread-safe.
  */
 final class UnappliedTracker {
@@ -51,7 +55,8 @@ final class UnappliedTracker {
     Identity identity = storage.identity();
     // The counter is unchanged if a group is reopened in a host directory that stayed open.
     if (identity.holds(found.boot()) && identity.startCounter() - found.boot().counter() <= 1) {
-      firstNewIndex = Math.min(firstNewIndex, found.fromIndex());
+      // The marker can lie beyond the log's end, if a leader had applied the entries in between.
+      firstNewIndex = found.fromIndex();
       mark(firstNewIndex);
     }
   }

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.directory;
 
+import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Member;
@@ -19,8 +20,10 @@ import org.jspecify.annotations.Nullable;
  * acknowledged command (identity.md rule 19). Writes nothing.
  *
  * <p>A command is acknowledged only after a replica has applied it. So nothing is lost if every
- * replica that was a member at or after the entry either has a log that ends earlier, or has an
- * {@link UnappliedMarker} from its latest start. Otherwise the operator must confirm the range.
+ * replica that was a member at or after the entry either has an {@link UnappliedMarker} from its
+ * latest start, or has a log that ends earlier and did not lead the entry's term. A leader's log
+ * proves nothing, because a leader applies its own entries before it has stored them (durability.md
+ * rule O5). Without a proof, the operator must confirm the range.
  */
 final class DroppedTail {
   private final String name;
@@ -145,9 +148,20 @@ final class DroppedTail {
         marker != null
             && marker.boot().equals(identity.current())
             && marker.fromIndex() <= first.index();
-    return endsEarlier || isMarked
+    return isMarked || (endsEarlier && !mayHaveLedTerm(replica))
         ? null
         : identity.node() + " may have applied " + first + " before it last stopped";
+  }
+
+  /**
+   * Returns whether the replica may have led the entry's term. A leader's vote for itself is
+   * durable before it leads (durability.md rule O4), and only a later term replaces that vote.
+   */
+  private boolean mayHaveLedTerm(Survivor replica) {
+    Ballot ballot = replica.state().ballot();
+    return ballot == null
+        || ballot.term() > first.term()
+        || (ballot.term() == first.term() && ballot.isFor(replica.identity().node()));
   }
 
   /** Adds the plan's lines about the dropped entries. */

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * the preceding start's marker covered. It is durably deleted before such an entry is applied
  * (identity.md rule 19).
  *
- * @param fromIndex the first index that the replica has not applied
+ * @param fromIndex the first index that the replica has not applied. A former leader's log can end
+ *     well before it
  * @param boot the start that made the statement. It says nothing about later starts, which may have
  *     run a release that ignores the marker
  */
