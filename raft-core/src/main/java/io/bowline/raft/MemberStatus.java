@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param alive whether the member has responded within the last election timeout
  * @param lastHeard the time since its last response; empty if it has never responded to this leader
  * @param matchIndex the highest index up to which its log is durable and matches the leader's
- * @param applied the last applied index that it reported
+ * @param applied the last applied index that it reported. The leader's own can exceed its {@code
+ *     matchIndex}
  * @param lagEntries how many of the leader's entries it is missing
  * @param lagBytes the approximate size of those entries, excluding any snapshot that it needs
  * @param replication the leader's replication mode for it

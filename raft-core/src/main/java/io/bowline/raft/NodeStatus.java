@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param lastIndex the index of the last entry in its log
  * @param durableIndex the highest index that is durable on this node
  * @param commitIndex the highest index known to be committed
- * @param lastApplied the highest index applied to the state machine
+ * @param lastApplied the highest index applied to the state machine. It can exceed {@code
+ *     durableIndex}, because a leader does not wait for its own log once a majority has an entry
  * @param membershipIndex the log index of the current membership; 0 for the initial one
  * @param membership the current membership, which may not be committed yet
  * @param members the status of each member if this node is the leader; otherwise empty
