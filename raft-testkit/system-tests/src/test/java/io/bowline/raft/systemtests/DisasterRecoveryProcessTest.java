@@ -71,7 +71,7 @@ class DisasterRecoveryProcessTest {
               () ->
                   cluster
                       .report(survivor)
-                      .filter(now -> now.number("applied") >= index)
+                      .filter(now -> now.number("durable") >= index)
                       .isPresent());
 
       cluster.process(survivor).pause();

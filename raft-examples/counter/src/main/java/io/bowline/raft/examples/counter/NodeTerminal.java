@@ -61,6 +61,7 @@ public final class NodeTerminal {
         "role=" + status.role(),
         "term=" + status.term(),
         "leader=" + status.leader(),
+        "durable=" + status.durableIndex(),
         "commit=" + status.commitIndex(),
         "applied=" + status.lastApplied(),
         "named="
