@@ -12,9 +12,11 @@ import io.bowline.raft.model.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.security.Provider;
 import java.security.Security;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
@@ -117,6 +119,23 @@ class TlsFormatsTest {
     } finally {
       Security.removeProvider(BouncyCastleJsseProvider.PROVIDER_NAME);
       Security.removeProvider(BouncyCastleProvider.PROVIDER_NAME);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"pair=ec", "pair=rsa", "keyStore=n1.p12", "keyStore=n1.jks keyPassword=another"})
+  void runtimeWithoutEllipticCurvesNamesTheMissingModule(String settings) {
+    List<Provider> providers = List.of(Security.getProviders());
+    Provider curves = Security.getProvider("SunEC");
+    Security.removeProvider(curves.getName());
+    try {
+      assertThatThrownBy(configure(settings)::build)
+          .hasMessageContaining("jdk.crypto.ec")
+          .message()
+          .doesNotContain("corrupt", "keyPassword");
+    } finally {
+      Security.insertProviderAt(curves, providers.indexOf(curves) + 1);
     }
   }
 

@@ -118,7 +118,7 @@ public final class KeySources {
           Stream.of(store.getCertificateChain(alias)).map(X509Certificate.class::cast).toList());
     } catch (UnrecoverableKeyException e) {
       throw new CredentialException(
-          "cannot decrypt the key '" + alias + "': keyPassword is wrong or missing");
+          "cannot decrypt the key '" + alias + "': keyPassword is wrong or missing", e);
     }
   }
 
