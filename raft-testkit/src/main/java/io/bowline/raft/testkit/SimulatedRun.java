@@ -198,8 +198,9 @@ public final class SimulatedRun {
     }
     if (plan.startsWithPreviousVersion()) {
       cluster.service().startRandomUpgrade(hashesOnlyOneVersion);
-    } else if (observer instanceof CommandRecorder recorder) {
-      cluster.service().recordTo(recorder); // One state machine could not repeat two versions.
+    }
+    if (observer instanceof CommandRecorder recorder) {
+      cluster.service().recordTo(recorder);
     }
     if (served instanceof Ledger) { // Their latency bounds assume the ledger's small commands.
       FaultFreeChecks.install(cluster, settings);

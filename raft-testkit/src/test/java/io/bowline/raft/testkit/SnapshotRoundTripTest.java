@@ -41,7 +41,8 @@ class SnapshotRoundTripTest {
     SINGLE_BUFFERED_READ,
     READ_AVAILABLE,
     SNAPSHOT_OF_REPLACED_LIST,
-    CACHE_SURVIVES_RESTORE
+    CACHE_SURVIVES_RESTORE,
+    SUM_SURVIVES_RESTORE
   }
 
   /** A counter that keeps a list of its amounts, and caches their sum for queries. */
@@ -51,6 +52,9 @@ class SnapshotRoundTripTest {
     private final List<Long> viewOfFirstList = Collections.unmodifiableList(amounts);
     private @Nullable Long cachedTotal;
 
+    /** The sum that one variant saves instead of the list. A restore wrongly adds to it. */
+    private long sum;
+
     ListCounter(Variant variant) {
       this.variant = variant;
     }
@@ -59,6 +63,7 @@ class SnapshotRoundTripTest {
     public void apply(CommittedBatch<Long, Long> batch) {
       while (batch.next()) {
         amounts.add(batch.command());
+        sum += batch.command();
         cachedTotal = null;
         batch.reply(total());
       }
@@ -79,7 +84,11 @@ class SnapshotRoundTripTest {
     @Override
     public StateSnapshot snapshot() {
       List<Long> copy =
-          List.copyOf(variant == Variant.SNAPSHOT_OF_REPLACED_LIST ? viewOfFirstList : amounts);
+          switch (variant) {
+            case SNAPSHOT_OF_REPLACED_LIST -> List.copyOf(viewOfFirstList);
+            case SUM_SURVIVES_RESTORE -> List.of(sum);
+            default -> List.copyOf(amounts);
+          };
       return out -> {
         DataOutputStream data = new DataOutputStream(out);
         data.writeInt(copy.size());
@@ -99,6 +108,7 @@ class SnapshotRoundTripTest {
       while (bytes.hasRemaining()) {
         amounts.add(bytes.getLong());
       }
+      sum += total();
       if (variant != Variant.CACHE_SURVIVES_RESTORE) {
         cachedTotal = null;
       }
@@ -161,6 +171,7 @@ class SnapshotRoundTripTest {
     "SINGLE_BUFFERED_READ, must use readFully",
     "READ_AVAILABLE, must use readFully",
     "SNAPSHOT_OF_REPLACED_LIST, collection that restore() has replaced",
+    "SUM_SURVIVES_RESTORE, restore() keeps some of the old state",
     "CACHE_SURVIVES_RESTORE, clear every cache"
   })
   void failureNamesTheMistake(Variant variant, String remedy) {

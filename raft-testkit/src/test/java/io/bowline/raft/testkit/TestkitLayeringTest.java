@@ -21,6 +21,7 @@ class TestkitLayeringTest {
       List.of(
           "tcp",
           "proxy",
+          "values",
           "linearizability",
           "simulation",
           "disk",

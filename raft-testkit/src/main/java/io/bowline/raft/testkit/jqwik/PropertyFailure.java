@@ -22,7 +22,15 @@ final class PropertyFailure extends AssertionError {
   private static final long serialVersionUID = 1L;
 
   private record Run(
-      RunPlan plan, Application<?, ?> application, SimulationFailure violation, String advice) {}
+      RunPlan plan,
+      Application<?, ?> application,
+      SimulationFailure violation,
+      String codecs,
+      String replay) {
+    String suspect() {
+      return "\n" + ReportLines.suspect(violation);
+    }
+  }
 
   private final transient Run run;
 
@@ -50,11 +58,11 @@ final class PropertyFailure extends AssertionError {
       Application<?, ?> application,
       SimulationFailure violation,
       CommandRecorder recorder) {
-    String advice =
-        "\n" + ReportLines.suspect(violation) + "\nreplay   " + ReportLines.source(recorded);
+    String replay = "\nreplay   " + ReportLines.source(recorded);
+    Run run = new Run(plan, application, violation, ReportLines.codecChanges(recorder), replay);
     return new PropertyFailure(
-        violation.getMessage() + advice,
-        new Run(plan, application, violation, advice),
+        violation.getMessage() + run.codecs + run.suspect() + replay,
+        run,
         CommandReport.of(application, violation, recorder).orElse(null));
   }
 
@@ -77,8 +85,8 @@ final class PropertyFailure extends AssertionError {
   PropertyFailure addCommands() {
     if (commands != null) {
       boolean repeats = repeats();
-      String rest = repeats ? run.advice : "\n" + Repetition.DOES_NOT_REPEAT + run.advice;
-      search(repeats).ifPresent(list -> message = list + rest);
+      String diagnosis = (repeats ? "" : "\n" + Repetition.DOES_NOT_REPEAT) + run.suspect();
+      search(repeats, diagnosis).ifPresent(list -> message = list + run.replay);
     }
     return this;
   }
@@ -96,15 +104,15 @@ final class PropertyFailure extends AssertionError {
   }
 
   private String describeUnrepeatable() {
-    return search(false)
-        .map(list -> list + "\n" + Repetition.DOES_NOT_REPEAT)
-        .orElse(Repetition.DOES_NOT_REPEAT + "\nthis time " + summary());
+    return search(false, "\n" + Repetition.DOES_NOT_REPEAT)
+        .orElse(Repetition.DOES_NOT_REPEAT + "\nthis time " + summary() + run.codecs);
   }
 
-  private Optional<String> search(boolean repeats) {
+  private Optional<String> search(boolean repeats, String diagnosis) {
     Optional<CommandReport<?, ?>> report = Optional.ofNullable(commands);
     commands = null;
-    return Replays.silently(() -> report.flatMap(one -> one.search(repeats)));
+    return Replays.silently(
+        () -> report.flatMap(one -> one.search(repeats, run.codecs + diagnosis)));
   }
 
   private String summary() {

@@ -10,6 +10,7 @@ import io.bowline.raft.model.QueryType;
 import io.bowline.raft.testkit.checks.calls.TypedQueryChecks;
 import io.bowline.raft.testkit.checks.model.CommandList;
 import io.bowline.raft.testkit.checks.model.CommandList.Read;
+import io.bowline.raft.testkit.checks.model.LateReadCheck;
 import io.bowline.raft.testkit.checks.model.QueryModel;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.report.Finding.Problem;
@@ -21,6 +22,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +69,7 @@ final class CommandReplayer<C, R> {
     private final Map<Object, Object> modelStates = new HashMap<>();
     private final List<byte[]> replies = new ArrayList<>();
     private final List<Long> hashes = new ArrayList<>();
+    private OptionalLong readNanos = OptionalLong.empty();
     private int position = -1;
     private int batchEnd;
     private @Nullable Problem problem;
@@ -79,7 +82,7 @@ final class CommandReplayer<C, R> {
     @Nullable Finding run(boolean isOneBatch) throws Exception {
       List<QueryType.Handler<?, ?>> handlers = List.of();
       if (machine instanceof QueryableStateMachine<?, ?> queryable) {
-        queryable.attachClock(this::timeNanos);
+        queryable.attachClock(() -> readNanos.orElse(timeNanos()));
         handlers = queryable.queryHandlers();
       }
       boolean leftTimersDue = false;
@@ -151,12 +154,11 @@ final class CommandReplayer<C, R> {
       return isEqual ? null : new Finding.Divergence(null);
     }
 
-    @SuppressWarnings("unchecked") // The run has already passed this model's states to it.
     private @Nullable Problem checkReply(Model<Object, Request<C>, R> model, R reply) {
       Request<C> request = new Request<>(command(), false);
       Object key = model.key(request);
       Object before = modelStates.computeIfAbsent(key, any -> model.initial());
-      var transition = (BiFunction<Object, Long, Object>) service.timeTransition();
+      var transition = transition();
       if (transition != null) {
         before = requireNonNull(transition.apply(before, timeNanos()));
       }
@@ -187,14 +189,38 @@ final class CommandReplayer<C, R> {
       QueryType<Q, A> type = read.query().type();
       for (QueryType.Handler<?, ?> handler : handlers) {
         A actual = TypedQueryChecks.answerDirectly(handler, type, read.request());
-        if (actual != null) {
-          A expected = requireNonNull(read.query().expected()).apply(state, read.request());
+        if (actual != null && read.lateNanos() > 0) {
+          return checkLateRead(read, handler, state);
+        } else if (actual != null) {
+          A expected = read.expectedIn(state);
           boolean isRight = QueryModel.matches(type.replies(), expected, actual);
-          return isRight ? null : new Finding.WrongRead(actual, expected);
+          return isRight ? null : new Finding.WrongRead(actual, expected, null);
         }
       }
       return null;
     }
+
+    private <Q, A> @Nullable Problem checkLateRead(
+        Read<Q, A> read, QueryType.Handler<?, ?> handler, Object state) {
+      LateReadCheck.Mismatch wrong =
+          new LateReadCheck<>(state, requireNonNull(transition()), timeNanos())
+              .find(
+                  read.lateNanos(),
+                  read::expectedIn,
+                  nanos -> {
+                    readNanos = OptionalLong.of(nanos);
+                    return TypedQueryChecks.answerDirectly(
+                        handler, read.query().type(), read.request());
+                  });
+      return wrong == null
+          ? null
+          : new Finding.WrongRead(wrong.actual(), wrong.before(), wrong.after());
+    }
+  }
+
+  @SuppressWarnings("unchecked") // The run has already passed the model's states to it.
+  private @Nullable BiFunction<Object, Long, Object> transition() {
+    return (BiFunction<Object, Long, Object>) service.timeTransition();
   }
 
   @SuppressWarnings("unchecked") // Only the model itself creates its states.

@@ -31,8 +31,13 @@ record Finding(CommandList list, List<byte[]> replies, Problem problem, boolean 
     }
   }
 
-  /** The model expects another reply to the read. */
-  record WrongRead(Object actual, @Nullable Object expected) implements Problem {
+  /**
+   * The model expects another reply to the read.
+   *
+   * @param afterTimers the other reply that a late read may give, or null if the read is not late
+   */
+  record WrongRead(Object actual, @Nullable Object expected, @Nullable Object afterTimers)
+      implements Problem {
     @Override
     public String check() {
       return "MODEL";

@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit.service;
 
+import io.bowline.raft.testkit.values.ValueText;
+
 /**
  * A client request: a replicated command or a read-only query.
  *
@@ -10,6 +12,6 @@ package io.bowline.raft.testkit.service;
 public record Request<C>(C value, boolean query) {
   @Override
   public String toString() {
-    return (query ? "query " : "command ") + value;
+    return (query ? "query " : "command ") + ValueText.printable(value);
   }
 }

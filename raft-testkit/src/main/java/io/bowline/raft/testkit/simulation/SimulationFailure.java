@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.simulation;
 
+import io.bowline.raft.testkit.values.ValueText;
 import java.util.Locale;
 
 /**
@@ -28,7 +29,7 @@ public final class SimulationFailure extends AssertionError {
             step,
             time / 1e9,
             seed,
-            what));
+            ValueText.printableMessage(what)));
     this.seed = seed;
     this.check = check;
     this.step = step;

@@ -38,10 +38,10 @@ class ShrinkingTest {
     assertThat(lines.get(0)).startsWith("MODEL broken");
     assertThat(lines.subList(1, 3))
         .containsExactly("   0.000s  5 -> 5", "           but the model expects 4");
-    assertThat(lines.get(5))
+    assertThat(lines.get(6))
         .startsWith("picture  of the run in the replay line: ")
         .endsWith("Drawn.echoes-1.html");
-    assertThat(Files.readString(Path.of(lines.get(5).split(": ", 2)[1])))
+    assertThat(Files.readString(Path.of(lines.get(6).split(": ", 2)[1])))
         .contains("was answered 5");
   }
 

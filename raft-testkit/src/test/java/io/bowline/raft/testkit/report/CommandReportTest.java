@@ -22,8 +22,11 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -185,6 +188,107 @@ class CommandReportTest {
             .holding(any -> assertThat("state").isEmpty());
 
     assertThat(head(echo).get(1)).endsWith("bytes 'k\\x00' -> bytes 'k\\x00'");
+  }
+
+  private static ServiceUnderTest<String, String, Echo<String>> echo(String text, String expected) {
+    return ServiceUnderTest.of(Echo<String>::new, Codec.utf8(), Codec.utf8())
+        .asking(random -> text)
+        .explainedBy("", (last, next) -> next, (last, next) -> expected);
+  }
+
+  @Test
+  void listAndCauseShowWhereTwoLongRepliesDiffer() {
+    String same = "x".repeat(600);
+
+    Throwable report = failure(PLAN, echo(same + "left" + same, same + "right" + same));
+
+    assertThat(report).hasMessageContainingAll(" -> ", "xleftx", "xrightx");
+    assertThat(report.getCause()).hasMessageContainingAll("xleftx", "xrightx");
+  }
+
+  @Test
+  void causeIsBoundedAndEscaped() {
+    String text = "\033[2J\n" + "x".repeat(100_000);
+    var brokenInvariant =
+        echo("a", "a")
+            .holding(
+                any -> {
+                  throw new AssertionError(text);
+                });
+
+    assertThat(failure(PLAN, echo(text, "b")).getCause().getMessage())
+        .contains("\\u001b[2J\\n", "was answered")
+        .doesNotContain("\033", "\n")
+        .hasSizeLessThan(3_000);
+    assertThat(failure(PLAN, brokenInvariant).getCause().getMessage())
+        .doesNotContain("\033")
+        .hasSizeLessThan(10_000);
+  }
+
+  @SuppressWarnings("ArrayRecordComponent")
+  private record Login(String password, byte[] salt) {
+    @Override
+    @SuppressWarnings("ArrayToString") // The identity hash makes the text differ between copies.
+    public String toString() {
+      return "Login[salt=" + salt + "]";
+    }
+  }
+
+  @SuppressWarnings("ArrayRecordComponent")
+  private record Envelope(Object content, byte[] padding) {}
+
+  private static List<String> headOfEcho(Function<String, Object> wrap) {
+    Codec<Object> codec =
+        Codec.of(any -> Codec.utf8().encode("hunter2"), in -> wrap.apply(Codec.utf8().decode(in)));
+    return head(
+        ServiceUnderTest.of(Echo<Object>::new, codec, codec)
+            .asking(random -> wrap.apply("hunter2"))
+            .holding(any -> assertThat("state").isEmpty()));
+  }
+
+  @Test
+  void listShowsNoBytesOfAValueThatTheUsersToStringDescribes() {
+    Function<String, Object> login = password -> new Login(password, new byte[1]);
+
+    assertThat(headOfEcho(login).get(1)).contains("Login[salt=").doesNotContain("hunter2");
+    assertThat(headOfEcho(login.andThen(in -> new Envelope(List.of(in), new byte[1]))).get(1))
+        .contains("Login[salt=")
+        .doesNotContain("hunter2");
+    assertThat(headOfEcho(text -> new Envelope(text, new byte[1])).get(1))
+        .contains("bytes 'hunter2'");
+  }
+
+  @Test
+  void reportNamesTheRunsFailingCommandIfTheListEndsInAnother() {
+    class TwoBugs extends Counter {
+      @Override
+      long add(CommittedBatch<Long, Long> batch) {
+        long amount = batch.command();
+        return (amount == 3 && total == 0) || amount == 4 ? -1 : super.add(batch);
+      }
+    }
+    var service = counter(TwoBugs::new).asking(List.of(2L, 3L, 4L));
+
+    assertThat(failure(PLAN.withClients(1), service))
+        .hasMessageContaining("0.000s  4 -> -1")
+        .hasMessageNotContaining("\nrun ");
+    assertThat(failure(PLAN.withClients(1), service.asking(List.of(2L, 3L, 3L, 3L, 3L, 4L))))
+        .hasMessageContaining("0.000s  3 -> -1")
+        .hasMessageFindingMatch("\nrun .*: 4 -> -1\n");
+  }
+
+  @Test
+  void listThatNeedsStaticStateHasAHint() {
+    Map<Long, Long> ids = new HashMap<>(Map.of(7L, 1L));
+    class SharesItsIds extends Counter {
+      @Override
+      long add(CommittedBatch<Long, Long> batch) {
+        return ids.computeIfAbsent(batch.command(), any -> ids.size() + 1L);
+      }
+    }
+
+    assertThat(failure(PLAN, counter(SharesItsIds::new).explainedBy(1L, (n, a) -> n, (n, a) -> n)))
+        .hasMessageContainingAll("2 -> 2", "static state");
   }
 
   @Test

@@ -11,13 +11,15 @@ import java.util.IdentityHashMap;
  */
 final class CommandBytes<C> implements Codec<C> {
   private final Codec<C> current;
+  private final CodecCheck check;
 
   /** The bytes of each command that an older client has generated. */
   private final IdentityHashMap<C, byte[]> oldEncodings = new IdentityHashMap<>();
 
   private byte[] lastDecoded = new byte[0];
 
-  CommandBytes(Codec<C> current) {
+  CommandBytes(Codec<C> current, CodecCheck check) {
+    this.check = check;
     this.current = current;
   }
 
@@ -36,7 +38,12 @@ final class CommandBytes<C> implements Codec<C> {
   @Override
   public byte[] encode(C command) {
     byte[] old = oldEncodings.get(command);
-    return old != null ? old : current.encode(command);
+    if (old != null) {
+      return old;
+    }
+    byte[] bytes = current.encode(command);
+    check.onCommand(current, command, bytes);
+    return bytes;
   }
 
   @Override

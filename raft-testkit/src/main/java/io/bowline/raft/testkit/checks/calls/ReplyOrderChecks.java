@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit.checks.calls;
 
+import static io.bowline.raft.testkit.values.ValueText.printable;
+
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
@@ -152,7 +154,7 @@ final class ReplyOrderChecks<C, R> {
               "LINEARIZABLE",
               query
                   + " returned "
-                  + done
+                  + printable(done)
                   + ", which is not the state at that index: "
                   + referenceLog.describeExpected(done.index(), query.value())));
     }

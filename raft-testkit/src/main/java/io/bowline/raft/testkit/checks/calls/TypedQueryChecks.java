@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit.checks.calls;
 
+import static io.bowline.raft.testkit.values.ValueText.printable;
+
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
@@ -8,6 +10,7 @@ import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
+import io.bowline.raft.testkit.checks.model.CommandList.Read;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.SerialCodec;
 import io.bowline.raft.testkit.simulation.Life;
@@ -76,12 +79,21 @@ public final class TypedQueryChecks {
   /** Starts a read with {@code start}, and checks its outcome. */
   public <Q, A> CompletableFuture<Outcome<A>> read(
       Life caller,
-      QueryType<Q, A> type,
-      Q request,
+      Read<Q, A> read,
       ReadMode mode,
       Consumer<Outcome<A>> modelCheck,
       Supplier<CompletableFuture<Outcome<A>>> start) {
-    return new Call<>(caller, type, request, mode, null).run(start, modelCheck);
+    Call<Q, A> call = new Call<>(caller, read.query().type(), read.request(), mode, null);
+    call.predicted = read.query().expected() == null ? null : read;
+    return call.run(start, modelCheck);
+  }
+
+  /** Returns the pending reads of a query whose replies the model checks. */
+  public List<Read<?, ?>> predictedReads(QueryType<?, ?> type) {
+    return calls().stream()
+        .filter(call -> call.predicted != null && call.type.name().equals(type.name()))
+        .<Read<?, ?>>map(call -> call.predicted)
+        .toList();
   }
 
   /** Starts a watch with {@code start}, and checks its outcome. */
@@ -189,6 +201,9 @@ public final class TypedQueryChecks {
     final long termBefore = simulation.marks().newestTerm;
     @Nullable CompletableFuture<Outcome<A>> future;
 
+    /** Null unless this is a read with an expected reply. */
+    @Nullable Read<Q, A> predicted;
+
     Call(Life caller, QueryType<Q, A> type, Q request, ReadMode mode, @Nullable Duration maxWait) {
       this.caller = caller;
       this.type = type;
@@ -280,7 +295,7 @@ public final class TypedQueryChecks {
                 "READ_IS_STATE",
                 record
                     + " returned "
-                    + done
+                    + printable(done)
                     + ", which is not the state at that index. A handler must be deterministic, and"
                     + " later commands must not change a view"));
       }

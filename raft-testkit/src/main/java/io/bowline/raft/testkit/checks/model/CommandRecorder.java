@@ -21,6 +21,7 @@ public final class CommandRecorder implements RunObserver {
   private static final int MAX_BYTES = 16 << 20;
 
   private final List<Entry> entries = new ArrayList<>();
+  private final List<String> codecChanges = new ArrayList<>();
   private long bytes;
   private @Nullable CommandList failed;
 
@@ -40,6 +41,15 @@ public final class CommandRecorder implements RunObserver {
     if (failed == null && !isFull()) {
       failed = new CommandList(entries.stream().filter(e -> e.index() <= index).toList(), read);
     }
+  }
+
+  /** Records the description of a request that its codec has changed. */
+  public void onCodecChange(String change) {
+    codecChanges.add(change);
+  }
+
+  public List<String> codecChanges() {
+    return codecChanges;
   }
 
   /** Returns the commands up to the first failure, or null if it had none or too many. */

@@ -1,10 +1,13 @@
 package io.bowline.raft.testkit.checks.model;
 
+import static io.bowline.raft.testkit.values.ValueText.printable;
+
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import java.util.TreeMap;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -14,10 +17,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It holds the time of the current command, so it serves only one run, in log order.
  */
-final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
+public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
   private final Simulation simulation;
   private final Model<S, Request<C>, R> model;
   private final BiFunction<S, Long, @Nullable S> transition;
+
+  /** The state after the command at each log index. */
+  private final TreeMap<Long, S> states = new TreeMap<>();
+
+  private long index;
   private long timeNanos;
 
   @SuppressWarnings("unchecked") // A wrong state type fails the run at the first command.
@@ -28,8 +36,9 @@ final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
     this.transition = (BiFunction<S, Long, @Nullable S>) transition;
   }
 
-  /** Sets the replicated time of the next command. */
-  void setTime(long nanos) {
+  /** Sets the log index and the replicated time of the next command. */
+  void setCommand(long nextIndex, long nanos) {
+    index = nextIndex;
     timeNanos = nanos;
   }
 
@@ -40,7 +49,18 @@ final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
 
   @Override
   public @Nullable S step(S state, Request<C> request, @Nullable R reply) {
-    return model.step(advance(state, request), request, reply);
+    S after = model.step(advance(state, request), request, reply);
+    if (after != null && !request.query()) {
+      states.put(index, after);
+    }
+    return after;
+  }
+
+  /** Returns the check for reads after the command that has this index and time. */
+  @SuppressWarnings("unchecked") // The check passes only this model's states to its functions.
+  public LateReadCheck<Object> lateReadsAfter(long command, long nanos) {
+    S state = states.containsKey(command) ? states.get(command) : initial();
+    return new LateReadCheck<>(state, (BiFunction<Object, Long, Object>) transition, nanos);
   }
 
   @Override
@@ -71,6 +91,6 @@ final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
         simulation.failure(
             "MODEL",
             "before %s, the function given to advancingTime(...) %s; it received %s and %s ns"
-                .formatted(command.value(), problem, state, timeNanos)));
+                .formatted(printable(command.value()), problem, printable(state), timeNanos)));
   }
 }

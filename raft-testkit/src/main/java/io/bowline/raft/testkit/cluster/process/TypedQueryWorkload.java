@@ -105,6 +105,8 @@ public final class TypedQueryWorkload {
   private <Q, A> CompletableFuture<Outcome<A>> read(
       QueryWorkload<Q, A> workload, Q request, ReadMode mode) {
     QueryType<Q, A> type = workload.type();
+    service.codecCheck().onRequest(type, request);
+    CommandList.Read<Q, A> read = new CommandList.Read<>(workload, request, 0);
     QueryModel<?, ?, ?> model = service.referenceLog().queryModel();
     Consumer<Outcome<A>> modelCheck =
         model == null || workload.expected() == null
@@ -114,17 +116,17 @@ public final class TypedQueryWorkload {
                 model.check(workload, request, mode, outcome);
               } catch (SimulationFailure wrong) {
                 long index = ((Outcome.Committed<A>) outcome).index();
-                service.onCheckFailed(index, new CommandList.Read<>(workload, request));
+                service.onCheckFailed(index, read);
                 throw wrong;
               }
             };
-    return checks.read(
-        life, type, request, mode, modelCheck, () -> target.read(type, request, mode));
+    return checks.read(life, read, mode, modelCheck, () -> target.read(type, request, mode));
   }
 
   /** Starts one watch, and returns its outcome once that is checked. */
   public <Q, A> CompletableFuture<Outcome<A>> await(
       QueryType<Q, A> type, Q request, Duration maxWait) {
+    service.codecCheck().onRequest(type, request);
     return checks.watch(life, type, request, maxWait, () -> target.await(type, request, maxWait));
   }
 

@@ -1,0 +1,9 @@
+/**
+ * Compares and prints a user's commands, replies and states.
+ *
+ * <p>Internal to the testkit; may change in any release.
+ */
+@NullMarked
+package io.bowline.raft.testkit.values;
+
+import org.jspecify.annotations.NullMarked;

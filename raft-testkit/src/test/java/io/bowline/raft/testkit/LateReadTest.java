@@ -1,0 +1,200 @@
+package io.bowline.raft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.QueryableStateMachine;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.testkit.faults.FaultSchedule;
+import io.bowline.raft.testkit.jqwik.RaftProperty;
+import java.io.Closeable;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests reads that come after a deadline, but before the command that acts on it. */
+class LateReadTest {
+  private static final RunPlan PLAN =
+      RunPlan.of(1)
+          .withNodes(3)
+          .withClients(2)
+          .withLength(Duration.ofSeconds(3))
+          .withSchedule(FaultSchedule.none());
+  private static final long HOLD_NANOS = 2_000_000;
+
+  private record Status(String state, long number) {}
+
+  private static final Codec<Status> STATUSES =
+      Codec.of(
+          status -> Codec.utf8().encode(status.state() + " " + status.number()),
+          bytes -> {
+            String[] parts = Codec.utf8().decode(bytes).split(" ", -1);
+            return new Status(parts[0], Long.parseLong(parts[1]));
+          });
+  private static final QueryType<Long, Status> LOOKUP =
+      QueryType.of("lookup", Codec.int64(), STATUSES);
+  private static final QueryType<Long, Status> ON_VIEW =
+      QueryType.of("on-view", Codec.int64(), STATUSES);
+  private static final Status DONE = new Status("done", 0);
+
+  enum Kind {
+    LOOKUP,
+    ON_VIEW,
+    PLAIN
+  }
+
+  /** The model of one seat, which each command holds anew. */
+  private record Hold(long now, long deadline, boolean isHeld) {
+    Hold at(long nanos) {
+      return new Hold(nanos, deadline, isHeld && nanos < deadline);
+    }
+
+    Hold renewed() {
+      return new Hold(now, now + HOLD_NANOS, true);
+    }
+
+    Status status(long number) {
+      return new Status(isHeld ? "held" : "free", number);
+    }
+  }
+
+  private final AtomicInteger lateReads = new AtomicInteger();
+
+  /** Answers from the time that the hold has left, which is negative after its deadline. */
+  private final class Seat implements QueryableStateMachine<Long, Status> {
+    private final BiFunction<Long, Long, Status> answer;
+    private LongSupplier clock = () -> 0;
+    private long deadline;
+
+    Seat(BiFunction<Long, Long, Status> answer) {
+      this.answer = answer;
+    }
+
+    @Override
+    public void attachClock(LongSupplier nodeClock) {
+      clock = nodeClock;
+    }
+
+    @Override
+    public void apply(CommittedBatch<Long, Status> batch) {
+      while (batch.next()) {
+        deadline = batch.timeNanos() + HOLD_NANOS;
+        batch.reply(DONE);
+      }
+    }
+
+    @Override
+    public Status query(Long request) {
+      if (deadline == 0) {
+        return new Status("free", 0);
+      }
+      long left = deadline - clock.getAsLong();
+      lateReads.addAndGet(left <= 0 ? 1 : 0);
+      return answer.apply(request, left);
+    }
+
+    @Override
+    public List<QueryType.Handler<?, ?>> queryHandlers() {
+      return List.of(
+          LOOKUP.handledBy(this::query),
+          ON_VIEW.<Frozen>handledOnView(
+              () -> {
+                Seat copy = new Seat(answer);
+                copy.clock = clock;
+                copy.deadline = deadline;
+                return new Frozen(copy);
+              },
+              (view, request, cancelled) -> view.seat().query(request)));
+    }
+  }
+
+  private record Frozen(Seat seat) implements Closeable {
+    @Override
+    public void close() {}
+  }
+
+  private ServiceUnderTest<Long, Status, Seat> seat(
+      Kind kind, BiFunction<Long, Long, Status> answer, Function<Hold, Status> expected) {
+    var service =
+        ServiceUnderTest.of(() -> new Seat(answer), Codec.int64(), STATUSES)
+            .asking(random -> 1L)
+            .explainedBy(
+                new Hold(0, 0, false),
+                (hold, command) -> hold.renewed(),
+                (hold, request) -> request == 1 ? DONE : expected.apply(hold))
+            .advancingTime(Hold::at);
+    return kind == Kind.PLAIN
+        ? service.querying(random -> 0L)
+        : service.reading(
+            kind == Kind.LOOKUP ? LOOKUP : ON_VIEW,
+            random -> 0L,
+            (Hold hold, Long request) -> expected.apply(hold));
+  }
+
+  private void assertPasses(Application<?, ?> service) {
+    RaftProperty.run(PLAN, service);
+    assertThat(lateReads).hasPositiveValue();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void replyThatFitsNeitherSideOfTheDeadlineFails(Kind kind) {
+    var wrong =
+        seat(kind, (any, left) -> new Status(left > 0 ? "held" : "booked", 0), h -> h.status(0));
+
+    var failure =
+        assertThatThrownBy(() -> RaftProperty.run(PLAN, wrong))
+            .hasMessageStartingWith("MODEL broken");
+
+    failure.cause().hasMessageContainingAll("state=booked", "state=held", "state=free");
+    if (kind != Kind.PLAIN) {
+      failure.hasMessageFindingMatch(
+          "these 2 calls:\n +0.000s  1 -> .*\n +\\d.\\d00s  read \\S+ 0 -> .*booked.*\n"
+              + " +but the model expects .*held.*\n +or, .*free");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void timeLeftOfAnOverdueHoldPasses(Kind kind) {
+    assertPasses(
+        seat(
+            kind,
+            (any, left) -> new Status("held", Math.max(0, left)),
+            hold ->
+                hold.status(
+                    hold.isHeld() ? hold.deadline() - hold.now() : hold.deadline() == 0 ? 0 : -1)));
+  }
+
+  @Test
+  void replyThatAnticipatesTheExpiryInOnlyOneFieldPasses() {
+    assertPasses(
+        seat(
+            Kind.LOOKUP,
+            (any, left) -> new Status(left > 0 ? "held" : "free", 1),
+            hold -> hold.status(hold.isHeld() ? 1 : 0)));
+  }
+
+  @Test
+  void eachReadIsCheckedOnlyByItsOwnExpectedReply() {
+    // Request 2 asks about a booked seat, which never becomes free.
+    assertPasses(
+        seat(
+                Kind.LOOKUP,
+                (request, left) -> new Status(left > 0 || request == 2 ? "held" : "free", 0),
+                hold -> hold.status(0))
+            .reading(
+                LOOKUP,
+                random -> 2L,
+                (Hold hold, Long request) ->
+                    new Status(hold.deadline() == 0 ? "free" : "held", 0)));
+  }
+}
