@@ -51,7 +51,7 @@ class ReadmeReportTest {
   @AfterContainer
   static void checkTheReport() throws IOException {
     Throwable report = KeepsTheFailure.FAILURE.get();
-    String start = report.getMessage().substring(0, report.getMessage().indexOf("replay "));
+    String start = report.getMessage().substring(0, report.getMessage().indexOf("suspect "));
 
     assertThat(Files.readString(Path.of("../../README.md"))).contains("```text\n" + start + "```");
     assertThat(report.getCause()).isInstanceOf(SimulationFailure.class);

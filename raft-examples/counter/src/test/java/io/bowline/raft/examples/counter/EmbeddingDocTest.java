@@ -18,8 +18,7 @@ class EmbeddingDocTest {
     "docs/getting-started.md, Visits",
     "docs/getting-started.md, Server",
     "docs/getting-started.md, Client",
-    "docs/getting-started.md, VisitsSimTest",
-    "docs/guide/testing.md, VisitsScenarioTest"
+    "docs/getting-started.md, VisitsSimTest"
   })
   void pageQuotesTheWholeFile(String page, String className) throws IOException {
     String source = Files.readString(SOURCES.resolve(className + ".java"));

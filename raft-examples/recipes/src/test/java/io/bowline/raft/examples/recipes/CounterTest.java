@@ -1,8 +1,11 @@
 package io.bowline.raft.examples.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.testkit.SimulatedCluster;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -24,6 +27,14 @@ class CounterTest {
     counter.restore(new ByteArrayInputStream(bytes.toByteArray()));
 
     assertThat(counter.query(0L)).isEqualTo(1L << 40);
+  }
+
+  /** The sample of docs/guide/testing.md. */
+  @Test
+  void listOfCallsRepeatsInAScript() {
+    var counter = SimulatedCluster.of(1).serve(Counter::new, Codec.int64(), Codec.int64());
+    counter.write(2L);
+    assertEquals(5, counter.write(3L));
   }
 
   private static InputStream total(long value) {
