@@ -184,6 +184,15 @@ class LateReadTest {
   }
 
   @Test
+  void replyThatChangesAtATimeOfWhichTheModelKnowsNothingPasses() {
+    assertPasses(
+        seat(
+            Kind.LOOKUP,
+            (any, left) -> new Status(left > 0 ? "free" : "stale", 0),
+            hold -> new Status("free", 0)));
+  }
+
+  @Test
   void eachReadIsCheckedOnlyByItsOwnExpectedReply() {
     // Request 2 asks about a booked seat, which never becomes free.
     assertPasses(

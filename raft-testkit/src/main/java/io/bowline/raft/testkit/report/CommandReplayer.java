@@ -182,7 +182,7 @@ final class CommandReplayer<C, R> {
     }
 
     private <Q, A> @Nullable Problem checkRead(
-        Read<Q, A> read, List<QueryType.Handler<?, ?>> handlers) {
+        Read<Q, A> read, List<QueryType.Handler<?, ?>> handlers) throws Exception {
       // A model that checks reads has no keys, and so at most one state.
       Object state =
           modelStates.values().stream().findAny().orElse(requireNonNull(model).initial());
@@ -201,7 +201,8 @@ final class CommandReplayer<C, R> {
     }
 
     private <Q, A> @Nullable Problem checkLateRead(
-        Read<Q, A> read, QueryType.Handler<?, ?> handler, Object state) {
+        Read<Q, A> read, QueryType.Handler<?, ?> handler, Object state) throws Exception {
+      boolean isOverdue = hasTimerDueAt(read.lateNanos());
       LateReadCheck.Mismatch wrong =
           new LateReadCheck<>(state, requireNonNull(transition()), timeNanos())
               .find(
@@ -211,7 +212,8 @@ final class CommandReplayer<C, R> {
                     readNanos = OptionalLong.of(nanos);
                     return TypedQueryChecks.answerDirectly(
                         handler, read.query().type(), read.request());
-                  });
+                  },
+                  () -> isOverdue);
       return wrong == null
           ? null
           : new Finding.WrongRead(wrong.actual(), wrong.before(), wrong.after());

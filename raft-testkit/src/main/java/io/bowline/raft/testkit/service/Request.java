@@ -1,7 +1,5 @@
 package io.bowline.raft.testkit.service;
 
-import io.bowline.raft.testkit.values.ValueText;
-
 /**
  * A client request: a replicated command or a read-only query.
  *
@@ -12,6 +10,6 @@ import io.bowline.raft.testkit.values.ValueText;
 public record Request<C>(C value, boolean query) {
   @Override
   public String toString() {
-    return (query ? "query " : "command ") + ValueText.printable(value);
+    return (query ? "query " : "command ") + value;
   }
 }

@@ -6,8 +6,10 @@ import io.bowline.raft.LeaderTask;
 import io.bowline.raft.Leadership;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.grpc.LocalCluster;
+import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksStateMachine;
@@ -100,6 +102,25 @@ class BookingsTest {
         bookingsWith(Bookings::hold, (seat, tx) -> Bookings.publish(seat + " free", tx));
 
     assertThat(RecipeSimulations.firstFailure(simulated(leaking))).startsWith("MODEL");
+  }
+
+  @Test
+  void detectsAQueryThatTakesAnOverdueHoldForABooking() {
+    var booked = QueryType.of("booked", Codec.utf8(), Codec.bool());
+    RocksService wrong =
+        Bookings.SERVICE.lookup(
+            booked,
+            (view, seat) ->
+                view.get(Bookings.GUESTS, seat).isPresent()
+                    && Bookings.HOLDS.get(view, seat).orElse(0) <= view.timeNanos());
+    var service =
+        ServiceUnderTest.of(wrong)
+            .asking(random -> Bookings.HOLD.command(new Bookings.Claim("A1", "ada")))
+            .explainedBy(BookingsModel.EMPTY, BookingsModel::after, BookingsModel::reply)
+            .advancingTime(BookingsModel::at)
+            .reading(booked, random -> "A1", (BookingsModel model, String seat) -> false);
+
+    assertThat(RecipeSimulations.firstFailure(service)).startsWith("MODEL");
   }
 
   private static RocksService bookingsWith(

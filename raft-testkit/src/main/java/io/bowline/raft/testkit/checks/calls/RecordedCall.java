@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.checks.calls;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.SerialCodec;
+import io.bowline.raft.testkit.values.ValueText;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -141,7 +142,7 @@ public final class RecordedCall<C> {
 
   @Override
   public String toString() {
-    return request
+    return ValueText.printable(request)
         + (isQuery() ? " " + mode : "")
         + " of client "
         + slot
