@@ -23,7 +23,8 @@ public interface CommittedBatch<C, R> {
   boolean next();
 
   /**
-   * Returns the log index of the current command.
+   * Returns the log index of the current command. After {@link #next} has returned false, a node's
+   * batch returns the index of its last entry, which need not be a command.
    *
    * @return at least 1, and higher for each later command
    */

@@ -16,7 +16,7 @@ import java.time.Duration;
  * @param maxCommandBytes the largest encoded command; 1 byte to 64 MiB minus the 64 bytes reserved
  *     for a session header
  * @param maxUncommittedBytes the total size of accepted requests that are not yet applied or
- *     answered, including those waiting for the local disk or state machine. Further requests are
+ *     answered, including those waiting for a disk or the state machine. Further requests are
  *     refused as overloaded. 1 KiB to 16 GiB, and at least {@code maxCommandBytes}
  * @param maxPendingProposals the number of accepted proposals whose outcome has not been delivered;
  *     1 to 16,777,216

@@ -1,5 +1,7 @@
 package io.bowline.raft;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.call.ClientRequestBatch;
 import io.bowline.raft.model.Codec;
@@ -14,6 +16,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
@@ -128,6 +131,17 @@ record StateMachineAdapter<C, R>(
               "SyncableState.beginSync returned null instead of a task");
         }
         return task;
+      }
+
+      @Override
+      public OptionalLong holdWritesAfter(long storedIndex) throws Exception {
+        // A dynamic proxy may answer null for a method that it does not know.
+        return requireNonNullElse(machine.holdWritesAfter(storedIndex), OptionalLong.empty());
+      }
+
+      @Override
+      public void discardHeldWrites() {
+        machine.discardHeldWrites();
       }
 
       @Override

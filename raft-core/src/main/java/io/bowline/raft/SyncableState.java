@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 
 /**
@@ -38,6 +39,46 @@ public interface SyncableState extends DurableState {
    * @throws Exception if the transaction cannot be committed; the node then halts
    */
   Callable<Void> beginSync() throws Exception;
+
+  /**
+   * Tells the state machine how far the local log is durable, so that a leader can apply committed
+   * entries without waiting for its own disk. This is optional: by default, the node applies only
+   * entries that it has stored. A state machine that opts in must:
+   *
+   * <ol>
+   *   <li>Write the held batches that end at or before {@code storedIndex}, in their order.
+   *   <li>From now on, <em>hold</em> each batch that ends after {@code storedIndex}: keep its
+   *       writes and {@linkplain CommittedBatch#records records} on the heap, where no flush can
+   *       reach them. A database that is ahead of its log cannot be opened after a crash. A batch
+   *       ends at the {@link CommittedBatch#index} that follows the last call of {@code next}.
+   *   <li>Show held writes to later commands, queries, timers and snapshots, but not in {@link
+   *       #stored}.
+   *   <li>Fail a {@linkplain #beginSync sync task} if a batch that was held when it began is not
+   *       written yet. The node runs the task, and writes a snapshot, only after that.
+   * </ol>
+   *
+   * <p>Called between batches, and never during another call of the apply stage. The first call
+   * comes while the node opens, with {@code Long.MAX_VALUE}. An orderly close makes a last one.
+   *
+   * @param storedIndex the last entry whose writes may reach the disk, or {@code Long.MAX_VALUE} if
+   *     nothing needs to be held
+   * @return about how many bytes of heap the held batches take, which is positive exactly if there
+   *     are any. The host limits their sum. Always empty if the state machine cannot hold writes
+   * @throws Exception if a write fails; the node treats that like a failed batch
+   */
+  default OptionalLong holdWritesAfter(long storedIndex) throws Exception {
+    return OptionalLong.empty();
+  }
+
+  /**
+   * Forgets all {@linkplain #holdWritesAfter held} batches, as a crash would, and anything in
+   * memory that was derived from them. Later batches are not held until the node asks again.
+   *
+   * <p>The node calls this when it opens and, if batches may be held, after a failed batch, before
+   * a restore or a reopening, and when it ends. It is never called during {@code apply}. It must
+   * neither block nor throw, even if the database has failed or is closed.
+   */
+  default void discardHeldWrites() {}
 
   /**
    * Estimates the size of a full snapshot. The node does not start an uncompressed one unless its

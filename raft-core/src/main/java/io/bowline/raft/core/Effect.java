@@ -93,8 +93,8 @@ public sealed interface Effect {
   record Send(Peer to, Message message, long afterWrite) implements Effect {}
 
   /**
-   * Reports a new commit index. Entries are applied once they are also locally durable
-   * (durability.md rule O5).
+   * Reports a new commit index. It may exceed the local durable index, but no file may then record
+   * it or the effects of its entries (durability.md rule O5).
    */
   record Commit(long index) implements Effect {}
 

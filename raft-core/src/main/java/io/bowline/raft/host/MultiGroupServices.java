@@ -21,6 +21,7 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.log.CacheBudget;
 import io.bowline.raft.runtime.request.PendingRequestBudget;
+import io.bowline.raft.runtime.state.UnstoredBudget;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
@@ -56,6 +57,7 @@ public final class MultiGroupServices implements HostMessageSender {
 
   public final ReceiveBudget receiveBudget;
   public final PendingRequestBudget requestBudget;
+  public final UnstoredBudget unstoredBudget = new UnstoredBudget();
   public final HostLoad load = new HostLoad(ConcurrentHashMap.newKeySet(), new AtomicLong());
   public final SyncLimiter syncLimiter;
   public final ReplicaRequestSender groupRequests;

@@ -53,7 +53,8 @@ public interface Tracer {
    * One processing step, with times relative to the command's arrival.
    *
    * @param name {@code fsync} (on the leader), {@code replicate} (until durable on a quorum;
-   *     concurrent with the fsync) or {@code apply} (of the command's entire batch)
+   *     concurrent with the fsync) or {@code apply} (of the command's entire batch). The step
+   *     {@code fsync} is absent if the leader has replied before its own fsync ended
    */
   record Step(String name, long fromNanos, long toNanos) {}
 }

@@ -13,6 +13,7 @@ import io.bowline.raft.runtime.observe.NodeEventListener;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.request.PendingRequestBudget;
 import io.bowline.raft.runtime.state.Applier;
+import io.bowline.raft.runtime.state.UnstoredBudget;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.transport.DirectoryState;
@@ -62,6 +63,7 @@ public record NodeSetup(
       IntSupplier neighbourLevel,
       ReceiveBudget receiveBudget,
       PendingRequestBudget requestBudget,
+      UnstoredBudget unstoredBudget,
       HostLoad load,
       SyncLimiter syncLimiter,
       @Nullable HostResources resources) {}

@@ -30,6 +30,7 @@ import io.bowline.raft.runtime.observe.RecordedMetrics;
 import io.bowline.raft.runtime.request.PendingRequestBudget;
 import io.bowline.raft.runtime.request.Proposal;
 import io.bowline.raft.runtime.request.Query;
+import io.bowline.raft.runtime.state.UnstoredBudget;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -151,6 +152,7 @@ public final class ManuallySteppedNode {
                 () -> Integer.MAX_VALUE,
                 new ReceiveBudget(1 << 20),
                 new PendingRequestBudget(1 << 20),
+                new UnstoredBudget(),
                 new HostLoad(new HashSet<>(), new AtomicLong()),
                 new SyncLimiter(environment),
                 null));

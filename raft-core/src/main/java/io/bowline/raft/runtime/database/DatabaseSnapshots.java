@@ -14,6 +14,7 @@ import io.bowline.raft.runtime.snapshot.SnapshotPolicy;
 import io.bowline.raft.runtime.state.ReplicaCondition;
 import io.bowline.raft.runtime.state.SnapshotPurpose;
 import io.bowline.raft.runtime.state.StateContext;
+import io.bowline.raft.runtime.state.UnstoredEntries;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.util.List;
@@ -33,6 +34,7 @@ final class DatabaseSnapshots implements SnapshotDatabase {
   private final SnapshotFiles files;
   private final SnapshotProgress progress;
   private final ReplicaCondition replica;
+  private final UnstoredEntries unstored;
   private final long maxPinnedLogBytes;
   private final DatabaseDamage damage;
   private final DatabaseSyncer syncer;
@@ -49,6 +51,7 @@ final class DatabaseSnapshots implements SnapshotDatabase {
     this.files = requireNonNull(context.storage().snapshots());
     this.progress = context.progress();
     this.replica = context.condition();
+    this.unstored = context.unstored();
     this.maxPinnedLogBytes = context.config().maxPinnedLogBytes();
     this.damage = damage;
     this.syncer = syncer;
@@ -113,6 +116,10 @@ final class DatabaseSnapshots implements SnapshotDatabase {
       damage.condition().offerReplacement();
       replica.onSnapshotAvailable();
     } else if (releaseCopies(logReaches) && !files.unreadFullBefore(applied + 1).isEmpty()) {
+      if (!unstored.isStored(applied) && isAnyDiskFull.getAsBoolean()) {
+        // A new snapshot would wait for the log, which waits for the space of the copy.
+        creator.get().publisher().reduceNewestToMetadata(creator.get().policy().syncedIndex());
+      }
       creator.get().request(SnapshotPurpose.EXPIRY, outcome -> {});
     }
   }

@@ -23,6 +23,7 @@ import io.bowline.raft.runtime.state.RestoreResult;
 import io.bowline.raft.runtime.state.SnapshotPurpose;
 import io.bowline.raft.runtime.state.StateContext;
 import io.bowline.raft.runtime.state.StateStore;
+import io.bowline.raft.runtime.state.UnstoredEntries;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.InputStream;
@@ -71,6 +72,7 @@ public final class DatabaseStore implements StateStore {
   private final Applier applier;
   private final Applier.Durable database;
   private final ReplicaCondition replica;
+  private final UnstoredEntries unstored;
   private final HaltHandler node;
   private final long minSnapshotIndex;
   private final DatabaseDamage damage;
@@ -103,6 +105,7 @@ public final class DatabaseStore implements StateStore {
     this.applier = context.applier();
     this.database = requireNonNull(applier.durable());
     this.replica = context.condition();
+    this.unstored = context.unstored();
     this.node = context.halt();
     this.minSnapshotIndex = host.minSnapshotIndex();
     this.damage =
@@ -226,15 +229,15 @@ public final class DatabaseStore implements StateStore {
   }
 
   @Override
-  public boolean onBatchFailed(EntryBatch batch, long index, Throwable thrown) {
+  public boolean onBatchFailed(long first, long last, long index, Throwable thrown) {
     if (DatabaseDamage.storageError(thrown) == null) {
       return false;
     } else if (damage.tryReopen(thrown)) {
       return true;
     }
     // If the same entries fail in a new database, another healing would not help either.
-    if (batch.firstIndex() > corruptBatchEnd && damage.tryHeal(thrown)) {
-      corruptBatchEnd = batch.lastIndex();
+    if (first > corruptBatchEnd && damage.tryHeal(thrown)) {
+      corruptBatchEnd = last;
     } else {
       String error = FailureTracker.describe(thrown) + DatabaseDamage.remedy(thrown);
       node.halt(
@@ -277,6 +280,7 @@ public final class DatabaseStore implements StateStore {
   private void startHealing(ApplyStage stage) {
     replica.onHealingStarted(stage.lastApplied());
     stage.requestRestore();
+    unstored.discard();
     stage.reportStateLost();
     if (damage.mayBeIntact() && database.reopensAfterReadError()) {
       retryTimer.start();
@@ -317,6 +321,7 @@ public final class DatabaseStore implements StateStore {
       SnapshotMeta position = null;
       if (condition.mustReopen()) {
         replica.onRewinding(stage.lastApplied());
+        unstored.discard();
         position = damage.isUnusable() ? null : reopen(stage);
         condition.onReopeningEnded();
       } else if (!condition.hasReplacement() && retryTimer.takeRetry() && damage.mayBeIntact()) {
@@ -483,6 +488,7 @@ public final class DatabaseStore implements StateStore {
   private void overwrite(InputStream state) throws Exception {
     retryTimer.reset();
     restorable().restorer().setMarker(true);
+    unstored.discard();
     if (damage.isDamaged()) {
       // Only now is the replacement verified, and certain to be restored after a crash
       // (durability.md rule P8).
@@ -576,7 +582,7 @@ public final class DatabaseStore implements StateStore {
   @Override
   public void betweenBatches(ApplyStage stage, SessionTable sessions) {
     snapshots.betweenBatches(stage, sessions);
-    syncer.syncIfDue();
+    syncer.syncIfDue(start -> unstored.afterStored(stage.lastApplied(), start));
     DatabaseScan latest = scan;
     if (latest != null) {
       latest.begin(applier, database);

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * applied entry, and the membership and sessions at that entry. After a restart, applying resumes
  * with the next entry.
  *
- * <p>Only locally durable entries are applied (durability.md rule O5), so a state that is ahead of
- * the log belongs to a different log and is rejected.
+ * <p>Only the writes of locally durable entries reach the database (durability.md rule O5), so a
+ * state that is ahead of the log belongs to a different log and is rejected.
  *
  * <p>A restore may overwrite these records, and its writes need not be durable when it returns. It
  * therefore has these steps:

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A <em>member read</em> is one that any member can serve (protocol.md rules 33, 34). Its index
  * comes from the client, from a recent ReadIndex response or from a new ReadIndex request. It stays
- * here until that index is committed and durable locally, because the apply stage answers in order
- * and one read of a distant index would block all others.
+ * here until the apply stage may apply that index, because the apply stage answers in order and one
+ * read of a distant index would block all others.
  *
  * <p>Owned by the Raft stage. Not thread-safe.
  */
@@ -64,9 +64,7 @@ public final class ReadTracker {
   /** When each outstanding ReadIndex request was submitted, by request ID. */
   private final Map<Long, Long> requestedAt = new LinkedHashMap<>();
 
-  /**
-   * Reads that any member may serve, waiting for their index to be committed and durable locally.
-   */
+  /** Reads that any member may serve, waiting until their index may be applied. */
   private final PriorityQueue<IndexedRead> awaitingCommit =
       new PriorityQueue<>(Comparator.comparingLong(IndexedRead::index));
 
@@ -79,7 +77,7 @@ public final class ReadTracker {
   /** The highest index that a read in {@link #ready} needs. */
   private long readyIndex;
 
-  /** The highest index that is both committed and durable on this node. */
+  /** The highest index that the apply stage may apply. */
   private long applicableIndex;
 
   /**
@@ -262,8 +260,8 @@ public final class ReadTracker {
   }
 
   /**
-   * Passes waiting reads to the apply stage if they need at most {@code index}, which is committed
-   * and durable locally.
+   * Passes waiting reads to the apply stage if they need at most {@code index}, which that stage
+   * may apply.
    */
   public void releaseUpTo(long index) {
     applicableIndex = index;

@@ -309,7 +309,9 @@ public final class SnapshotCreator {
     if (policy.awaitsReader(environment.nanoTime())) {
       graceTimer.arm();
     }
-    if (hasCopies() && job == null) {
+    // A waiting job touches no file, and the log write that it awaits may need the copies' space.
+    Job running = job;
+    if (hasCopies() && (running == null || running.awaitsLog())) {
       database.reviewCopies(expires, last.index(), logReaches);
     }
   }
@@ -479,8 +481,10 @@ public final class SnapshotCreator {
    */
   boolean isRequested() {
     Job running = runningJob();
-    return (!requests.isEmpty() || ticker.isDue() || graceTimer.isDue())
-        && (running == null || running.plan().kind().isFull());
+    boolean hasTick = ticker.isDue() || graceTimer.isDue();
+    return running == null || running.plan().kind().isFull()
+        ? hasTick || !requests.isEmpty()
+        : hasTick && running.awaitsLog();
   }
 
   private List<Request> acceptRequests() {

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
@@ -154,6 +155,17 @@ public interface Applier {
   interface Syncable {
     /** Returns a task that makes all earlier writes durable. It may run on another thread. */
     Callable<?> beginSync() throws Exception;
+
+    /**
+     * Writes the held batches up to this index, and holds later ones. Returns the bytes that are
+     * still held, or empty if the database cannot hold writes.
+     */
+    default OptionalLong holdWritesAfter(long storedIndex) throws Exception {
+      return OptionalLong.empty();
+    }
+
+    /** Forgets the held batches, and stops holding. */
+    default void discardHeldWrites() {}
 
     /** Estimates the size of a full snapshot, in bytes. */
     long estimatedSnapshotBytes();

@@ -58,8 +58,11 @@ public interface StateStore {
 
   default void onApplied(EntryBatch batch, boolean hasCommands, boolean raisesLevel) {}
 
-  /** Handles a batch that threw at this index. Returns false if the storage was not the cause. */
-  default boolean onBatchFailed(EntryBatch batch, long index, Throwable thrown) {
+  /**
+   * Handles the entries from {@code first} to {@code last}, whose batch threw at this index.
+   * Returns false if the storage was not the cause.
+   */
+  default boolean onBatchFailed(long first, long last, long index, Throwable thrown) {
     return false;
   }
 

@@ -57,7 +57,7 @@ class DatabaseSyncerTest {
             limiter,
             guarded,
             damage,
-            () -> syncer.get().syncIfDue(),
+            () -> syncer.get().syncIfDue(Runnable::run),
             (reason, cause) -> events.add(reason)));
     return syncer.get();
   }
