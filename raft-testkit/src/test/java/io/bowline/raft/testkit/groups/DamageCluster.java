@@ -218,6 +218,7 @@ final class DamageCluster {
     final int slot;
     final NodeId id;
     final SimulatedDisk disk;
+    final DiskTiming timing;
 
     /** Why the latest attempt to open the directories failed, or null if it succeeded. */
     @Nullable RaftException refusal;
@@ -233,7 +234,7 @@ final class DamageCluster {
     private Machine(int slot) {
       this.slot = slot;
       id = Names.id(slot);
-      DiskTiming timing = new DiskTiming(simulation.random("timing " + slot), 500_000);
+      timing = new DiskTiming(simulation.random("timing " + slot), 500_000);
       disk =
           new SimulatedDisk(
               simulation.random("disk " + slot), timing.fsyncScheduler(simulation, slot));

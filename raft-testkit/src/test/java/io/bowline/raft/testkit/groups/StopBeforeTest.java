@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.DurableState;
 import io.bowline.raft.NodeStatus;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,10 @@ class StopBeforeTest {
 
   private DamageCluster cluster = new DamageCluster(1, Layout.GROUP_DIRECTORY, 1, 1);
   private final Map<Integer, Database> databases = new TreeMap<>();
+
+  /** The command on which each host's {@link Counter} throws, if that is not {@link #POISON}. */
+  private final Map<Integer, String> failingCommands = new TreeMap<>();
+
   private final Prng random = new Prng(1);
   private boolean throwsOnPoison = true;
   private boolean throwsOnCommit;
@@ -107,9 +113,38 @@ class StopBeforeTest {
     }
   }
 
+  /** Counts commands on the heap, so a leader applies them before its own log has them. */
+  private final class Counter implements StateMachine<String, Long> {
+    private final int slot;
+    private long count;
+
+    Counter(int slot) {
+      this.slot = slot;
+    }
+
+    @Override
+    public void apply(CommittedBatch<String, Long> batch) {
+      while (batch.next()) {
+        if (batch.command().equals(failingCommands.getOrDefault(slot, POISON))) {
+          throw new IllegalStateException("cannot apply it");
+        }
+        batch.reply(++count);
+      }
+    }
+
+    @Override
+    public Long query(String query) {
+      return count;
+    }
+  }
+
   private void start(Layout layout, int hosts) {
+    start(layout, hosts, slot -> databases.computeIfAbsent(slot, any -> new Database()));
+  }
+
+  private void start(Layout layout, int hosts, IntFunction<StateMachine<String, Long>> machines) {
     cluster = new DamageCluster(1, layout, hosts, 1);
-    cluster.stateMachines = (group, slot) -> databases.computeIfAbsent(slot, any -> new Database());
+    cluster.stateMachines = (group, slot) -> machines.apply(slot);
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
     cluster.write(GROUP, "kept");
@@ -132,6 +167,31 @@ class StopBeforeTest {
         });
     cluster.simulation.run(Duration.ofSeconds(10));
     return machine;
+  }
+
+  /**
+   * Proposes the command and a later one while the leader's fsync stalls, and cuts the leader's
+   * power before its log has them. Returns the outcome of the first command.
+   */
+  private Outcome<Long> proposePoisonAndKill(Machine machine) {
+    RaftNode<String, Long> leader = machine.node(GROUP);
+    NodeStatus before = status(machine);
+    poison = new EntryId(before.lastIndex() + 1, before.term());
+    machine.timing.stallUntil(Long.MAX_VALUE / 2);
+    Outcome<Long> outcome =
+        cluster.get(
+            () -> {
+              var first = leader.propose(POISON);
+              var unused = leader.propose("later");
+              return first;
+            });
+    cluster.simulation.run(Duration.ofMillis(500));
+    assertThat(status(machine).durableIndex()).isLessThan(poison.index());
+    machine.crash();
+    machine.disk.powerCut(0);
+    machine.timing.endStall();
+    cluster.simulation.run(Duration.ofSeconds(10));
+    return outcome;
   }
 
   private void stopAll() {
@@ -178,8 +238,9 @@ class StopBeforeTest {
 
   /** Stops all members, and returns the one whose log is the most up to date. */
   private Machine stopAndChoose() {
-    Machine best = cluster.machines.get(0);
-    for (Machine machine : cluster.machines) {
+    List<Machine> running = cluster.machines.stream().filter(Machine::isUp).toList();
+    Machine best = running.get(0);
+    for (Machine machine : running) {
       best = lastEntry(best).atLeastAsUpToDateAs(lastEntry(machine)) ? best : machine;
     }
     stopAll();
@@ -300,6 +361,81 @@ class StopBeforeTest {
         .contains("may have been acknowledged")
         .doesNotContain("no loss");
     assertServesEveryAcknowledgedWrite(only);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void leaderThatAcknowledgedAnUnstoredCommandIsDoubted(Layout layout) throws IOException {
+    start(layout, 3, Counter::new);
+    Machine leader = cluster.leader(GROUP);
+    failingCommands.put(leader.slot, "none");
+
+    assertThat(proposePoisonAndKill(leader)).isInstanceOf(Outcome.Committed.class);
+
+    assertOnlyDoubtIs(leader, stopAndChoose());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void formerLeaderIsStillDoubtedInALaterTerm(Layout layout) throws IOException {
+    start(layout, 3, Counter::new);
+    Machine leader = cluster.leader(GROUP);
+    failingCommands.put(leader.slot, "none");
+    proposePoisonAndKill(leader);
+    Machine best = stopAndChoose();
+
+    cluster.groupOptions = group -> group.config(RaftConfig.builder().preVote(false).build());
+    leader.start();
+    cluster.await("the next term", () -> status(leader).term() > poison.term() + 1);
+    stopAll();
+
+    assertOnlyDoubtIs(leader, best);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void leaderThatHaltedAtAnUnstoredCommandProvesNoLoss(Layout layout) throws IOException {
+    start(layout, 3, Counter::new);
+
+    assertThat(proposePoisonAndKill(cluster.leader(GROUP))).isInstanceOf(Outcome.Unknown.class);
+
+    Machine best = stopAndChoose();
+    assertThat(recoverWithAllMembers(best)).contains("no loss");
+    assertServesEveryAcknowledgedWrite(best);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void restartDoesNotExtendAMarkerToAppliedEntriesThatTheLogLacks(Layout layout)
+      throws IOException {
+    start(layout, 3, Counter::new);
+    Machine leader = cluster.leader(GROUP);
+    failingCommands.put(leader.slot, "later");
+    proposePoisonAndKill(leader);
+    Machine best = stopAndChoose();
+
+    leader.start();
+    cluster.simulation.run(Duration.ofSeconds(10));
+    stopAll();
+
+    assertOnlyDoubtIs(leader, best);
+  }
+
+  private void assertOnlyDoubtIs(Machine doubted, Machine recovered) throws IOException {
+    assertThat(recoverWithAllMembers(recovered))
+        .startsWith("MAY_LOSE_WRITES")
+        .contains("acknowledged: " + doubted.id + " may have applied " + poison)
+        .containsOnlyOnce("may have applied");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void killedFollowerWhoseLogEndsEarlierNeedsNoMarker(Layout layout) throws IOException {
+    start(layout, 3);
+    cluster.machines.get((cluster.leader(GROUP).slot + 1) % 3).crash();
+    proposePoison();
+
+    assertThat(recoverWithAllMembers(stopAndChoose())).contains("no loss");
   }
 
   /** A start that ignores the marker stands in for an older release. */
