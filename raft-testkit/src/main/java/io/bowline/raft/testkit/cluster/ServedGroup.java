@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.cluster;
 
+import io.bowline.raft.DurableState;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.LeaderTask;
@@ -129,6 +130,7 @@ public final class ServedGroup<C, R> {
     }
     if (isMainGroup) {
       EnvironmentInjector.decorateStorage(group, this::observe);
+      machine.checks().unstored().setAcceptsUnstored(!(stateMachine instanceof DurableState));
     }
     for (LeaderTask<C, R> task : version.leaderTasks()) {
       ObservedLeaderTask.requireSimulatable(task);

@@ -67,11 +67,12 @@ public final class LogBlockMetadataChecks {
   /**
    * Checks that the commit index stored with an append does not lag the applied index, and records
    * it.
+   *
+   * @param required the last applied entry that the node must know to be in its durable log
    */
-  void checkCommitHint(long commitIndex, long durable, LongPredicate hasSnapshotAt) {
-    // Cap the applied index at the durable index, because a restored snapshot may be ahead of the
-    // log. Restoring a snapshot also raises the applied index before the Raft stage learns of it.
-    if (commitIndex < Math.min(applied, durable) && !hasSnapshotAt.test(applied)) {
+  void checkCommitHint(long commitIndex, long required, LongPredicate hasSnapshotAt) {
+    // Restoring a snapshot raises the applied index before the Raft stage learns of it.
+    if (commitIndex < required && !hasSnapshotAt.test(applied)) {
       throw fail(
           "HINTS_KEEP_UP",
           "stored commit index "
