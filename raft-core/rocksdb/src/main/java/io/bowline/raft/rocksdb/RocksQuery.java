@@ -3,7 +3,7 @@ package io.bowline.raft.rocksdb;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.QueryType;
-import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.HoldingEngine;
 import java.util.function.LongSupplier;
 
 /**
@@ -57,7 +57,7 @@ public final class RocksQuery<Q, A> {
     return new RocksQuery<>(type, answerer, true);
   }
 
-  QueryType.Handler<Q, A> handler(Engine engine, LongSupplier clock, TableChecker tables) {
+  QueryType.Handler<Q, A> handler(HoldingEngine engine, LongSupplier clock, TableChecker tables) {
     return onView
         ? type.handledOnView(
             engine::openView,

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the tables for a command. Reads see the writes of this and all earlier commands.
- * The writes are held on the heap until the batch of commands ends, and are then committed
- * together. If an exception fails the batch, none of them is.
+ * The writes stay on the heap until the batch of commands ends, and on a leader until its log has
+ * stored the batch. They are then committed together. If an exception fails the batch, none of them
+ * is.
  */
 public final class RocksTransaction extends RocksView {
   /** The most that one command or timer may write and read. */

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.HeldRows;
 import io.bowline.raft.rocksdb.engine.KeySpan;
 import io.bowline.raft.runtime.exec.UndecodableRowException;
 import io.bowline.raft.threads.QueryHeapGuard;
@@ -45,7 +46,12 @@ public sealed class RocksView permits RocksTransaction {
   private final BooleanSupplier cancelled;
   private final LongSupplier clock;
 
-  /** The uncommitted writes, which hide the stored values. An empty value is a deletion. */
+  /** The writes of earlier batches that wait for the log. They hide the stored values. */
+  private final HeldRows held;
+
+  /**
+   * The uncommitted writes, which hide the held and stored values. An empty value is a deletion.
+   */
   final NavigableMap<byte[], Optional<byte[]>> changes = KeySpan.newMap();
 
   /** The first storage error or forbidden use of a table, which the application may have caught. */
@@ -73,7 +79,9 @@ public sealed class RocksView permits RocksTransaction {
     this.clock = clock;
     this.reader = reader;
     this.cancelled = cancelled;
+    this.held = reader.held();
     changes.putAll(reader.deferred().changes());
+    changes.keySet().removeIf(key -> held.get(key) != null); // a held write is newer
   }
 
   /**
@@ -90,7 +98,8 @@ public sealed class RocksView permits RocksTransaction {
   public final <K, V> Optional<V> get(Table<K, V> table, K key) {
     requireUsable(table);
     byte[] encoded = table.encodeKey(key);
-    Optional<byte[]> changed = changes.get(encoded);
+    Optional<byte[]> uncommitted = changes.get(encoded);
+    Optional<byte[]> changed = uncommitted != null ? uncommitted : held.get(encoded);
     if (changed != null) {
       return changed.map(value -> decodeValue(table, encoded, value));
     }
@@ -245,8 +254,9 @@ public sealed class RocksView permits RocksTransaction {
   }
 
   /**
-   * Merges pages of stored entries with the uncommitted writes. It looks at the writes anew for
-   * each entry, so its result does not depend on which earlier commands have been committed.
+   * Merges pages of stored entries with the held and uncommitted writes. It looks at the writes
+   * anew for each entry, so its result does not depend on which earlier commands have been
+   * committed.
    */
   private final class Scan implements Spliterator<Map.Entry<byte[], byte[]>> {
     private static final int MAX_PAGE_ENTRIES = 4096;
@@ -270,7 +280,7 @@ public sealed class RocksView permits RocksTransaction {
       requireUsable();
       while (!remaining.isEmpty()) {
         Map.Entry<byte[], byte[]> stored = peekStored();
-        Map.Entry<byte[], Optional<byte[]>> changed = remaining.firstIn(changes);
+        Map.Entry<byte[], Optional<byte[]>> changed = firstChange();
         if (stored != null
             && (changed == null || remaining.compare(stored.getKey(), changed.getKey()) < 0)) {
           remaining = remaining.past(page.removeFirst().getKey());
@@ -291,6 +301,15 @@ public sealed class RocksView permits RocksTransaction {
         }
       }
       return false;
+    }
+
+    private Map.@Nullable Entry<byte[], Optional<byte[]>> firstChange() {
+      Map.Entry<byte[], Optional<byte[]>> newer = remaining.firstIn(changes);
+      Map.Entry<byte[], Optional<byte[]>> older = held.firstIn(remaining);
+      return older == null
+              || (newer != null && remaining.compare(newer.getKey(), older.getKey()) <= 0)
+          ? newer
+          : older;
     }
 
     private Map.@Nullable Entry<byte[], byte[]> peekStored() {

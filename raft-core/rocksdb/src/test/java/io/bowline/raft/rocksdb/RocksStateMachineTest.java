@@ -9,6 +9,7 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.rocksdb.engine.DatabaseOwnership;
 import io.bowline.raft.rocksdb.engine.Engine;
+import io.bowline.raft.rocksdb.engine.HoldingEngine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
 import io.bowline.raft.rocksdb.engine.RocksEngine;
 import java.io.ByteArrayInputStream;
@@ -238,7 +239,7 @@ class RocksStateMachineTest {
           (QueryType.OnView<Engine.View, String, Long>)
               query
                   .handler(
-                      engine,
+                      new HoldingEngine(engine),
                       RocksView.NO_CLOCK,
                       new TableChecker(engine, DeclaredTables.NONE, false))
                   .answerer();

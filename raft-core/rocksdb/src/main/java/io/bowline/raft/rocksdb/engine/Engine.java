@@ -48,6 +48,11 @@ public interface Engine extends AutoCloseable {
     default DeferredWrites deferred() {
       return DeferredWrites.NONE;
     }
+
+    /** Returns the writes that wait for the Raft log. They also hide the deferred ones. */
+    default HeldRows held() {
+      return HeldRows.NONE;
+    }
   }
 
   /** The tables at one point in time. It may be unusable after {@link Engine#replaceTables}. */
@@ -75,7 +80,7 @@ public interface Engine extends AutoCloseable {
 
   /**
    * Reads up to {@code limit} of a span's first entries with bounded work, and with no effect on
-   * the engine. It may miss the writes that wait for disk space.
+   * the engine. It may miss the writes that wait for disk space or for the Raft log.
    *
    * @return null if there is no answer, because of a storage error or very many deleted keys
    */

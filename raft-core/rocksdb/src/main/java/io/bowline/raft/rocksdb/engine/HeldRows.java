@@ -1,0 +1,66 @@
+package io.bowline.raft.rocksdb.engine;
+
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rows that a sequence of {@linkplain HoldingEngine held} batches has changed. An empty value
+ * is a deletion.
+ *
+ * <p>An instance never changes for its readers, which may be on any thread. Its successors share
+ * its map, and add newer versions that it skips. Adding a batch therefore copies no earlier rows.
+ */
+public final class HeldRows {
+  static final HeldRows NONE = new HeldRows(Collections.emptyNavigableMap(), 0);
+
+  /** A row as the batch with this number has left it. */
+  private record Version(long batch, Optional<byte[]> value, @Nullable Version older) {}
+
+  private final NavigableMap<byte[], Version> newestVersions;
+  private final long batches;
+
+  private HeldRows(NavigableMap<byte[], Version> newestVersions, long batches) {
+    this.newestVersions = newestVersions;
+    this.batches = batches;
+  }
+
+  /** Returns these rows with one more batch. Apart from {@link #NONE}, each has one successor. */
+  HeldRows plus(Map<byte[], Optional<byte[]>> changes) {
+    NavigableMap<byte[], Version> shared =
+        batches == 0 ? new ConcurrentSkipListMap<>(Arrays::compareUnsigned) : newestVersions;
+    changes.forEach(
+        (key, value) -> shared.compute(key, (same, old) -> new Version(batches + 1, value, old)));
+    return new HeldRows(shared, batches + 1);
+  }
+
+  /** Returns the key's change, or null if it has none. */
+  public @Nullable Optional<byte[]> get(byte[] key) {
+    Version version = batches == 0 ? null : visible(newestVersions.get(key));
+    return version == null ? null : version.value();
+  }
+
+  /** Returns the first change that a scan of the span would visit, or null if there is none. */
+  public Map.@Nullable Entry<byte[], Optional<byte[]>> firstIn(KeySpan span) {
+    Map.Entry<byte[], Version> row = batches == 0 ? null : span.firstIn(newestVersions);
+    for (; row != null; row = span.past(row.getKey()).firstIn(newestVersions)) {
+      Version version = visible(row.getValue());
+      if (version != null) {
+        return Map.entry(row.getKey(), version.value());
+      }
+    }
+    return null;
+  }
+
+  private @Nullable Version visible(@Nullable Version newest) {
+    Version version = newest;
+    while (version != null && version.batch() > batches) {
+      version = version.older();
+    }
+    return version;
+  }
+}
