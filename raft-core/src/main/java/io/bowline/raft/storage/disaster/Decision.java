@@ -31,7 +31,7 @@ public sealed interface Decision {
    *
    * @param term the term of the new group's first own entry
    * @param initial the group's first settings, if the recipe is a database that lacks them
-   * @param oldVoters the nodes that could still serve the old group
+   * @param oldVoters the nodes that could still form a majority of the old group
    */
   record Replace(
       GroupId group,

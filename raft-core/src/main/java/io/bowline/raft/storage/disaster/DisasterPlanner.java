@@ -9,6 +9,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.disaster.Report.Replacement;
 import io.bowline.raft.storage.disaster.Source.Kind;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +58,13 @@ public final class DisasterPlanner {
     DisasterPlanner planner = new DisasterPlanner(reports, choices);
     List<Decision> decisions = planner.decide();
     Findings findings = planner.findings;
-    return new Plan(planner.reports, choices, decisions, findings.warnings(), findings.refusals());
+    return new Plan(
+        planner.reports,
+        choices,
+        decisions,
+        findings.verdicts(),
+        findings.warnings(),
+        findings.refusals());
   }
 
   /** Two directories of a node can report one database. It belongs with the group's log. */
@@ -76,6 +83,7 @@ public final class DisasterPlanner {
 
   private List<Decision> decide() {
     checkReports();
+    checkGroupNames();
     checkChoices();
     if (!findings.refusals().isEmpty()) {
       return List.of();
@@ -124,6 +132,27 @@ public final class DisasterPlanner {
     }
     if (groups.isEmpty()) {
       findings.refuse("the reports show no group: check their paths, or add --backup or --archive");
+    }
+  }
+
+  /** A backup or a database has only the name that the operator, or its path, has given it. */
+  private void checkGroupNames() {
+    Map<FoundingId, Source> owners = new LinkedHashMap<>();
+    List<Source> all =
+        groups.values().stream()
+            .flatMap(List::stream)
+            .filter(one -> one.bootstrapId() != null && !one.is(Source.Flag.MOVED_ASIDE))
+            .sorted(comparing(Source::kind))
+            .toList();
+    for (Source one : all) {
+      Source owner = owners.computeIfAbsent(one.bootstrapId(), any -> one);
+      if (one.replica() != null) {
+        one.replica().recoveries().forEach(earlier -> owners.putIfAbsent(earlier.from(), one));
+      } else if (!owner.group().equals(one.group())) {
+        findings.refuse(
+            "%s is reported for %s, but belongs to the same group as %s of %s. Correct --backup, or move the misplaced files away, and report again"
+                .formatted(one.name(), one.group(), owner.name(), owner.group()));
+      }
     }
   }
 

@@ -33,6 +33,19 @@ public record Entries(List<EntryId> terms, EntryId committed, long seenIndex, lo
             .anyMatch(end -> end.term() == entry.term());
   }
 
+  /** Returns the highest index at which both are known to have the same entry, or 0. */
+  long lastCommonIndex(Entries other) {
+    long common = 0;
+    for (EntryId own : terms) {
+      for (EntryId end : other.terms) {
+        if (own.term() == end.term()) {
+          common = Math.min(own.index(), end.index());
+        }
+      }
+    }
+    return common;
+  }
+
   /** Like {@link #continues}, but also accepts a committed entry that has been compacted. */
   boolean includes(EntryId entry) {
     EntryId first = terms.get(0);

@@ -4,7 +4,6 @@ import static java.util.Comparator.comparing;
 import static java.util.Comparator.comparingLong;
 import static java.util.stream.Collectors.toCollection;
 
-import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
@@ -19,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Otherwise take the recipe with the best last entry (rule 6).
  *   <li>Skip a group that may have gone on elsewhere, or was destroyed (rule 7).
  *   <li>Let {@link LossCheck} compare the recipe with everything that the files show (rule 8).
+ *   <li>Let {@link VerdictCheck} say what becomes of the acknowledged writes (rule 11).
  * </ol>
  */
 final class GroupPlanner {
@@ -53,16 +54,14 @@ final class GroupPlanner {
   private final Startup startup;
   private final Choices choices;
   private final Findings findings;
+  private final VerdictCheck verdicts;
 
   /**
    * Orders sources from worst to best. The last entry alone is not enough, because an entry of a
    * later term may never have committed (Raft paper, figure 8), and damage may have shortened a
    * log.
    */
-  private final Comparator<Source> rank =
-      comparingLong(this::provenIndex)
-          .thenComparingLong(one -> one.last().term())
-          .thenComparingLong(one -> one.last().index());
+  private final Comparator<Source> rank;
 
   GroupPlanner(History history, Startup startup, Choices choices, Findings findings) {
     this.history = history;
@@ -70,6 +69,11 @@ final class GroupPlanner {
     this.startup = startup;
     this.choices = choices;
     this.findings = findings;
+    this.verdicts = new VerdictCheck(history, startup, choices.lost());
+    this.rank =
+        comparingLong(history::provenIndex)
+            .thenComparingLong(one -> one.last().term())
+            .thenComparingLong(one -> one.last().index());
   }
 
   Decision decide() {
@@ -81,11 +85,7 @@ final class GroupPlanner {
     Source furthest = history.sources().stream().max(rank).orElseThrow();
     List<Source> voters = votersThatCanStart();
     if (canContinue(voters, furthest)) {
-      List<Source> open =
-          history.sources().stream().filter(one -> startup.opens(one, history.all())).toList();
-      warnIfOutvoted(furthest, voters);
-      EntryId last = voters.stream().max(rank).orElseThrow().last();
-      return new Decision.Leave(group, inPlaceExcept(open, history.all()), nodesOf(voters), last);
+      return leave(voters);
     }
     Recipe best =
         recipes()
@@ -98,22 +98,61 @@ final class GroupPlanner {
     new LossCheck(history, startup, findings).run(best, isFurthest ? null : furthest);
     List<Source> inPlace = inPlaceExcept(List.of(), history.all());
     if (best == null || bootstrapId == null) {
+      findings.add(verdicts.judgeGivenUp(furthest));
       return new Decision.GiveUp(group, inPlace);
     }
+    findings.add(verdicts.judge(best.end()));
     List<Source> removed = inPlace.stream().filter(one -> !best.places(one)).toList();
     // The lost members may have reached later terms, whose fencing tokens must not repeat.
     long term = Math.max(choices.minTerm(), MinTerm.safelyAbove(history.highestTerm()));
     return new Decision.Replace(
-        group, removed, bootstrapId, best, term, initialSettings(best), oldVoters());
+        group,
+        removed,
+        bootstrapId,
+        best,
+        term,
+        initialSettings(best),
+        oldVoters(best.end().node()));
   }
 
-  /** Returns the highest index in the source that any source proves to be committed. */
-  private long provenIndex(Source source) {
-    return history.sources().stream()
-        .map(one -> one.entries().committed())
-        .filter(source.entries()::includes)
-        .mapToLong(EntryId::index)
-        .reduce(0, Math::max);
+  private Decision leave(List<Source> voters) {
+    if (history.successorMayHaveRun()) {
+      findings.askAbout(
+          group,
+          "may lose writes: an earlier plan has replaced it, and the new group may have run",
+          "Report that group's files, if any are left");
+    }
+    Source best = voters.stream().max(rank).orElseThrow();
+    voters.forEach(voter -> checkAddress(voter, best));
+    findings.add(
+        voters.stream()
+            .filter(one -> one.equals(best) || canWin(one, voters))
+            .sorted(rank)
+            .map(verdicts::judge)
+            .max(comparing(LossVerdict::kind))
+            .orElseThrow());
+    List<Source> open =
+        history.sources().stream().filter(one -> startup.opens(one, history.all())).toList();
+    return new Decision.Leave(
+        group, inPlaceExcept(open, history.all()), nodesOf(voters), best.last());
+  }
+
+  private static boolean canWin(Source candidate, List<Source> voters) {
+    return Startup.isQuorum(
+        voters.stream().filter(one -> candidate.last().atLeastAsUpToDateAs(one.last())).toList(),
+        candidate.members());
+  }
+
+  /** A group that is left alone keeps its stored addresses, even if its voters have moved. */
+  private void checkAddress(Source voter, Source best) {
+    Member stored = Objects.requireNonNull(best.members()).member(voter.node());
+    String address = voter.directory().address();
+    if (stored != null && !stored.address().equals(address)) {
+      findings.warn(
+          group,
+          "knows %s as %s, not as %s, and may elect no leader. See docs/operations/members.md#change-an-address"
+              .formatted(voter.node(), stored.address(), address));
+    }
   }
 
   private List<Source> votersThatCanStart() {
@@ -133,25 +172,12 @@ final class GroupPlanner {
     Source newest = history.logs().max(rank).orElseThrow();
     Source candidate = voters.stream().max(rank).orElseThrow();
     List<Source> lacking =
-        voters.stream().filter(log -> provenIndex(log) < provenIndex(furthest)).toList();
+        voters.stream()
+            .filter(log -> history.provenIndex(log) < history.provenIndex(furthest))
+            .toList();
     return Startup.isQuorum(voters, newest.members())
         && Startup.isQuorum(voters, candidate.members())
         && lacking.stream().noneMatch(log -> Startup.isQuorum(lacking, log.members()));
-  }
-
-  /**
-   * Entries that a quorum lacks are normally uncommitted. But a log that has lost its end in a
-   * crash can look intact, so they may have been acknowledged.
-   */
-  private void warnIfOutvoted(Source furthest, List<Source> voters) {
-    List<Source> lacking =
-        voters.stream().filter(log -> !log.entries().includes(furthest.last())).toList();
-    if (lacking.stream().anyMatch(log -> Startup.isQuorum(lacking, log.members()))) {
-      findings.warn(
-          group,
-          "may lose writes: %s can elect a leader without the last entries of %s. Those are uncommitted, unless one of these logs has lost its end"
-              .formatted(nodesOf(lacking), furthest));
-    }
   }
 
   private Stream<Recipe> recipes() {
@@ -219,12 +245,23 @@ final class GroupPlanner {
     return initial;
   }
 
-  private Set<NodeId> oldVoters() {
-    Set<NodeId> members = history.members();
+  /**
+   * Returns the voters that could form a majority beside the new group on {@code host} (rule 9).
+   */
+  private Set<NodeId> oldVoters(NodeId host) {
+    Set<NodeId> able = new TreeSet<>(history.members());
+    able.retainAll(choices.lost());
+    history
+        .logs()
+        .filter(log -> log.isInPlace() && log.is(Flag.OPENS) && log.is(Flag.VOTES))
+        .forEach(log -> able.add(log.node()));
+    able.remove(host);
+    Predicate<Member> isAble = member -> member.role().votes() && able.contains(member.id());
     return history.sources().stream()
         .flatMap(one -> Stream.ofNullable(one.members()))
+        .filter(membership -> Startup.isQuorum(isAble, membership))
         .flatMap(membership -> membership.members().stream())
-        .filter(member -> member.role().votes() && members.contains(member.id()))
+        .filter(isAble)
         .map(Member::id)
         .collect(toCollection(TreeSet::new));
   }

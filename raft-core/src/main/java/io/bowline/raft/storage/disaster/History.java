@@ -3,6 +3,7 @@ package io.bowline.raft.storage.disaster;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.disaster.Report.Replacement;
 import io.bowline.raft.storage.disaster.Source.Flag;
@@ -72,29 +73,47 @@ record History(
       findings.warn(group, ignores);
       return;
     }
-    String loss = "loses writes: it " + ignores + ", which has more than an earlier recovery kept";
+    String fact = ignores + ", which has entries that an earlier recovery did not keep";
     String remedy =
         "To keep those instead of the writes since that recovery, add --bootstrap-id "
             + other.bootstrapId();
+    findings.warn(group, fact + ". " + remedy);
+    // A state without its log is usually a leftover, which nobody can start by mistake.
     if (other.kind() == Kind.LOG) {
-      findings.askAbout(group, loss, remedy);
-    } else {
-      // A state without its log is usually a leftover, which nobody can start by mistake.
-      findings.warn(group, loss + ". " + remedy);
+      findings.askAbout(group, "loses writes: it " + fact, remedy);
     }
   }
 
-  private boolean isAheadOfItsSuccessor(Source old) {
-    EntryId last = old.last();
-    boolean isAheadOfPlan =
-        replacements.stream()
-            .filter(one -> one.from().equals(old.bootstrapId()))
-            .anyMatch(one -> !one.kept().atLeastAsUpToDateAs(last));
-    return isAheadOfPlan
+  boolean isAheadOfItsSuccessor(Source old) {
+    FoundingId id = Objects.requireNonNull(old.bootstrapId());
+    return replacements.stream()
+            .anyMatch(one -> one.from().equals(id) && !one.kept().atLeastAsUpToDateAs(old.last()))
         || logs()
-            .flatMap(log -> Objects.requireNonNull(log.replica()).recoveries().stream())
-            .anyMatch(
-                one -> one.from().equals(old.bootstrapId()) && last.index() >= one.entry().index());
+            .filter(log -> Objects.requireNonNull(log.replica()).inherits(id, 0))
+            .anyMatch(log -> !log.inherits(old) || hasKeptAWorseBranch(log, old));
+  }
+
+  /** A recovery may have kept a log that is longer than the old source, but of an earlier term. */
+  private static boolean hasKeptAWorseBranch(Source log, Source old) {
+    EntryId last = old.last();
+    return !isCompatible(log, old.entries().committed())
+        || (!isCompatible(log, last)
+            && log.entries().terms().stream()
+                .anyMatch(end -> end.index() >= last.index() && end.term() < last.term()));
+  }
+
+  /** Returns the sources of other bootstrap IDs that may have writes which this history lacks. */
+  List<Source> rivals() {
+    return ignored()
+        .filter(
+            one ->
+                !isOutdated(Objects.requireNonNull(one.bootstrapId()), all, replacements)
+                    || isAheadOfItsSuccessor(one))
+        .toList();
+  }
+
+  Stream<Source> ignored() {
+    return all.stream().filter(one -> !sources.contains(one));
   }
 
   private static List<Source> withId(@Nullable FoundingId id, List<Source> all) {
@@ -120,11 +139,11 @@ record History(
   /** A state from before a recovery is part of the new history, if the recovery kept its entry. */
   private static boolean isInherited(Source state, List<Source> own) {
     return state.kind() != Kind.LOG
-        && own.stream().anyMatch(log -> log.inherits(state) && isCompatible(log, state));
+        && own.stream().anyMatch(log -> log.inherits(state) && isCompatible(log, state.last()));
   }
 
-  private static boolean isCompatible(Source log, Source state) {
-    return state.last().index() > log.last().index() || log.entries().includes(state.last());
+  private static boolean isCompatible(Source log, EntryId entry) {
+    return entry.index() > log.last().index() || log.entries().includes(entry);
   }
 
   /** Returns the logs that belong to the history, which excludes empty and unreadable ones. */
@@ -147,6 +166,27 @@ record History(
     return members;
   }
 
+  /** Returns the membership at the source's last entry, or null if no file records it. */
+  @Nullable Membership membershipOf(Source source) {
+    // A database records the members only after they have changed.
+    return source.members() != null
+        ? source.members()
+        : sources.stream()
+            .flatMap(one -> Stream.ofNullable(one.initial()))
+            .filter(record -> FoundingId.of(record).equals(source.bootstrapId()))
+            .findAny()
+            .orElse(null);
+  }
+
+  /** Returns the highest index in the source that any source proves to be committed. */
+  long provenIndex(Source source) {
+    return sources.stream()
+        .map(one -> one.entries().committed())
+        .filter(source.entries()::includes)
+        .mapToLong(EntryId::index)
+        .reduce(0, Math::max);
+  }
+
   /** Returns the highest term that any group of this name is known to have reached. */
   long highestTerm() {
     return Math.max(
@@ -157,5 +197,12 @@ record History(
   /** Returns whether an earlier plan has replaced this history. */
   boolean wasReplaced() {
     return replacements.stream().anyMatch(one -> one.from().equals(bootstrapId));
+  }
+
+  /** A new group that has not run shows as a log of this history, in the term of its plan. */
+  boolean successorMayHaveRun() {
+    return replacements.stream()
+        .filter(one -> one.from().equals(bootstrapId))
+        .anyMatch(one -> logs().noneMatch(log -> log.term() == one.term()));
   }
 }

@@ -8,11 +8,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Converts between a {@link Plan} and its {@link SealedText}, which holds the text for the
  * operator, the choices and the reports. The decisions are not stored. A reader computes them
- * again, and refuses the file unless they give the text that the operator has read.
+ * again, and refuses the file unless they give the decision lines that the operator has read. Other
+ * lines may differ between releases.
  */
 public final class PlanFormat {
   private static final String COMMENT = "# ";
@@ -45,25 +47,34 @@ public final class PlanFormat {
     return values.stream().map(String::valueOf).sorted().toList();
   }
 
-  /** Throws {@link IllegalArgumentException} unless the text is a whole plan of this release. */
+  /**
+   * Throws {@link IllegalArgumentException} unless the text is a whole plan, with the decisions of
+   * this release.
+   */
   public static Plan decode(String text) {
-    List<String> lines =
-        SealedText.open("plan", "the file", text).stream()
-            .filter(line -> !line.startsWith(COMMENT))
-            .toList();
+    List<String> all = SealedText.open("plan", "the file", text);
+    List<String> lines = all.stream().filter(line -> !line.startsWith(COMMENT)).toList();
     Plan plan;
     try {
       plan = DisasterPlanner.plan(parseReports(lines), parseChoices(new Fields(lines.get(0))));
     } catch (RuntimeException e) {
       throw new IllegalArgumentException("the plan is malformed (" + e + "): plan again", e);
     }
+    Stream<String> read =
+        all.stream()
+            .filter(line -> line.startsWith(COMMENT))
+            .map(line -> line.substring(COMMENT.length()));
     if (!plan.refusals().isEmpty()
-        || !SealedText.checksumOf(encode(plan)).equals(SealedText.checksumOf(text))) {
+        || !decisionsIn(read).equals(decisionsIn(PlanText.of(plan).lines()))) {
       throw new IllegalArgumentException(
           "this release would decide otherwise than the plan says: use the same version of bowline"
-              + " on every host, and plan again");
+              + " on every host, and plan again. If an apply is unfinished, first finish it with the release that began it");
     }
     return plan;
+  }
+
+  private static List<String> decisionsIn(Stream<String> lines) {
+    return lines.map(String::strip).filter(PlanText.DECISION.asMatchPredicate()).toList();
   }
 
   private static Choices parseChoices(Fields in) {

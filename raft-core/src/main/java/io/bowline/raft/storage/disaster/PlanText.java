@@ -3,16 +3,25 @@ package io.bowline.raft.storage.disaster;
 import io.bowline.raft.logging.ControlCharacters;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.disaster.Source.Kind;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Describes a plan for the operator, with one fact on each line. */
 public final class PlanText {
+  /**
+   * Matches the lines that state a decision. {@link PlanFormat} compares them with those of earlier
+   * releases, so their text must not change.
+   */
+  static final Pattern DECISION =
+      Pattern.compile("(recovers|restores|leaves|GIVES UP|FIRST COPY) .*", Pattern.DOTALL);
+
   private final StringBuilder text = new StringBuilder();
 
   private PlanText() {}
@@ -26,6 +35,7 @@ public final class PlanText {
       plan.decisions().forEach(out::addTransfer);
       plan.warnings().forEach(warning -> out.add("warning", warning));
       out.addOldVoters(plan);
+      out.addVerdicts(plan.verdicts());
     }
     plan.refusals().forEach(refusal -> out.add("REFUSED", refusal));
     return out.text.toString();
@@ -94,14 +104,25 @@ public final class PlanText {
         voters.addAll(replace.oldVoters());
       }
     }
-    Set<NodeId> lost = new TreeSet<>(voters);
-    lost.retainAll(plan.choices().lost());
-    voters.removeAll(lost);
     if (!voters.isEmpty()) {
-      add("old voters", voters + " could serve an old group if they start without this plan");
+      add(
+          "old voters",
+          voters + " could form a majority of an old group. Never start them with their old files");
     }
-    if (!lost.isEmpty()) {
-      add("old voters", lost + " could serve an old group if they return with their old files");
+  }
+
+  /** The worst verdicts come last, where the operator sees them. */
+  private void addVerdicts(List<LossVerdict> verdicts) {
+    List<String> counts = new ArrayList<>();
+    for (LossVerdict.Kind kind : LossVerdict.Kind.values()) {
+      List<LossVerdict> same = verdicts.stream().filter(one -> one.kind() == kind).toList();
+      same.forEach(verdict -> add("verdict", verdict.toString()));
+      if (!same.isEmpty()) {
+        counts.add(kind.describe(same.size()));
+      }
+    }
+    if (!counts.isEmpty()) {
+      add("in total", String.join(", ", counts));
     }
   }
 

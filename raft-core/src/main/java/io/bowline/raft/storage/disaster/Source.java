@@ -83,7 +83,11 @@ public record Source(
   public record Replica(Incarnation incarnation, long term, List<Identity.Recovered> recoveries) {
     /** Returns whether a recovery took over the entries of that bootstrap ID up to the index. */
     boolean inherits(FoundingId from, long index) {
-      return new Identity.Past(false, recoveries).inherits(from, index);
+      // A later recovery may have kept fewer entries than the one that replaced that ID.
+      return new Identity.Past(false, recoveries).inherits(from, index)
+          && recoveries.stream()
+              .dropWhile(one -> !one.from().equals(from))
+              .allMatch(one -> index < one.entry().index());
     }
   }
 
@@ -91,6 +95,12 @@ public record Source(
   public static Source blank(
       Kind kind, Directory directory, GroupId group, String path, Set<Flag> flags) {
     return new Source(kind, directory, group, path, null, Entries.NONE, flags, null, null, 0, null);
+  }
+
+  public Source without(Flag flag) {
+    Set<Flag> rest = Set.copyOf(flags.stream().filter(one -> one != flag).toList());
+    return new Source(
+        kind, directory, group, path, bootstrapId, entries, rest, members, initial, bytes, replica);
   }
 
   public boolean is(Flag flag) {
@@ -135,12 +145,18 @@ public record Source(
     return members == null ? List.of() : members.members().stream().map(one -> one.id()).toList();
   }
 
+  /** Names the source among the files of its node. */
+  String file() {
+    return kind.name().toLowerCase(Locale.ROOT) + (isInPlace() ? "" : " " + path);
+  }
+
+  String name() {
+    return node() + "'s " + file();
+  }
+
+  /** Part of a plan's decision lines, which later releases compare, so it must not change. */
   @Override
   public String toString() {
-    return node()
-        + "'s "
-        + kind.name().toLowerCase(Locale.ROOT)
-        + (isInPlace() ? "" : " " + path)
-        + (last().index() == 0 ? "" : " at " + last());
+    return name() + (last().index() == 0 ? "" : " at " + last());
   }
 }

@@ -75,9 +75,13 @@ final class Startup {
 
   /** Returns whether the logs are a quorum of the membership, in both halves if it is joint. */
   static boolean isQuorum(List<Source> logs, @Nullable Membership membership) {
+    return isQuorum(voter -> logs.stream().anyMatch(log -> is(voter, log)), membership);
+  }
+
+  static boolean isQuorum(Predicate<Member> counts, @Nullable Membership membership) {
     return membership != null
-        && isMajority(logs, membership, Member.Role::votesIncoming)
-        && isMajority(logs, membership, Member.Role::votesOutgoing);
+        && isMajority(counts, membership, Member.Role::votesIncoming)
+        && isMajority(counts, membership, Member.Role::votesOutgoing);
   }
 
   /** Returns whether the membership counts the log's vote. A renewed replica's does not count. */
@@ -87,15 +91,13 @@ final class Startup {
   }
 
   private static boolean isMajority(
-      List<Source> logs, Membership membership, Predicate<Member.Role> votes) {
+      Predicate<Member> counts, Membership membership, Predicate<Member.Role> votes) {
     List<Member> voters =
         membership.members().stream().filter(one -> votes.test(one.role())).toList();
-    long present =
-        voters.stream().filter(voter -> logs.stream().anyMatch(log -> is(voter, log))).count();
-    return present > voters.size() / 2;
+    return voters.stream().filter(counts).count() > voters.size() / 2;
   }
 
-  private static boolean is(Member member, Source log) {
+  static boolean is(Member member, Source log) {
     Source.Replica replica = log.replica();
     return replica != null && member.is(new Peer(log.node(), replica.incarnation()));
   }

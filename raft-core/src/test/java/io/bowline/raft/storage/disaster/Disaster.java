@@ -50,6 +50,8 @@ final class Disaster {
     private EntryId committed;
     private EntryId seen;
     private FoundingId id = OLD_ID;
+    private GroupId group = GROUP;
+    private long term;
     private Membership members;
 
     private Files(Kind kind, String node, String entries) {
@@ -65,6 +67,20 @@ final class Disaster {
     Files members(String... all) {
       List<Member> list = Stream.of(all).map(Disaster::member).toList();
       members = list.isEmpty() ? null : new Membership(list, GroupSettings.defaults());
+      return this;
+    }
+
+    Files membersAt(String node, String address) {
+      members =
+          new Membership(
+              members.members().stream()
+                  .map(
+                      one ->
+                          one.id().value().equals(node)
+                              ? Member.voter(one.id(), address).named(incarnation(node))
+                              : one)
+                  .toList(),
+              members.settings());
       return this;
     }
 
@@ -85,6 +101,29 @@ final class Disaster {
       return this;
     }
 
+    /** Gives the source the ID that the default members have as a bootstrap record. */
+    Files withTrueId() {
+      id = FoundingId.of(members);
+      return this;
+    }
+
+    Files ofGroup(String name) {
+      group = GroupId.of(name);
+      return this;
+    }
+
+    /** Makes the log that of a recovery in that term, which has not run. */
+    Files inTerm(long term) {
+      this.term = term;
+      return this;
+    }
+
+    Files recoveredAgainAt(String entry) {
+      recoveries.add(new Identity.Recovered(id, ReportFormat.parseEntry(entry)));
+      id = new FoundingId(3, 3);
+      return this;
+    }
+
     Files ofNewGroup() {
       id = NEW_ID;
       return this;
@@ -97,15 +136,15 @@ final class Disaster {
 
     private Source toSource() {
       Directory directory = directory(node);
-      String path = kind == Kind.DATABASE ? directory.database(GROUP) : "/" + node + "/" + kind;
+      String path = kind == Kind.DATABASE ? directory.database(group) : "/" + node + "/" + kind;
       if (flags.contains(Flag.UNREADABLE)) {
-        return Source.blank(kind, directory, GROUP, path, flags);
+        return Source.blank(kind, directory, group, path, flags);
       }
       boolean isLog = kind == Kind.LOG;
       return new Source(
           kind,
           directory,
-          GROUP,
+          group,
           path,
           id,
           new Entries(terms, committed, seen.index(), seen.term()),
@@ -113,7 +152,9 @@ final class Disaster {
           members,
           kind == Kind.DATABASE ? null : members,
           0,
-          isLog ? new Source.Replica(incarnation(node), seen.term(), recoveries) : null);
+          isLog
+              ? new Source.Replica(incarnation(node), Math.max(term, seen.term()), recoveries)
+              : null);
     }
   }
 

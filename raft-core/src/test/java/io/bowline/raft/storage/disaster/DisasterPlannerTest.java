@@ -46,6 +46,25 @@ class DisasterPlannerTest {
   }
 
   @Test
+  void backupThatIsGivenUnderAnotherGroupsNameIsRefused() {
+    left.log("n1", "0@0 5@1").ofGroup("h");
+    left.add(BACKUP, "n1", "4@1");
+
+    assertThat(left.plan("n2", "n3").refusals())
+        .singleElement()
+        .asString()
+        .contains("n1's backup /n1/BACKUP is reported for g", "n1's log of h", "--backup");
+  }
+
+  @Test
+  void misnamedBackupFromBeforeARecoveryIsRefusedToo() {
+    left.log("n1", "0@0 5@1 6@2 9@3").recoveredAt("6@2").ofGroup("h");
+    left.add(BACKUP, "n1", "4@1");
+
+    assertThat(left.text("n2", "n3")).contains("REFUSED n1's backup /n1/BACKUP is reported for g");
+  }
+
+  @Test
   void planDoesNotDependOnTheOrderOfTheReports() {
     left.log("n1", "0@0 5@1").onceHeld("6@1");
     left.log("n2", "0@0 5@1").onceHeld("6@1");
@@ -73,7 +92,8 @@ class DisasterPlannerTest {
     left.log("n3", "0@0 5@1 6@2 15@3").recoveredAt("6@2").onceHeld("16@3");
 
     assertThat(left.text())
-        .contains("from n3's log at 15@3", "g loses writes: it ignores n1's database at 30@1");
+        .contains(
+            "from n3's log at 15@3", "g ignores n1's database at 30@1", "recovery did not keep");
   }
 
   @Test
@@ -88,6 +108,29 @@ class DisasterPlannerTest {
 
     left.bootstrapIds.add(OLD_ID);
     assertThat(left.text()).contains("from n2's log at 44@1", "g ignores n3's log");
+  }
+
+  @Test
+  void shorterLogThatARecoveryLeftOutIsRefusedOnlyIfItHasALaterTerm() {
+    left.log("n1", "0@0 5@1 35@2 36@9 37@10").recoveredAt("36@9");
+    left.log("n2", "0@0 15@1");
+    assertThat(left.text()).contains("g ignores n2's log", "g keeps every acknowledged write");
+
+    left.log("n3", "0@0 5@1 15@3");
+    assertThat(left.text()).contains("REFUSED g loses writes: it ignores n3's log at 15@3");
+
+    left.accepted.add(GROUP);
+    assertThat(left.text()).contains("g probably loses writes: it lacks entries of n3's log");
+  }
+
+  @Test
+  void backupBeyondWhatASecondRecoveryKeptDoesNotReplaceTheGroup() {
+    left.log("n3", "0@0 5@1 6@4 8@5").recoveredAt("21@2").recoveredAgainAt("6@4");
+    left.add(BACKUP, "n3", "15@1");
+
+    assertThat(left.text())
+        .contains("leaves g alone at 8@5", "g ignores n3's backup")
+        .contains("g probably loses writes: it lacks entries of n3's backup");
   }
 
   @Test
@@ -169,14 +212,37 @@ class DisasterPlannerTest {
   }
 
   @Test
-  void majorityThatLacksTheLastEntryOfAnotherLogIsLeftAloneWithAWarning() {
+  void majorityThatLacksOnlyAnUncommittedEntryIsLeftAlone() {
     left.log("n1", "0@0 9@1");
     left.log("n2", "0@0 9@1");
     left.log("n4", "0@0 10@1");
 
     assertThat(left.text("n3"))
         .contains("leaves g alone at 9@1, because it has a majority on [n1, n2]")
-        .contains("g may lose writes: [n1, n2] can elect a leader without");
+        .contains("g keeps every acknowledged write");
+  }
+
+  @Test
+  void groupThatAnEarlierPlanReplacedIsLeftAloneUnaskedOnlyIfItsSuccessorHasNotRun() {
+    left.replacements.add(new Replacement(GROUP, OLD_ID, new EntryId(5, 1), 1_000_001));
+    left.log("n1", "0@0 5@1");
+    left.log("n2", "0@0 5@1");
+    assertThat(left.text("n3")).contains("REFUSED g may lose writes: an earlier plan has replaced");
+
+    left.log("n3", "0@0 5@1").onceHeld("5@1").inTerm(1_000_001);
+
+    assertThat(left.text()).contains("leaves g alone", "verdict g may lose writes");
+  }
+
+  @Test
+  void voterThatReportsANewAddressIsNamed() {
+    left.log("n1", "0@0 9@1").membersAt("n2", "old:1");
+    left.log("n2", "0@0 9@1").membersAt("n2", "old:1");
+
+    assertThat(left.plan("n3").warnings())
+        .singleElement()
+        .asString()
+        .contains("knows n2 as old:1, not as n2:1", "members.md#change-an-address");
   }
 
   @Test
@@ -237,7 +303,15 @@ class DisasterPlannerTest {
         .contains("recovers g on n3, from n3's log at 62@1, with n2's database at 56@1")
         .contains("FIRST COPY n2:/db/g/it to n3:/db/g+incoming")
         .contains("g has no database on n3")
-        .contains("old voters [n2, n3]", "old voters [n1]");
+        .contains("old voters [n1, n2] could form a majority");
+  }
+
+  @Test
+  void oldVotersAreNamedOnlyIfTheyCanFormAMajority() {
+    left.log("n2", "0@0 5@1").onceHeld("7@1");
+    left.log("n3", "0@0 7@1");
+
+    assertThat(left.text("n1")).contains("recovers g on n3").doesNotContain("old voters");
   }
 
   @Test
@@ -296,7 +370,40 @@ class DisasterPlannerTest {
 
     left.accepted.add(GROUP);
 
-    assertThat(left.text("n2", "n3")).contains("GIVES UP g", "warning g loses writes");
+    assertThat(left.text("n2", "n3"))
+        .contains(
+            "GIVES UP g",
+            "verdict g probably loses writes: it is given up, and n1's log had at least 62 entries");
+  }
+
+  @Test
+  void refusalToGiveUpARestoredGroupOffersTheBackupOfTheEarlierOne() {
+    left.replacements.add(new Replacement(GROUP, OLD_ID, new EntryId(20, 1), 1_000_001));
+    left.log("n1", "50@1000002 62@1000002").ofNewGroup().with(Flag.NEEDS_DATABASE);
+    left.add(BACKUP, "n1", "20@1");
+
+    assertThat(left.text("n2", "n3"))
+        .contains("To go back to n1's backup /n1/BACKUP at 20@1, add --bootstrap-id " + OLD_ID);
+  }
+
+  @Test
+  void overwrittenEntriesThatARecoveryAppliesAreNamed() {
+    left.log("n1", "0@0 16@1").committed("4@1");
+    left.log("n2", "5@1 6@1 40@2").committed("40@2").with(Flag.NEEDS_DATABASE);
+    left.accepted.add(GROUP);
+
+    assertThat(left.text("n3"))
+        .contains("g applies the entries 7 to 16, although the old group had overwritten them");
+  }
+
+  @Test
+  void uncommittedEntriesBeforeACompactedLogOfALaterTermMayBeOverwritten() {
+    left.log("n1", "0@0 16@1").committed("6@1");
+    left.log("n2", "30@2 40@2").with(Flag.NEEDS_DATABASE);
+    left.accepted.add(GROUP);
+
+    assertThat(left.text("n3"))
+        .contains("g applies the entries 7 to 16, although the old group may have overwritten");
   }
 
   @Test
@@ -322,18 +429,7 @@ class DisasterPlannerTest {
 
     assertThat(left.text("n3"))
         .contains("from n1's log at 40@1")
-        .contains("g may lose writes: it ends at 40@1, but n2's log at 7@1 once reached index 10");
-  }
-
-  @Test
-  void corruptDatabaseWarnsOfALossOnlyIfItsLogIsDamagedToo() {
-    Disaster.Files log = left.log("n1", "0@0 7@1");
-    left.add(DATABASE, "n1", "0@0").with(Flag.UNREADABLE);
-    assertThat(left.text("n2", "n3")).doesNotContain("lose");
-
-    log.onceHeld("7@1");
-
-    assertThat(left.text("n2", "n3")).contains("g may lose writes: n1's database is damaged");
+        .contains("g probably loses writes: it ends at 40@1, but n2's log had reached term 2");
   }
 
   private Decision.Replace replacement(String... lost) {

@@ -90,6 +90,19 @@ class ReportAndPlanFormatTest {
   }
 
   @Test
+  void planWhoseOtherLinesAreWordedDifferentlyIsAccepted() {
+    Plan plan = left.plan();
+    List<String> lines =
+        SealedText.open("plan", "shop.plan", PlanFormat.encode(plan)).stream()
+            .filter(line -> !line.startsWith("# in total"))
+            .map(line -> line.replace("# verdict", "# warning"))
+            .toList();
+
+    assertThat(lines).anyMatch(line -> line.matches("# warning +g probably loses writes.*"));
+    assertThat(PlanFormat.decode(SealedText.seal("plan", lines))).isEqualTo(plan);
+  }
+
+  @Test
   void anyTextSurvivesAsAField() {
     List<String> values = List.of("-", "a b,c", "%2D", "line\nbreak", "é+\u001b");
 

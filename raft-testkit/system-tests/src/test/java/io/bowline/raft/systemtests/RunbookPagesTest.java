@@ -77,7 +77,7 @@ class RunbookPagesTest {
 
     assertThat(recover(NODES, ""))
         .containsPattern("recovers +orders on n1, from n1's log")
-        .contains("orders may lose writes");
+        .contains("orders probably loses writes");
 
     startNewGroupsAndCheckRows(37);
   }
@@ -99,7 +99,7 @@ class RunbookPagesTest {
     assertThat(recover(TWO_CANDIDATES, ""))
         .containsPattern("recovers +orders on n1")
         .containsPattern("recovers +stock on n2")
-        .contains("stock may lose writes");
+        .contains("stock probably loses writes");
 
     startNewGroupsAndCheckRows(20);
   }

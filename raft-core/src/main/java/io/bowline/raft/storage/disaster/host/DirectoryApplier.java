@@ -231,13 +231,13 @@ final class DirectoryApplier {
       return "%s had this plan ALREADY. If you have made a later plan, apply that one instead."
           .formatted(directory.path());
     }
-    long recovered = builds.stream().filter(one -> one.recipe().isRecovery()).count();
-    return "In %s, the plan recovers %s, restores %s and keeps %s groups. It moves the old files to %s."
-        .formatted(
-            directory.path(),
-            recovered,
-            builds.size() - recovered,
-            keptGroups().size(),
-            folder.oldFiles());
+    int groups = builds.size() + keptGroups().size();
+    String result =
+        groups == 0
+            ? "no group, so its node will rejoin empty"
+            : "%d group%s: %d new and %d kept"
+                .formatted(groups, groups == 1 ? "" : "s", builds.size(), keptGroups().size());
+    return "After the plan, %s has %s. The old files move to %s."
+        .formatted(directory.path(), result, folder.oldFiles());
   }
 }

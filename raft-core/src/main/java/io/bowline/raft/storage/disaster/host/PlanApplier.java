@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Applies a plan to all directories of one node. It locks and checks every directory before it
@@ -127,16 +128,22 @@ public record PlanApplier(
   private void requireUnchanged(Report before, Path path) throws IOException {
     Report now =
         new Reporter(disk, logs, databases, progress, path).reportAgain(before.directory());
-    Set<Source> expected = new LinkedHashSet<>(before.sources());
-    expected.removeIf(one -> one.kind() == Kind.BACKUP || one.kind() == Kind.ARCHIVE);
     if (!Objects.equals(now.starts(), before.starts())
         || now.needsSalvage() != before.needsSalvage()
-        || !expected.equals(new LinkedHashSet<>(now.sources()))) {
+        || !comparableSources(now).equals(comparableSources(before))) {
       throw new IllegalArgumentException(
           path
               + " or its databases have changed since their report, as after a start. Report every"
               + " host again, make a new plan, and apply that on all of them");
     }
+  }
+
+  /** Releases differ in where they set {@code OPEN_ENDED}, on which no decision depends. */
+  private static Set<Source> comparableSources(Report report) {
+    return report.sources().stream()
+        .filter(one -> one.kind() == Kind.LOG || one.kind() == Kind.DATABASE)
+        .map(one -> one.without(Source.Flag.OPEN_ENDED))
+        .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
   /** Verifies a backup, an archive, or the copy of another host's database. */

@@ -32,6 +32,7 @@ final class Damage {
   final List<String> steps = new ArrayList<>();
 
   private final List<Range> ranges = new ArrayList<>();
+  private final List<Path> zeroedFiles = new ArrayList<>();
 
   Damage(History history, Path root) throws IOException {
     this.history = history;
@@ -73,6 +74,7 @@ final class Damage {
     Arrays.fill(bytes, block.start(), bytes.length, (byte) 0);
     Files.write(root.resolve(block.file()), bytes);
     ranges.add(new Range(block.file(), block.start(), bytes.length));
+    zeroedFiles.add(block.file());
   }
 
   /** Renews all replicas, as an operator may have tried first. That loses no entry. */
@@ -109,6 +111,11 @@ final class Damage {
 
   boolean hits(Block block) {
     return hits(block.file(), block.start(), block.end());
+  }
+
+  /** Returns whether a file in the directory has been zeroed up to its end. */
+  boolean hasZeroedIn(Path directory) {
+    return zeroedFiles.stream().anyMatch(file -> file.startsWith(directory));
   }
 
   boolean hitsHeaderOf(Block block) {

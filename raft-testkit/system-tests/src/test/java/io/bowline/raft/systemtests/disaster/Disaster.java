@@ -7,8 +7,10 @@ import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.storage.disaster.Decision;
+import io.bowline.raft.storage.disaster.LossVerdict;
 import io.bowline.raft.storage.disaster.Plan;
 import io.bowline.raft.storage.disaster.Recipe;
+import io.bowline.raft.storage.disaster.Report;
 import io.bowline.raft.storage.disaster.Source;
 import io.bowline.raft.systemtests.disaster.Rows.Row;
 import java.io.IOException;
@@ -19,6 +21,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -28,11 +31,27 @@ import java.util.TreeSet;
  *
  * <p>The recovery must not fail, or change or delete old data. Each group must then have a prefix
  * of its committed writes, each applied once, and must accept a write. If it has less than the
- * runbook promises, the plan must have warned about it by name.
+ * runbook promises, the plan's verdict must name the file at fault. If that verdict says that it
+ * keeps every acknowledged write, it must, unless the files deceive the plan.
  */
 final class Disaster {
-  /** What one group has after the recovery. */
-  record Result(Verdict verdict, boolean wasWarned, int keptWrites) {}
+  /**
+   * What one group has after the recovery.
+   *
+   * @param forecast the plan's verdict, which is empty if no file of the group is left
+   * @param lostWrites the committed writes that it lacks, even if no file had them
+   */
+  record Result(Verdict verdict, Optional<LossVerdict> forecast, int keptWrites, int lostWrites) {
+    boolean isForecast(LossVerdict.Kind kind) {
+      return forecast.filter(one -> one.kind() == kind).isPresent();
+    }
+
+    /** Returns whether the plan has named a file that had, or may have had, more. */
+    boolean wasWarned() {
+      return isForecast(LossVerdict.Kind.PROBABLY_LOSES)
+          || forecast.filter(one -> one.detail().matches(".*\\((damaged|fenced) .*")).isPresent();
+    }
+  }
 
   private record Content(String name, int hash) {}
 
@@ -57,15 +76,37 @@ final class Disaster {
     try {
       recoverAndCheckOldData();
       startAndJudge();
-      results.forEach(
-          (group, result) ->
-              assertThat(result.verdict.keepsPromise() || result.wasWarned)
-                  .withFailMessage("%s is %s, without a warning", group, result.verdict)
-                  .isTrue());
+      results.forEach(this::checkForecast);
       return results;
     } catch (IOException | RaftException | RuntimeException | AssertionError e) {
       throw new AssertionError(e + "\n" + this, e);
     }
+  }
+
+  private void checkForecast(String group, Result result) {
+    assertThat(result.verdict.keepsPromise() || result.wasWarned())
+        .withFailMessage("%s is %s, without a warning", group, result.verdict)
+        .isTrue();
+    if (result.isForecast(LossVerdict.Kind.KEEPS) && !mayDeceiveThePlan(group)) {
+      assertThat(result.lostWrites).as("the lost writes of %s, said to keep all", group).isZero();
+    }
+  }
+
+  /** Returns whether a log that looks whole has lost its end, or is an old copy (rule 11). */
+  private boolean mayDeceiveThePlan(String group) {
+    for (Report report : operator.appliedPlans().get(0).reports()) {
+      String node = report.directory().node().value();
+      Path log = topology.directory(node, group).log();
+      boolean looksWhole =
+          report.problems().isEmpty()
+              && report.sources().stream()
+                  .filter(one -> one.kind() == Source.Kind.LOG && one.group().value().equals(group))
+                  .anyMatch(one -> !one.is(Source.Flag.OPEN_ENDED));
+      if (looksWhole && (damage.hasZeroedIn(log) || damage.history.oldCopies().contains(node))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void recoverAndCheckOldData() throws IOException {
@@ -94,7 +135,8 @@ final class Disaster {
       for (String group : topology.groups()) {
         int kept = operator.expectsToRun(group) ? countWrites(hosts, group) : 0;
         Oracle oracle = oracles.get(group);
-        results.put(group, new Result(oracle.judge(kept), operator.wasWarnedAbout(group), kept));
+        int lost = damage.history.writes().get(group).size() - kept;
+        results.put(group, new Result(oracle.judge(kept), operator.verdictOn(group), kept, lost));
         assertThat(kept)
             .as("the writes of %s, which the oracle must not underestimate", group)
             .isLessThanOrEqualTo(oracle.requiredWrites(Verdict.ALL));

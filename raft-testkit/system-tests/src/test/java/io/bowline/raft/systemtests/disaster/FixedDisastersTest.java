@@ -1,17 +1,35 @@
 package io.bowline.raft.systemtests.disaster;
 
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.directory.DisasterRecovery;
+import io.bowline.raft.storage.disaster.Plan;
+import io.bowline.raft.storage.disaster.PlanFormat;
+import io.bowline.raft.storage.disaster.Source;
+import io.bowline.raft.storage.shared.DestroyJournal;
 import io.bowline.raft.systemtests.disaster.HistoryWriter.Stop;
 import io.bowline.raft.systemtests.disaster.Topology.Layout;
 import io.bowline.raft.systemtests.disaster.Topology.State;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Recovers from a few chosen disasters, after which no intact write may be missing. */
 class FixedDisastersTest {
@@ -108,7 +126,64 @@ class FixedDisastersTest {
 
     Disaster.Result result = new Disaster(damage, "n3").recover().get("g0");
 
-    assertThat(result).isEqualTo(new Disaster.Result(Verdict.ALL, true, 4));
+    assertThat(result.verdict()).isEqualTo(Verdict.ALL);
+    assertThat(result.keptWrites()).isEqualTo(4);
+    assertThat(result.forecast().orElseThrow().toString()).contains("may lose", "n3 (damaged log)");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"OWN_DIRECTORY", "HOST_DIRECTORY"})
+  void damagedLogCompletesAQuorumOnlyIfItShowsItsEnd(Layout layout) throws Exception {
+    bootstrap(new Topology(layout, State.MEMORY, 3, 3).withoutCleaning());
+    cluster.write("g0", 9);
+    History history = cluster.finish(Stop.GRACEFUL);
+    Damage inMiddle = new Damage(history, temp.resolve("middle"));
+    Damage atEnd = new Damage(history, temp.resolve("end"));
+    inMiddle.lose("n1");
+    atEnd.lose("n1");
+    corruptWrite(inMiddle, "n2", 5);
+    atEnd.zeroFrom(entryOfWrite(history, "n2", 5));
+
+    assertThat(forecast(inMiddle)).isEqualTo("g0 keeps every acknowledged write");
+    assertThat(forecast(atEnd)).contains("may lose", "n1 (lost), n2 (damaged log)");
+  }
+
+  @Test
+  void hostThatKeepsNoGroupStillOwesTheCleanupOfADestroyedOne() throws Exception {
+    bootstrap(new Topology(Layout.HOST_DIRECTORY, State.MEMORY, 3, 3));
+    Damage damage = stopAll(Stop.GRACEFUL);
+    damage.lose("n1", "n2");
+    Path log = damage.root.resolve(damage.history.topology().directory("n3", "g0").log());
+    GroupId gone = GroupId.of("gone");
+    new DestroyJournal(new FileDisk(), log).begin(gone, Incarnation.draw(new SplittableRandom(1)));
+
+    new Operator(damage, "n3").recover();
+
+    assertThat(new DestroyJournal(new FileDisk(), log).groups()).containsExactly(gone);
+  }
+
+  @Test
+  void backupOfAnotherGroupWithTheSameLastEntryIsNotTakenForTheReportedOne() throws Exception {
+    bootstrap(new Topology(Layout.HOST_DIRECTORY, State.MEMORY, 1, 1));
+    cluster.backUp("n1", "g0");
+    cluster.backUp("n1", "g1");
+    Damage damage = stopAll(Stop.GRACEFUL);
+    damage.delete(Path.of("n1"));
+    Plan plan = new Operator(damage, "n1").prepare(Set.of());
+    List<Source> backups = plan.reports().get(0).sources();
+    assumeTrue(backups.get(0).last().equals(backups.get(1).last()), "an unplanned election");
+    Files.copy(Path.of(backups.get(1).path()), Path.of(backups.get(0).path()), REPLACE_EXISTING);
+    DisasterRecovery recovery =
+        new DisasterRecovery(
+            new FileDisk(), new SecureRandom(), Operator.databaseTool(), any -> {});
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> recovery.apply(PlanFormat.encode(plan), NodeId.of("n1"), false))
+        .withMessageContaining(backups.get(0) + " is missing or has changed");
+  }
+
+  private static String forecast(Damage damage) throws Exception {
+    return new Disaster(damage, "n3").recover().get("g0").forecast().orElseThrow().toString();
   }
 
   private void bootstrap(Topology topology) throws Exception {
@@ -120,12 +195,16 @@ class FixedDisastersTest {
     return new Damage(cluster.finish(how), temp.resolve("disaster"));
   }
 
-  /** Corrupts one of g0's writes, which are numbered from 1, in a node's log. */
   private static void corruptWrite(Damage damage, String node, int number) throws IOException {
-    History history = damage.history;
+    damage.flipBit(entryOfWrite(damage.history, node, number));
+  }
+
+  /** Finds one of g0's writes, which are numbered from 1, in a node's log. */
+  private static StoredReplica.Entry entryOfWrite(History history, String node, int number)
+      throws IOException {
     StoredReplica replica =
         StoredReplica.readAll(history.root(), history.topology().directory(node, "g0")).get("g0");
-    damage.flipBit(replica.entries.get(history.writes().get("g0").get(number - 1).index()));
+    return replica.entries.get(history.writes().get("g0").get(number - 1).index());
   }
 
   /** An unplanned election can make the history repeat a write, so g0 may have more. */

@@ -4,12 +4,15 @@ import io.bowline.raft.systemtests.disaster.Rows.Row;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The files of a stopped cluster, before any damage, and the truth about them.
  *
  * @param root never changes, because each {@link Disaster} works on a copy
  * @param writes the committed writes of each group, in order
+ * @param oldCopies the nodes whose files were replaced by an earlier copy, and never fenced
+ * @param changingGroups those whose last entry is a change of voters that has not committed
  * @param steps what happened, for the report of a failure
  */
 record History(
@@ -17,6 +20,8 @@ record History(
     Path root,
     Map<String, List<Row>> writes,
     List<Backup> backups,
+    Set<String> oldCopies,
+    Set<String> changingGroups,
     List<String> steps) {
 
   /** A backup, or an archived one. Its path is relative to the root. */

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
@@ -53,6 +54,8 @@ final class HistoryWriter implements AutoCloseable {
   private final Hosts hosts;
   private final List<String> steps = new ArrayList<>();
   private final List<Backup> backups = new ArrayList<>();
+  private final Set<String> oldCopies = new TreeSet<>();
+  private final Set<String> changingGroups = new TreeSet<>();
   private final Map<String, Archiver> archivers = new TreeMap<>();
 
   /** The committed writes of each group. Empty until no more can commit. */
@@ -222,6 +225,7 @@ final class HistoryWriter implements AutoCloseable {
 
   /** Leaves a joint membership on the leader and a learner only. No step may follow. */
   void beginToSwapVoter(String group, String leader, String voter, String learner) {
+    changingGroups.add(group);
     steps.add(leader + " begins to swap " + voter + " for " + learner + " in " + group);
     RaftNode<?, ?> proposer = hosts.replica(leader, group).orElseThrow();
     RaftNode<?, ?> joining = hosts.replica(learner, group).orElseThrow();
@@ -308,12 +312,14 @@ final class HistoryWriter implements AutoCloseable {
     write(group, 2);
     stop(node, Stop.GRACEFUL);
     FileTrees.replace(root.resolve(node), copy);
+    oldCopies.add(node);
     steps.add("restore the old copy of " + node);
   }
 
   /** Runs a host that has an old copy until its peers have fenced it. */
   void fence(String node, String group) throws IOException, RaftException {
     steps.add("fence " + node);
+    oldCopies.remove(node);
     hosts.start(node);
     await(node + " to be fenced")
         .until(
@@ -395,7 +401,7 @@ final class HistoryWriter implements AutoCloseable {
       stopNow(node, how);
     }
     close();
-    return new History(topology, root, writes, backups, steps);
+    return new History(topology, root, writes, backups, oldCopies, changingGroups, steps);
   }
 
   List<String> steps() {

@@ -12,6 +12,7 @@ import io.bowline.raft.storage.directory.DisasterRecovery;
 import io.bowline.raft.storage.disaster.Choices;
 import io.bowline.raft.storage.disaster.Decision;
 import io.bowline.raft.storage.disaster.DisasterPlanner;
+import io.bowline.raft.storage.disaster.LossVerdict;
 import io.bowline.raft.storage.disaster.Plan;
 import io.bowline.raft.storage.disaster.PlanFormat;
 import io.bowline.raft.storage.disaster.PlanText;
@@ -26,6 +27,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -198,10 +200,12 @@ final class Operator {
     return plans.stream().flatMap(plan -> plan.warnings().stream()).toList();
   }
 
-  /** Returns whether an applied plan has warned that the group may lose writes. */
-  boolean wasWarnedAbout(String group) {
-    return warnings().stream()
-        .anyMatch(warning -> warning.matches("(?s)" + group + " (loses|may lose) writes.*"));
+  /** Returns the verdict of the last plan that has one for the group. */
+  Optional<LossVerdict> verdictOn(String group) {
+    return plans.stream()
+        .flatMap(plan -> plan.verdicts().stream())
+        .filter(verdict -> verdict.group().value().equals(group))
+        .reduce((earlier, later) -> later);
   }
 
   /** Returns false if no plan has recovered the group, restored it or left it its majority. */

@@ -2,6 +2,7 @@ package io.bowline.raft.systemtests.disaster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.storage.disaster.LossVerdict.Kind;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,15 +37,22 @@ class RandomDisastersTest {
    */
   private static final int MAX_SHORT_GROUPS = 3 + DISASTERS / 50;
 
+  /**
+   * Nine in ten groups that "probably lose writes" must have lost some. A run has only a few dozen
+   * of them, several from one history, so chance may add this many needless alarms.
+   */
+  private static final int CHANCE_ALARMS = 3;
+
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path temp;
 
   private final Map<String, Integer> counts = new TreeMap<>();
   private final List<String> failures = new ArrayList<>();
+  private final List<Disaster.Result> results = new ArrayList<>();
   private int shortGroups;
 
   @Test
-  void noGroupHasLessThanPromisedWithoutAWarning() throws Exception {
+  void groupsKeepWhatIsPromisedAndVerdictsPredictTheirLosses() throws Exception {
     for (int done = 0; done < DISASTERS; done += DISASTERS_PER_HISTORY) {
       long seed = FIRST_SEED + done / DISASTERS_PER_HISTORY;
       runHistory(seed, Math.min(DISASTERS_PER_HISTORY, DISASTERS - done));
@@ -54,6 +62,18 @@ class RandomDisastersTest {
     counts.forEach((what, count) -> System.out.printf("%6d %s%n", count, what));
     assertThat(failures).as("failed disasters, with their files in " + temp).isEmpty();
     assertThat(shortGroups).as("SHORT groups").isLessThanOrEqualTo(MAX_SHORT_GROUPS);
+    // A plan that always says "may lose" would never be wrong.
+    for (Kind kind : Kind.values()) {
+      assertThat(forecastAs(kind)).as("groups with " + kind).hasSizeGreaterThan(DISASTERS / 100);
+    }
+    List<Disaster.Result> probable = forecastAs(Kind.PROBABLY_LOSES);
+    assertThat(probable.stream().filter(result -> result.lostWrites() == 0).count())
+        .as("needless alarms among %d groups that probably lose writes", probable.size())
+        .isLessThanOrEqualTo(probable.size() / 10 + CHANCE_ALARMS);
+  }
+
+  private List<Disaster.Result> forecastAs(Kind kind) {
+    return results.stream().filter(result -> result.isForecast(kind)).toList();
   }
 
   private void runHistory(long seed, int disasters) throws Exception {
@@ -76,9 +96,12 @@ class RandomDisastersTest {
     Disaster disaster = new Disaster(damage, dice.pick(damage.survivingNodes()));
     int earlierShortGroups = shortGroups;
     try {
-      for (Disaster.Result result : disaster.recover().values()) {
-        String warning = result.wasWarned() ? " with a warning" : " without a warning";
-        counts.merge("groups " + result.verdict() + warning, 1, Integer::sum);
+      for (var group : disaster.recover().entrySet()) {
+        Disaster.Result result = group.getValue();
+        count(result, history.changingGroups().contains(group.getKey()));
+        if (result.isForecast(result.lostWrites() == 0 ? Kind.PROBABLY_LOSES : Kind.KEEPS)) {
+          System.out.println("MISJUDGED " + group.getKey() + ": " + disaster);
+        }
         if (result.verdict() == Verdict.SHORT) {
           shortGroups++;
           System.out.println("SHORT: " + disaster);
@@ -92,6 +115,25 @@ class RandomDisastersTest {
       e.printStackTrace(System.out);
       Files.writeString(Path.of(directory + ".txt"), e.getMessage());
       failures.add(temp.relativize(directory) + ": " + e.getMessage().lines().findFirst().get());
+    }
+  }
+
+  /**
+   * A report does not say which entries are writes. Far more of these histories than of real ones
+   * end in an uncommitted change of voters, so such a group is left out of the share of alarms.
+   */
+  private void count(Disaster.Result result, boolean isChanging) {
+    String warning = result.wasWarned() ? " with a warning" : " without a warning";
+    counts.merge("groups " + result.verdict() + warning, 1, Integer::sum);
+    String row =
+        "groups with the verdict %s that lost %s%s"
+            .formatted(
+                result.forecast().map(one -> one.kind().name()).orElse("none"),
+                result.lostWrites() > 0 ? "writes" : "none",
+                isChanging ? ", during a change of voters" : "");
+    counts.merge(row, 1, Integer::sum);
+    if (!isChanging) {
+      results.add(result);
     }
   }
 }
