@@ -13,8 +13,10 @@ import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Removal;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
@@ -256,6 +258,20 @@ class HostSalvageTest {
 
     assertThat(corruptAndSalvage("2@32@3"))
         .contains("a keeps entries up to 2@4 and loses none; recovered");
+  }
+
+  @Test
+  void soleVoterWhoseOnlyPeerWasRemovedIsRecoveredDespiteALoss() throws IOException {
+    Membership alone = hosts.create("a", 1);
+    Incarnation peer = StorageFixture.OTHER.incarnation();
+    hosts.replica("a", 1).remember(peer, new StartPair(1, 1), any -> true);
+    List<Removal> removed = List.of(new Removal(peer, 2));
+    Membership shrunk = new Membership(alone.members(), alone.settings(), removed, alone.origin());
+    hosts.append("a", 1, Entries.membership(2, 3, shrunk));
+    hosts.append("a", 1, Entries.batch(3, 3, 1, 100));
+
+    assertThat(corruptAndSalvage("3@33@3"))
+        .contains("a keeps entries up to 2@3 and MAY LOSE later ones; recovered");
   }
 
   @Test
