@@ -157,7 +157,7 @@ class LateReadTest {
     failure.cause().hasMessageContainingAll("state=booked", "state=held", "state=free");
     if (kind != Kind.PLAIN) {
       failure.hasMessageFindingMatch(
-          "these 2 calls:\n +0.000s  1 -> .*\n +\\d.\\d00s  read \\S+ 0 -> .*booked.*\n"
+          "these 2 calls:\n +0.000s  1 -> .*\n +\\d.\\d{3}s  read \\S+ 0 -> .*booked.*\n"
               + " +but the model expects .*held.*\n +or, .*free");
     }
   }

@@ -141,7 +141,24 @@ class ModelValuesTest {
     assertThat(warnings.apply(Payment.codec(0)))
         .singleElement()
         .asString()
-        .contains("cents[0]=5", "cents[0]=0");
+        .contains("cents={0=5}", "cents={0=0}");
+  }
+
+  @Test
+  void warningRespectsAToStringThatHidesTheChangedField() {
+    record Login(String password) {
+      @Override
+      public String toString() {
+        return "login";
+      }
+    }
+    Codec<Login> codec =
+        Codec.of(in -> TRIMMED.encode(in.password()), bytes -> new Login(TRIMMED.decode(bytes)));
+
+    assertThat(warningsOf(service(codec, Codec.int64(), in -> 1L).asking(r -> new Login(" pw"))))
+        .singleElement()
+        .asString()
+        .contains("turns 'login' into 'login', in a field that toString() omits");
   }
 
   @Test

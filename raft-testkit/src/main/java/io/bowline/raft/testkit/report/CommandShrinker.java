@@ -112,19 +112,6 @@ final class CommandShrinker {
     for (int i = 0; i < best.size(); i++) {
       best = roundPause(best, i);
     }
-    return roundLateRead(best);
-  }
-
-  private Finding roundLateRead(Finding best) {
-    CommandList.Read<?, ?> read = best.list().read();
-    for (int i = 0; read != null && i < UNITS.length; i++) {
-      long nanos = read.lateNanos() - read.lateNanos() % UNITS[i];
-      Finding found =
-          nanos == 0 ? null : replay(new CommandList(best.list().entries(), read.at(nanos)));
-      if (found != null) {
-        return found;
-      }
-    }
     return best;
   }
 

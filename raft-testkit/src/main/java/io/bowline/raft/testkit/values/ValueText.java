@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 import io.bowline.raft.logging.ControlCharacters;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Prints a user's values in failures, within a limit and without control characters. */
@@ -14,6 +15,9 @@ public final class ValueText {
 
   /** The number of characters shown on each side of a difference. */
   private static final int CONTEXT_CHARS = 40;
+
+  /** Marks the text of an array, or of a class without {@code toString}. */
+  private static final Pattern IDENTITY_HASH = Pattern.compile("@[0-9a-f]{1,8}(?![\\w.@-])");
 
   private ValueText() {}
 
@@ -55,9 +59,15 @@ public final class ValueText {
   }
 
   private static String whole(@Nullable Object value) {
-    if (!(value instanceof byte[] bytes)) {
-      return String.valueOf(value);
+    String text = String.valueOf(value);
+    try {
+      return IDENTITY_HASH.matcher(text).find() ? String.valueOf(Fields.forToString(value)) : text;
+    } catch (StackOverflowError cycle) {
+      return text;
     }
+  }
+
+  static String quote(byte[] bytes) {
     StringBuilder quoted = new StringBuilder("bytes '");
     for (byte next : bytes) {
       boolean isPlain = next >= ' ' && next <= '~' && next != '\\';

@@ -8,6 +8,9 @@ import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.testkit.Application;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.RunReport;
@@ -255,7 +258,34 @@ class CommandReportTest {
         .contains("Login[salt=")
         .doesNotContain("hunter2");
     assertThat(headOfEcho(text -> new Envelope(text, new byte[1])).get(1))
-        .contains("bytes 'hunter2'");
+        .contains("{class=Envelope, content=hunter2, padding=bytes '\\x00'}");
+  }
+
+  @Test
+  void listShowsAServicesArraysAndAnExpectedReplyOfAnotherCommand() {
+    var put = CommandType.of("put", Codec.bytes(), Codec.bytes());
+    var size = CommandType.of("size", Codec.bytes(), Codec.int64());
+    class Puts implements StateMachine<Command, Reply> {
+      @Override
+      public void apply(CommittedBatch<Command, Reply> batch) {
+        while (batch.next()) {
+          batch.reply(query(batch.command()));
+        }
+      }
+
+      @Override
+      public Reply query(Command command) {
+        return put.reply(command.request(put));
+      }
+    }
+    var types = List.of(put, size);
+    var service =
+        ServiceUnderTest.of(Puts::new, Command.codec(types), Reply.codec(types))
+            .asking(random -> put.command(new byte[] {'k'}))
+            .explainedBy(0, (n, any) -> n, (n, any) -> size.reply(1L));
+
+    assertThat(failure(PLAN, service))
+        .hasMessageFindingMatch("\\{put=bytes 'k'} -> bytes 'k'\n +but the model expects 1\n");
   }
 
   @Test
