@@ -93,6 +93,9 @@ public final class SimulatedRun {
   /** In one run out of this many, the built-in service keeps its state in a database. */
   private static final int DATABASE_ONE_IN = 4;
 
+  /** A database holds no writes, small ones, or ones that soon exhaust the host's budget. */
+  private static final int[] HELD_BATCH_BYTES = {0, 100, 100, 6 << 20};
+
   /** The command size limit for a user's application; equal to a node's default. */
   private static final int DEFAULT_MAX_COMMAND_BYTES = 4 << 20;
 
@@ -195,6 +198,9 @@ public final class SimulatedRun {
     this.cluster = new Cluster(simulation, settings, served);
     if (usesDatabase) {
       cluster.service().useSimulatedDatabase(isTight ? Nemesis.TIGHT_STATE_BYTES : 0);
+      cluster
+          .service()
+          .setHeldBatchBytes(HELD_BATCH_BYTES[database.nextInt(HELD_BATCH_BYTES.length)]);
     }
     if (plan.startsWithPreviousVersion()) {
       cluster.service().startRandomUpgrade(hashesOnlyOneVersion);

@@ -100,7 +100,7 @@ public final class ServedGroup<C, R> {
             machine.slot(),
             userCode,
             this::onFirstApplied,
-            isMainGroup ? machine.checks().syncedPosition()::onDurable : index -> {});
+            isMainGroup ? machine.checks() : null);
     Served<C, R> version = service.version(machine.slot());
     GroupBuilder<C, R> group =
         host.group(service.group(), stateMachine.withAllInterfaces())
@@ -190,6 +190,7 @@ public final class ServedGroup<C, R> {
     ProtocolChecks protocol = cluster.protocol();
     if (serial > 0) {
       protocol.time().onFirstApplied(index, timestamp, service.history().requestedAt(serial));
+      machine.checks().unstored().onReplied(index);
       cluster.applied(machine.slot(), service.history().callerOf(serial));
       return;
     }

@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -32,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A crash loses the open transaction. A power failure also loses any number of the newest
  * transactions that were not synced. A restore bypasses the database's log, so only a sync makes it
- * durable, even if later transactions survive.
+ * durable, even if later transactions survive. A held batch is no transaction yet, so any crash
+ * loses it.
  *
  * <p>A transaction holds a view from {@link Snapshottable#snapshot}, so the state machine's views
  * must be cheap and need no closing.
@@ -59,10 +61,15 @@ public final class SimulatedDatabase<C, R>
   private record Transaction(
       long number, @Nullable StateSnapshot state, List<StateRecord> records) {}
 
+  private record HeldBatch(long lastIndex, StateSnapshot state, List<StateRecord> records) {}
+
   private final Supplier<? extends Replica<C, R>> emptyMachine;
   private final Deque<Transaction> unsynced = new ArrayDeque<>();
   private final Map<byte[], StateRecord> durableRecords = new TreeMap<>(Arrays::compare);
+  private final Deque<HeldBatch> held = new ArrayDeque<>();
   private final int paddingBytes;
+  private int heldBatchBytes;
+  private long holdIndex = Long.MAX_VALUE;
   private Replica<C, R> machine;
   private @Nullable StateSnapshot durableState;
   private long lastTransaction;
@@ -103,6 +110,11 @@ public final class SimulatedDatabase<C, R>
   /** Returns this database with the timers, queries and other interfaces of its state machine. */
   Replica<C, R> withAllInterfaces() {
     return StateMachineProxy.<Replica<C, R>>of(this, machine);
+  }
+
+  /** Sets the size that each held batch reports. With 0, the default, it cannot hold writes. */
+  public void setHeldBatchBytes(int bytes) {
+    heldBatchBytes = bytes;
   }
 
   /** Corrupts the database. {@code check} runs just before the node discards it. */
@@ -186,7 +198,7 @@ public final class SimulatedDatabase<C, R>
     hasStopped = false;
     requireRunning();
     loseUnsynced();
-    load(durableState != null ? durableState : ((Snapshottable) emptyMachine.get()).snapshot());
+    loadCommitted();
   }
 
   private void failOn(Corruption... kinds) {
@@ -216,7 +228,34 @@ public final class SimulatedDatabase<C, R>
   public void apply(CommittedBatch<C, R> batch) throws Exception {
     machine.apply(batch);
     requireReadable();
-    commit(((Snapshottable) machine).snapshot(), batch.records());
+    StateSnapshot state = ((Snapshottable) machine).snapshot();
+    if (batch.index() > holdIndex) {
+      held.add(new HeldBatch(batch.index(), state, List.copyOf(batch.records())));
+    } else {
+      commit(state, batch.records());
+    }
+  }
+
+  @Override
+  public OptionalLong holdWritesAfter(long storedIndex) {
+    if (heldBatchBytes == 0) {
+      return OptionalLong.empty();
+    }
+    holdIndex = storedIndex;
+    while (!held.isEmpty() && held.getFirst().lastIndex() <= storedIndex) {
+      commit(held.getFirst().state(), held.getFirst().records());
+      held.removeFirst();
+    }
+    return OptionalLong.of((long) held.size() * heldBatchBytes);
+  }
+
+  @Override
+  public void discardHeldWrites() {
+    holdIndex = Long.MAX_VALUE;
+    if (!held.isEmpty()) {
+      held.clear();
+      loadCommitted();
+    }
   }
 
   private void commit(@Nullable StateSnapshot state, List<StateRecord> records) {
@@ -308,8 +347,11 @@ public final class SimulatedDatabase<C, R>
 
   @Override
   public Callable<Void> beginSync() {
-    long upTo = lastTransaction;
+    long upTo = lastTransaction + held.size();
     return () -> {
+      if (lastTransaction < upTo) {
+        throw new IllegalStateException("the sync ran before its held batches were written");
+      }
       failOn(Corruption.MERGE);
       requireRunning();
       requireSpace();
@@ -351,21 +393,21 @@ public final class SimulatedDatabase<C, R>
 
   @Override
   public Replica<C, R> recoverAfterCrash() {
-    StateSnapshot committed = durableState;
-    for (Transaction transaction : unsynced) {
-      committed = transaction.state() == null ? committed : transaction.state();
-    }
+    discardHeldWrites();
     machine = emptyMachine.get();
     hasStopped = false;
     hasFailedRead = false;
-    if (committed != null) {
-      load(committed);
-    }
+    loadCommitted();
     return withAllInterfaces();
   }
 
-  private void load(StateSnapshot state) {
+  private void loadCommitted() {
+    StateSnapshot state = durableState;
+    for (Transaction transaction : unsynced) {
+      state = transaction.state() == null ? state : transaction.state();
+    }
     try {
+      state = state == null ? ((Snapshottable) emptyMachine.get()).snapshot() : state;
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       state.writeTo(bytes);
       ((Snapshottable) machine).restore(new ByteArrayInputStream(bytes.toByteArray()));

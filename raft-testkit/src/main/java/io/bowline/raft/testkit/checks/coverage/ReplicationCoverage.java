@@ -61,6 +61,10 @@ public enum ReplicationCoverage implements Mark {
   COMMITTED_BY_BARE_QUORUM(FaultArea.NETWORK, FaultArea.NODE),
   /** An entry committed before it was durable on the leader. */
   COMMITTED_WITHOUT_LEADERS_DISK(FaultArea.DISK),
+  /** A leader answered a command that its own log had not stored. */
+  REPLIED_BEFORE_STORED(FaultArea.DISK),
+  /** A leader crashed, and its recovered log lacked a command that it had answered. */
+  LEADER_LOST_ACKNOWLEDGED_ENTRY(FaultArea.DISK, FaultArea.NODE),
   /** An entry was durable on all voters when it committed. */
   COMMITTED_BY_ALL(),
   /** An entry committed while a node was down. */

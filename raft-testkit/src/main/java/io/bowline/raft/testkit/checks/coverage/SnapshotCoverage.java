@@ -12,6 +12,8 @@ import java.util.List;
 public enum SnapshotCoverage implements Mark {
   /** A state machine wrote a snapshot. */
   SNAPSHOT_TAKEN(),
+  /** A leader captured a snapshot of unstored entries, and wrote it after its log had them. */
+  SNAPSHOT_WAITED_FOR_LOG(FaultArea.DISK),
   /** Compaction removed the oldest entries of a log. */
   LOG_COMPACTED(),
   /** A leader sent a part of a snapshot. */
@@ -50,6 +52,10 @@ public enum SnapshotCoverage implements Mark {
   FRESH_SNAPSHOT_SENT(FaultArea.OPERATOR),
   /** A database was synced without a snapshot or a restore. */
   PERIODIC_SYNC(),
+  /** A database held the writes of entries that the log had not stored. */
+  WRITES_HELD(FaultArea.DISK),
+  /** A sync began while the database held writes, and ran after they were written. */
+  SYNC_WAITED_FOR_LOG(FaultArea.DISK),
   /** A power failure lost transactions that a database had not synced. */
   TRANSACTIONS_LOST(FaultArea.NODE),
   /** Two replicas hashed their states at the same index. */

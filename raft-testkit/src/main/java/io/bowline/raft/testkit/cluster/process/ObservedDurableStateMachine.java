@@ -8,6 +8,7 @@ import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.calls.StatePersistenceCoverage;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
+import io.bowline.raft.testkit.checks.safety.StorageChecks;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.simulation.Marks;
@@ -68,8 +69,9 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
       int slot,
       Replica<C, R> replica,
       DurableState state,
-      ForeignCode foreign) {
-    super(marks, firstApplied, service, slot, replica, state, foreign);
+      ForeignCode foreign,
+      @Nullable StorageChecks checks) {
+    super(marks, firstApplied, service, slot, replica, state, foreign, checks);
     this.service = service;
     this.slot = slot;
     this.replica = replica;

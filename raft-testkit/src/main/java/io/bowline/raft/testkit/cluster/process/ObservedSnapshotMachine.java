@@ -6,6 +6,7 @@ import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.checks.calls.StatePersistenceCoverage;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
+import io.bowline.raft.testkit.checks.safety.StorageChecks;
 import io.bowline.raft.testkit.service.ForeignCode;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Replica;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps a state machine that supports snapshots, so that the simulator can check it. Each snapshot
@@ -30,6 +32,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
   private final Snapshottable state;
   private final ForeignCode userCode;
   private final Marks marks;
+  private final @Nullable StorageChecks checks;
   private int openViews;
 
   ObservedSnapshotMachine(
@@ -39,7 +42,8 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
       int slot,
       Replica<C, R> replica,
       Snapshottable state,
-      ForeignCode userCode) {
+      ForeignCode userCode,
+      @Nullable StorageChecks checks) {
     super(firstApplied, service, slot, replica, userCode);
     this.service = service;
     this.slot = slot;
@@ -47,6 +51,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
     this.state = state;
     this.userCode = userCode;
     this.marks = marks;
+    this.checks = checks;
   }
 
   @Override
@@ -107,6 +112,11 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
     private final long index;
     private final long hash;
 
+    /** The last applied entry, which need not be a command. */
+    private final long applied = checks == null ? 0 : checks.hints().applied();
+
+    private final boolean awaitsLog = checks != null && !checks.unstored().isStored(applied);
+
     HashedSnapshot(StateSnapshot snapshot, long index, long hash) {
       this.snapshot = snapshot;
       this.index = index;
@@ -115,6 +125,10 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
 
     @Override
     public void writeTo(OutputStream to) throws Exception {
+      if (checks != null) {
+        checks.unstored().requireStored(applied, "writes a snapshot");
+      }
+      marks.hitIf(awaitsLog, SnapshotCoverage.SNAPSHOT_WAITED_FOR_LOG);
       userCode.called(Seam.WRITE_SNAPSHOT);
       DataOutputStream out = new DataOutputStream(to);
       out.writeLong(index);
