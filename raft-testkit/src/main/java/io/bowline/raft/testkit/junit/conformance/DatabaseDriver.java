@@ -252,14 +252,17 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
       return true;
     }
 
+    /**
+     * A command's index is the position after it. The log ends with an entry that is no command.
+     */
     @Override
     public long index() {
-      return current + 1L;
+      return current >= target && target < end() ? target : current + 1L;
     }
 
     @Override
     public long timeNanos() {
-      return index() * COMMAND_INTERVAL_NANOS;
+      return (current + 1L) * COMMAND_INTERVAL_NANOS;
     }
 
     @Override

@@ -11,6 +11,7 @@ enum DatabaseKillPoint {
   MIDDLE_OF_RECORDS,
   END_OF_BATCH,
   END_OF_SYNC,
+  SYNC_BETWEEN_HELD_BATCHES,
   END_OF_STORE,
   START_OF_RESTORE,
   MIDDLE_OF_RESTORE,
@@ -23,7 +24,7 @@ enum DatabaseKillPoint {
   RANDOM_MOMENT;
 
   boolean needsSync() {
-    return this == END_OF_SYNC || this == SYNC_AFTER_RESTORE;
+    return this == END_OF_SYNC || this == SYNC_BETWEEN_HELD_BATCHES || this == SYNC_AFTER_RESTORE;
   }
 
   /**
@@ -50,6 +51,17 @@ enum DatabaseKillPoint {
         database.applyBatch(late + 1);
         sync.call();
         database.applyBatch(end);
+      }
+      case SYNC_BETWEEN_HELD_BATCHES -> {
+        SyncableState state = (SyncableState) database.state();
+        boolean canHold = state.holdWritesAfter(database.position()).isPresent();
+        database.applyBatch(late);
+        Callable<Void> sync = state.beginSync();
+        if (canHold) {
+          database.applyBatch(end);
+          state.holdWritesAfter(late);
+        }
+        sync.call();
       }
       case END_OF_STORE -> database.markIncomplete();
       case START_OF_RESTORE -> restoreUntil(0, database, snapshot, halt);
@@ -112,7 +124,7 @@ enum DatabaseKillPoint {
           END_OF_RESTORE ->
           incomplete;
       case BATCH_AFTER_RESTORE, RANDOM_MOMENT -> incomplete || position >= late;
-      case SYNC_AFTER_RESTORE -> position == late;
+      case SYNC_BETWEEN_HELD_BATCHES, SYNC_AFTER_RESTORE -> position == late;
     };
   }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.SyncableState;
 import io.bowline.raft.model.StateRecord;
 import java.io.ByteArrayInputStream;
 import java.nio.file.Path;
@@ -114,12 +115,34 @@ final class DatabaseReference {
               + ", the records say "
               + (position == DatabaseDriver.INCOMPLETE ? "'restoring'" : position + " commands")
               + ". The database lost a write that store or a sync had made durable, or kept a"
-              + " transaction that had not ended");
+              + " transaction that was held or had not ended");
       if (database.isRestoring() || position == DatabaseDriver.INCOMPLETE) {
         database.restore(new ByteArrayInputStream(snapshot), late());
       }
       verifyRunning(database, scenario);
     }
+  }
+
+  /**
+   * Lets the database write up to an index, and checks that it holds the batches after {@code
+   * written}.
+   */
+  void verifyHolding(DatabaseDriver<?, ?, ?> database, long storedIndex, int written)
+      throws Exception {
+    long heldBytes = ((SyncableState) database.state()).holdWritesAfter(storedIndex).orElseThrow();
+    String scenario = "after holdWritesAfter(" + storedIndex + ")";
+    assertEquals(
+        describe(DatabaseDriver.recordsAt(written)),
+        describe(database.state().stored()),
+        scenario + ", stored() must reflect exactly the batches that end at or before that index");
+    assertEquals(
+        fingerprints[database.position()],
+        database.fingerprint(),
+        scenario + ", reads must see the held writes");
+    assertEquals(
+        written < database.position(),
+        heldBytes > 0,
+        scenario + ", the result must be positive exactly if a batch is held");
   }
 
   private void verifyState(DatabaseDriver<?, ?, ?> database, String scenario) throws Exception {

@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.junit.conformance;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The tests make the calls that a node would make. They vary the batches, throw inside them,
  * interrupt restores, and kill a child JVM in the middle of all these. Each resulting state is
  * compared with an uninterrupted run. {@link SyncableState} and {@link ComparableState} are tested
- * if the state machine implements them.
+ * if the state machine implements them, and {@linkplain SyncableState#holdWritesAfter held writes}
+ * if it opts in.
  *
  * <p>A killed process keeps its writes in the page cache, so these tests cannot detect a missing
  * fsync.
@@ -57,7 +60,7 @@ public abstract class DurableStateConformance<C, R, M extends StateMachine<C, R>
    */
   protected abstract List<C> commands();
 
-  /** Returns a hash of the whole state, without Bowline's records. */
+  /** Returns a hash of the whole state, with any held writes, but without Bowline's records. */
   protected abstract long fingerprint(M state) throws Exception;
 
   /** Returns how long the child JVM may take to reach all its kill points; two minutes. */
@@ -157,6 +160,64 @@ public abstract class DurableStateConformance<C, R, M extends StateMachine<C, R>
             "canonicalForm must not depend on later commands, records or earlier states");
       }
     }
+  }
+
+  @Test
+  final void heldBatchesAreVisibleButWrittenOnlyAfterTheLog(@TempDir Path root) throws Exception {
+    DatabaseReference reference = DatabaseReference.record(this, root);
+    try (var database = new DatabaseDriver<>(this, root.resolve("holding"));
+        var target = new DatabaseDriver<>(this, root.resolve("target"))) {
+      SyncableState state = assumeHolding(database.state(), reference.early());
+      database.applyUntil(reference.early(), 3);
+      reference.verifyHolding(database, reference.early(), reference.early());
+      database.applyUntil(reference.late(), 2);
+      reference.verifyHolding(database, reference.early() + 1, reference.early());
+      try (StateSnapshot view = state.snapshot()) {
+        database.applyBatch(reference.end());
+        reference.verifyHolding(database, reference.late(), reference.late());
+        target.restore(new ByteArrayInputStream(DatabaseDriver.bytesOf(view)), reference.late());
+      }
+      reference.verifyRunning(target, "from a snapshot of held writes");
+      // The last batch ends after its last command.
+      reference.verifyHolding(database, reference.end(), reference.late());
+      reference.verifyHolding(database, Long.MAX_VALUE, reference.end());
+      reference.verifyRunning(database, "after all held batches were written");
+    }
+  }
+
+  @Test
+  final void discardedBatchesLeaveNothing(@TempDir Path root) throws Exception {
+    DatabaseReference reference = DatabaseReference.record(this, root);
+    try (var database = new DatabaseDriver<>(this, root.resolve("discarding"))) {
+      SyncableState state = assumeHolding(database.state(), reference.early());
+      database.applyUntil(reference.early(), 3);
+      database.applyUntil(reference.late(), 2);
+      state.discardHeldWrites();
+      assertEquals(reference.early(), database.resume(), "discardHeldWrites must write nothing");
+      reference.verifyRunning(database, "after discardHeldWrites");
+    }
+  }
+
+  @Test
+  final void syncFailsIfItWouldMissAHeldBatch(@TempDir Path root) throws Exception {
+    try (var database = new DatabaseDriver<>(this, root.resolve("syncing"))) {
+      SyncableState state = assumeHolding(database.state(), 0);
+      database.applyBatch(1);
+      Callable<Void> sync = state.beginSync();
+      state.discardHeldWrites();
+      assertThrows(
+          Exception.class, sync::call, "a sync must fail if it misses a batch that was held");
+    }
+  }
+
+  /** Makes the database hold the batches after the index, or skips the test if it cannot. */
+  private static SyncableState assumeHolding(DurableState state, long storedIndex)
+      throws Exception {
+    assumeTrue(
+        state instanceof SyncableState syncable
+            && syncable.holdWritesAfter(storedIndex).isPresent(),
+        "the state cannot hold writes");
+    return (SyncableState) state;
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -24,7 +25,8 @@ final class FaultyDatabase implements StateMachine<String, Long>, SyncableState,
     COMMITS_BEFORE_RECORDS,
     SYNC_DOES_NOTHING,
     RESTORE_KEEPS_OLD_KEYS,
-    SNAPSHOT_SEES_LATER_COMMANDS
+    SNAPSHOT_SEES_LATER_COMMANDS,
+    SYNC_WRITES_HELD_BATCHES
   }
 
   private final Fault fault;
@@ -101,7 +103,17 @@ final class FaultyDatabase implements StateMachine<String, Long>, SyncableState,
     if (fault != Fault.SYNC_DOES_NOTHING) {
       commit();
     }
-    return () -> null;
+    return () -> {
+      if (fault == Fault.SYNC_WRITES_HELD_BATCHES) {
+        commit();
+      }
+      return null;
+    };
+  }
+
+  @Override
+  public OptionalLong holdWritesAfter(long storedIndex) {
+    return fault == Fault.SYNC_WRITES_HELD_BATCHES ? OptionalLong.of(0) : OptionalLong.empty();
   }
 
   @Override

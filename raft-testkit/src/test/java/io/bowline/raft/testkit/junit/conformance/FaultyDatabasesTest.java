@@ -63,6 +63,12 @@ class FaultyDatabasesTest {
     }
   }
 
+  static final class FlushingHeldBatches extends Kit {
+    FlushingHeldBatches() {
+      super(FaultyDatabase.Fault.SYNC_WRITES_HELD_BATCHES);
+    }
+  }
+
   private static Map<String, String> failures(Class<? extends Kit> kit) {
     Map<String, String> failures = new TreeMap<>();
     ConformanceRun.of(kit)
@@ -85,6 +91,12 @@ class FaultyDatabasesTest {
 
     assertThat(failures).containsOnlyKeys(KILL_TEST);
     assertThat(failures.get(KILL_TEST)).contains("END_OF_SYNC", "lost a write");
+  }
+
+  @Test
+  void heldBatchOnDiskIsFoundByAKill() {
+    assertThat(failures(FlushingHeldBatches.class).get(KILL_TEST))
+        .contains("SYNC_BETWEEN_HELD_BATCHES", "12 commands");
   }
 
   @Test

@@ -1,0 +1,64 @@
+package io.bowline.raft.testkit.junit.conformance;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.testkit.junit.conformance.HoldingDatabase.Fault;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks that {@link DurableStateConformance} fails each wrong way to hold writes. */
+class HoldingDatabasesTest {
+  private static void runHoldingTests(Fault fault, Path root) throws Exception {
+    var kit =
+        new DurableStateConformance<String, Long, HoldingDatabase>() {
+          @Override
+          protected HoldingDatabase open(Path directory) {
+            return new HoldingDatabase(fault);
+          }
+
+          @Override
+          protected List<String> commands() {
+            return IntStream.range(0, 12).mapToObj(i -> "word" + i / 2).toList();
+          }
+
+          @Override
+          protected long fingerprint(HoldingDatabase state) {
+            return state.fingerprint();
+          }
+        };
+    kit.heldBatchesAreVisibleButWrittenOnlyAfterTheLog(root);
+    kit.discardedBatchesLeaveNothing(root);
+    kit.syncFailsIfItWouldMissAHeldBatch(root);
+  }
+
+  @Test
+  void correctDatabasePasses(@TempDir Path root) {
+    assertThatCode(() -> runHoldingTests(Fault.NONE, root)).doesNotThrowAnyException();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          HOLDS_NOTHING              | holdWritesAfter(5), stored() must reflect exactly
+          HOLDS_A_STORED_BATCH       | holdWritesAfter(4), stored() must reflect exactly
+          ENDS_BATCH_AT_LAST_COMMAND | holdWritesAfter(12), stored() must reflect exactly
+          REPORTS_NO_BYTES           | must be positive exactly if a batch is held
+          SNAPSHOT_OMITS_HELD_WRITES | from a snapshot of held writes, the state is not
+          DISCARD_KEEPS_WRITES       | after discardHeldWrites, the state is not
+          DISCARD_KEEPS_HOLDING      | after discardHeldWrites and the remaining commands, stored()
+          SYNC_IGNORES_HELD_BATCHES  | a sync must fail
+          """)
+  void wrongDatabaseFails(Fault fault, String message, @TempDir Path root) {
+    assertThatThrownBy(() -> runHoldingTests(fault, root))
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining(message);
+  }
+}
