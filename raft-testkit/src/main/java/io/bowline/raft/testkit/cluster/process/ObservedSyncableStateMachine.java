@@ -140,7 +140,7 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
 
   private SimulationFailure databaseFailure(String problem) {
     return FailureKind.SERVICE.mark(
-        simulation.failure("HELD_WRITES", "the database of " + Names.id(slot) + " " + problem));
+        simulation.failure("DURABLE_STATE", "the database of " + Names.id(slot) + " " + problem));
   }
 
   @Override

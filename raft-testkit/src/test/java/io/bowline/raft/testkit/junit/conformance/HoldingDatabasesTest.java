@@ -3,8 +3,13 @@ package io.bowline.raft.testkit.junit.conformance;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.SimulatedCluster;
+import io.bowline.raft.testkit.faults.DiskFault;
 import io.bowline.raft.testkit.junit.conformance.HoldingDatabase.Fault;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -12,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks that {@link DurableStateConformance} fails each wrong way to hold writes. */
+/** Checks that {@link DurableStateConformance} and the simulator fail wrong ways to hold writes. */
 class HoldingDatabasesTest {
   private static void runHoldingTests(Fault fault, Path root) throws Exception {
     var kit =
@@ -60,5 +65,27 @@ class HoldingDatabasesTest {
     assertThatThrownBy(() -> runHoldingTests(fault, root))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining(message);
+  }
+
+  private static void crashLeaderThatHoldsAWrite(Fault fault) {
+    SimulatedCluster cluster = SimulatedCluster.of(3);
+    var words = cluster.serve(() -> new HoldingDatabase(fault), Codec.utf8(), Codec.int64());
+    words.write("stored");
+    NodeId leader = cluster.leader();
+    cluster.strike(new DiskFault.DiskStall(leader, Duration.ofSeconds(1).toNanos()));
+    words.write("held");
+    cluster.restart(leader);
+    cluster.settle();
+  }
+
+  @Test
+  void simulatorRestartsACorrectDatabaseWithoutItsHeldWrites() {
+    assertThatCode(() -> crashLeaderThatHoldsAWrite(Fault.NONE)).doesNotThrowAnyException();
+  }
+
+  @Test
+  void simulatorFailsADatabaseAtTheFirstWriteThatItDoesNotHold() {
+    assertThatThrownBy(() -> crashLeaderThatHoldsAWrite(Fault.HOLDS_NOTHING))
+        .hasMessageContainingAll("DURABLE_STATE", "Keep later batches on the heap");
   }
 }
