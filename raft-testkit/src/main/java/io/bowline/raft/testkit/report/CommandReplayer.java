@@ -116,7 +116,7 @@ final class CommandReplayer<C, R> {
 
     @Override
     public long index() {
-      return list.entries().get(position).index();
+      return position < 0 ? 1 : list.entries().get(position).index();
     }
 
     @Override
