@@ -3,11 +3,13 @@ package io.bowline.raft.rocksdb;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.StateRecord;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,6 +68,49 @@ final class Scripts {
             return List.of(StateRecord.put(new byte[] {0}, new byte[] {(byte) scripts.length}));
           }
         });
+  }
+
+  /** Applies a batch of one command that ends at this index, which its only record holds. */
+  static void applyAt(RocksStateMachine<Script, Boolean> state, long index, Script script)
+      throws Exception {
+    state.apply(
+        new CommittedBatch<>() {
+          private int calls;
+
+          @Override
+          public boolean next() {
+            return ++calls == 1;
+          }
+
+          @Override
+          public long index() {
+            return index;
+          }
+
+          @Override
+          public long timeNanos() {
+            return 100 * index;
+          }
+
+          @Override
+          public Script command() {
+            return script;
+          }
+
+          @Override
+          public void reply(Boolean reply) {}
+
+          @Override
+          public List<StateRecord> records() {
+            return List.of(StateRecord.put(new byte[] {0}, Codec.int64().encode(index)));
+          }
+        });
+  }
+
+  /** Returns the index of the last batch of {@link #applyAt} that the database has, or 0. */
+  static long storedIndex(RocksStateMachine<?, ?> state) {
+    List<StateRecord> records = state.stored();
+    return records.isEmpty() ? 0 : Codec.int64().decode(ByteBuffer.wrap(records.get(0).value()));
   }
 
   /** Applies one batch of typed commands, collects its signals, and returns its replies. */
