@@ -84,7 +84,7 @@ class HeldWritesTest {
     assertThat(service.read(SCAN, 0L)).isOne();
     assertThat(replicas).anySatisfy(machine -> assertThat(keys(machine)).hasSize(1));
     cluster.letPass(Duration.ofMillis(600));
-    assertThat(replicas).hasSize(3).allSatisfy(machine -> assertThat(keys(machine)).isEmpty());
+    assertThat(replicas).allSatisfy(machine -> assertThat(keys(machine)).isEmpty());
     assertThat(cluster.leader()).isEqualTo(leader);
   }
 

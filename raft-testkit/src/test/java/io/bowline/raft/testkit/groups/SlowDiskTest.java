@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a slow disk is told from a stalled one, and loses its leaders only if the other disks
- * are faster. The election timeout is one second.
+ * are faster and their calls wait for it. The election timeout is one second.
  */
 class SlowDiskTest {
   private final List<SlowDisk> disks = new ArrayList<>();
@@ -42,6 +42,9 @@ class SlowDiskTest {
   private final List<Long> newTerms = new ArrayList<>();
   private DamageCluster cluster;
   private boolean balancesLeaders;
+
+  /** Whether the state is in a database that cannot hold writes. */
+  private boolean waitsForLog;
 
   @ParameterizedTest
   @CsvSource({
@@ -110,7 +113,19 @@ class SlowDiskTest {
 
   @ParameterizedTest
   @EnumSource(Layout.class)
+  void leaderWithTheOnlySlowDiskStaysIfItsCallsDoNotWait(Layout layout) {
+    start(layout);
+    disks.get(cluster.leader(GROUP).slot).fsyncMillis = 950;
+
+    writeSteadily(List.of(GROUP), 60);
+
+    assertThat(newTerms).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Layout.class)
   void leaderWithTheOnlySlowDiskGivesWayOnce(Layout layout) {
+    waitsForLog = true;
     start(layout);
     Machine slow = cluster.leader(GROUP);
     disks.get(slow.slot).fsyncMillis = 950;
@@ -125,6 +140,7 @@ class SlowDiskTest {
   @ParameterizedTest
   @EnumSource(Layout.class)
   void equallySlowDisksKeepTheLeaderUnderSteadyWrites(Layout layout) {
+    waitsForLog = true;
     start(layout);
     disks.forEach(disk -> disk.fsyncMillis = 950);
 
@@ -136,6 +152,7 @@ class SlowDiskTest {
   /** The disk is slow only while its replica leads, so only the penalty delays the return. */
   @Test
   void higherPriorityBringsASlowLeaderBackOnceForEachPenalty() {
+    waitsForLog = true;
     start(Layout.GROUP_DIRECTORY);
     Machine preferred = cluster.leader(GROUP);
     cluster.get(() -> preferred.node(GROUP).admin().describe(preferred.id, 1, List.of()));
@@ -159,6 +176,7 @@ class SlowDiskTest {
 
   @Test
   void groupQuiescesAfterThePenaltyOfItsSlowLeader() {
+    waitsForLog = true;
     start(Layout.GROUP_DIRECTORY);
     SlowDisk disk = disks.get(cluster.leader(GROUP).slot);
     disk.fsyncMillis = 950;
@@ -264,6 +282,9 @@ class SlowDiskTest {
   private void start(Layout layout, int groups, int segmentBytes) {
     cluster = new DamageCluster(1, layout, 3, groups);
     cluster.storageOptions = DamageCluster.OPTIONS.withSegmentBytes(segmentBytes);
+    if (waitsForLog) {
+      cluster.stateMachines = DurableHashingStateMachine::new;
+    }
     cluster.hostOptions =
         host -> {
           host.quiesceAfter(Duration.ofSeconds(1));
