@@ -8,6 +8,10 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.disk.DiskFile;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.ParentLink;
 import io.bowline.raft.model.Codec;
@@ -22,17 +26,21 @@ import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.storage.StorageOptions;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Main class of a node whose small log makes it sync and compact several times a second. Its
  * memtables never fill, so only a sync makes the database durable. It does not rebuild from its
  * peers, which would hide a loss. It takes the {@link NodeArguments}, and {@code sync=skipped},
- * which plants a missing fsync.
+ * which plants a missing fsync. After the line {@code stall}, no write of its log ends.
  */
 final class PowerCutHost {
   static final GroupId GROUP = GroupId.of("writes");
@@ -68,8 +76,10 @@ final class PowerCutHost {
 
   public static void main(String[] args) throws Exception {
     NodeArguments arguments = NodeArguments.parse(args);
+    StallingLogDisk disk = new StallingLogDisk();
     try (var state = SERVICE.open(arguments.data().resolve("database"));
-        RaftHost host = arguments.hostBuilder("power").transport(arguments.newTransport()).open()) {
+        RaftHost host =
+            arguments.hostBuilder("power").disk(disk).transport(arguments.newTransport()).open()) {
       boolean skipsSync = arguments.options().text("sync").equals("skipped");
       RaftNode<?, ?> node =
           host.group(GROUP, skipsSync ? withoutSync(state) : state)
@@ -80,13 +90,17 @@ final class PowerCutHost {
               .bootstrapOrResume(arguments.membership().withFeatureLevel(3));
       ParentLink.serve(
           line -> {
+            if (line.equals("stall")) {
+              disk.isStalled = true;
+            }
             NodeStatus status = node.status().join();
-            return "role=%s term=%d losses=%d halted=%s hash=%d"
+            return "role=%s term=%d losses=%d halted=%s unstored=%d hash=%d"
                 .formatted(
                     status.role(),
                     status.term(),
                     status.service().databaseLosses(),
                     status.haltedBecause() != null,
+                    status.lastApplied() - status.durableIndex(),
                     line.equals("hash") ? state.stateHash() : 0);
           });
     }
@@ -101,5 +115,35 @@ final class PowerCutHost {
             RocksStateMachine.class.getInterfaces(),
             (proxy, method, arguments) ->
                 method.getName().equals("beginSync") ? noSync : method.invoke(state, arguments));
+  }
+
+  private static final class StallingLogDisk extends ForwardingDisk {
+    volatile boolean isStalled;
+
+    StallingLogDisk() {
+      super(new FileDisk());
+    }
+
+    @Override
+    public DiskFile open(Path path) throws IOException {
+      return stalling(path, super.open(path));
+    }
+
+    @Override
+    public DiskFile create(Path path) throws IOException {
+      return stalling(path, super.create(path));
+    }
+
+    private DiskFile stalling(Path path, DiskFile file) {
+      return new ForwardingDiskFile(file) {
+        @Override
+        public void write(ByteBuffer bytes, long position) throws IOException {
+          while (isStalled && path.getParent().endsWith("log")) {
+            LockSupport.park();
+          }
+          super.write(bytes, position);
+        }
+      };
+    }
   }
 }

@@ -27,6 +27,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Cuts the power of three {@link PowerCutHost}s under load, on real file systems with real RocksDB.
@@ -43,6 +45,8 @@ class PowerCutTest {
   private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
   private final AtomicLong nextId = new AtomicLong();
   private volatile boolean isLoaded;
+  private boolean stallsLeader;
+  private int cutsWithUnstoredEntries;
   private LoopVolumes volumes;
   private LocalCluster cluster;
   private RaftClient<?, ?> client;
@@ -121,6 +125,13 @@ class PowerCutTest {
     List<CompletableFuture<?>> writers =
         Stream.<CompletableFuture<?>>generate(this::writeWhileLoaded).limit(WRITERS).toList();
     await().atMost(TIMEOUT).until(() -> acknowledged.size() >= target);
+    if (stallsLeader) {
+      int leader = cluster.awaitLeader(TIMEOUT);
+      cluster.process(leader).ask("stall", TIMEOUT).orElseThrow();
+      int later = acknowledged.size() + writes / 2; // often enough for a snapshot to be due
+      await().atMost(TIMEOUT).until(() -> acknowledged.size() >= later);
+      cutsWithUnstoredEntries += reports().get(leader).number("unstored") > 0 ? 1 : 0;
+    }
 
     cluster.killAll();
     isLoaded = false;
@@ -165,8 +176,10 @@ class PowerCutTest {
     assertEveryHostKeptItsState();
   }
 
-  @Test
-  void everyAcknowledgedWriteSurvivesOnce() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void everyAcknowledgedWriteSurvivesOnce(boolean stalls) throws Exception {
+    stallsLeader = stalls;
     start("real");
     Random random = new Random(1);
 
@@ -174,6 +187,7 @@ class PowerCutTest {
       assertRecovers(cutPowerAfter(20 + random.nextInt(200)));
       System.out.printf("cut %d of %d: %d writes are intact%n", cut, CUTS, acknowledged.size());
     }
+    assertThat(cutsWithUnstoredEntries > 0).isEqualTo(stalls);
   }
 
   @Test
