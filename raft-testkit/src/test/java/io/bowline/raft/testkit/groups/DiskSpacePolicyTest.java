@@ -48,6 +48,7 @@ class DiskSpacePolicyTest {
   private SnapshotConfig config = SnapshotConfig.defaults().withEveryLogBytes(INTERVAL_BYTES);
   private DamageCluster cluster;
   private int featureLevel = 3;
+  private int heldBatchBytes;
   private int copies;
   private int restores;
 
@@ -83,15 +84,16 @@ class DiskSpacePolicyTest {
     cluster.initialMembers = members -> members.withFeatureLevel(featureLevel);
     cluster.hostOptions = host -> host.scrubBytesPerSecond(0).rebuildFromPeers(Duration.ZERO);
     cluster.stateMachines =
-        (group, slot) ->
-            withTrueSize(
-                databases
-                    .computeIfAbsent(
-                        slot,
-                        any ->
-                            new SimulatedDatabase<>(
-                                () -> new PaddedState(new HashingStateMachine(group, slot))))
-                    .recoverAfterCrash());
+        (group, slot) -> {
+          SimulatedDatabase<String, Long> database =
+              databases.computeIfAbsent(
+                  slot,
+                  any ->
+                      new SimulatedDatabase<>(
+                          () -> new PaddedState(new HashingStateMachine(group, slot))));
+          database.setHeldBatchBytes(heldBatchBytes);
+          return withTrueSize(database.recoverAfterCrash());
+        };
     RaftListener counter =
         new RaftListener() {
           @Override
@@ -207,6 +209,36 @@ class DiskSpacePolicyTest {
     assertThat(holdsCopy(full)).isFalse();
     full.disk.full(false);
     start(full);
+    cluster.awaitHealthy();
+    assertThat(restores).isZero();
+  }
+
+  /** A new snapshot would wait for the log, and the log waits for the space of the copy. */
+  @ParameterizedTest
+  @CsvSource({"GROUP_DIRECTORY, false", "GROUP_DIRECTORY, true", "HOST_DIRECTORY, true"})
+  void fullNodeWithUnstoredEntriesDeletesItsCopy(Layout layout, boolean hasWaitingSnapshot) {
+    heldBatchBytes = 1;
+    config = hasWaitingSnapshot ? config : config.withEveryLogBytes(10 << 20);
+    start(layout);
+    Machine leader = cluster.leader(GROUP);
+    cluster.write(GROUP, "after the newest snapshot");
+    runSeconds(1);
+    copy(leader);
+    leader.timing.stallUntil(Long.MAX_VALUE / 2);
+    cluster.write(GROUP, "stalls");
+    cluster.write(GROUP, "x".repeat(400_000));
+
+    leader.disk.leaveFree(0);
+    leaveFree(leader, 0);
+    leader.timing.endStall();
+    runSeconds(1);
+    NodeStatus full = status(leader);
+    assertThat(full.durableIndex()).isLessThan(full.lastApplied());
+    runSeconds(15);
+
+    assertThat(holdsCopy(leader)).isFalse();
+    cluster.awaitHealthy();
+    start(leader);
     cluster.awaitHealthy();
     assertThat(restores).isZero();
   }

@@ -182,7 +182,7 @@ class EarlyApplyTest {
     cluster.write(GROUP, "to the successor");
     run(500);
 
-    assertThat(status().lastApplied()).isLessThan(status().commitIndex());
+    assertThat(status().durableIndex()).isLessThan(status().lastApplied());
     endStall();
     cluster.awaitHealthy();
     assertRestartsWith(count);

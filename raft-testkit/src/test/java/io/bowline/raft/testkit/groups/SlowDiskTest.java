@@ -115,7 +115,8 @@ class SlowDiskTest {
   @EnumSource(Layout.class)
   void leaderWithTheOnlySlowDiskStaysIfItsCallsDoNotWait(Layout layout) {
     start(layout);
-    disks.get(cluster.leader(GROUP).slot).fsyncMillis = 950;
+    // A save takes two fsyncs, which must not count as a stall. An entry can wait for three.
+    disks.get(cluster.leader(GROUP).slot).fsyncMillis = 700;
 
     writeSteadily(List.of(GROUP), 60);
 
