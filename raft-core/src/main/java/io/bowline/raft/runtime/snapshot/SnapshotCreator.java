@@ -482,9 +482,10 @@ public final class SnapshotCreator {
   boolean isRequested() {
     Job running = runningJob();
     boolean hasTick = ticker.isDue() || graceTimer.isDue();
-    return running == null || running.plan().kind().isFull()
-        ? hasTick || !requests.isEmpty()
-        : hasTick && running.awaitsLog();
+    if (running == null || running.plan().kind().isFull()) {
+      return hasTick || !requests.isEmpty();
+    }
+    return hasTick && running.awaitsLog();
   }
 
   private List<Request> acceptRequests() {

@@ -39,6 +39,7 @@ public final class HeldRows {
   }
 
   /** Returns the key's change, or null if it has none. */
+  @SuppressWarnings("NullableOptional") // like Map.get, on a map whose empty values are deletions
   public @Nullable Optional<byte[]> get(byte[] key) {
     Version version = batches == 0 ? null : visible(newestVersions.get(key));
     return version == null ? null : version.value();
