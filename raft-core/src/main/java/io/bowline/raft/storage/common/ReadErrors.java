@@ -7,6 +7,11 @@ import java.nio.file.Path;
 
 /** Tells the damage of stored data from the errors that an operator can cure. */
 public final class ReadErrors {
+  /** The remedy for a disk that may hold the last copy of some writes. */
+  public static final String COPY_THE_DISK =
+      "If the disk is failing or read-only, copy it with ddrescue, use the copy in its place, and"
+          + " never report both: see docs/operations/damaged-log.md#a-failing-disk";
+
   private ReadErrors() {}
 
   /**

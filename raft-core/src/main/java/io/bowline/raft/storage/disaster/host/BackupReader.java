@@ -1,6 +1,5 @@
 package io.bowline.raft.storage.disaster.host;
 
-import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch.MembershipAt;
@@ -13,6 +12,7 @@ import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.ArchiveSearch;
 import io.bowline.raft.storage.archive.DatedEntries;
 import io.bowline.raft.storage.common.FileTrees;
+import io.bowline.raft.storage.common.ReadErrorRecorder;
 import io.bowline.raft.storage.common.ReadErrors;
 import io.bowline.raft.storage.disaster.Directory;
 import io.bowline.raft.storage.disaster.Entries;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /** Verifies backups and archives, and describes them as the sources of one directory. */
 final class BackupReader {
   /** These files may be on a read-only mount, and never use a node's custom disk. */
-  private final Disk disk = FileDisk.forReading();
+  private final ReadErrorRecorder disk = new ReadErrorRecorder(FileDisk.forReading());
 
   private final Directory directory;
   private final Consumer<String> progress;
@@ -50,6 +50,7 @@ final class BackupReader {
   Source readBackup(GroupId group, Path file) throws IOException {
     SnapshotMeta meta = verify(file);
     if (meta == null) {
+      disk.requireNoError();
       return unreadable(Kind.BACKUP, group, file);
     }
     return new Source(
@@ -103,6 +104,9 @@ final class BackupReader {
       for (Archive folder : withoutEarlierHistories(folders)) {
         sources.add(readFolder(folder));
       }
+    }
+    if (sources.stream().anyMatch(one -> one.is(Flag.UNREADABLE) || one.is(Flag.OPEN_ENDED))) {
+      disk.requireNoError();
     }
     return sources;
   }
