@@ -20,12 +20,15 @@ import org.jspecify.annotations.Nullable;
  * The text format of reports and plans: a title with a version, lines of fields, and a checksum. A
  * text that had lost a line would hide a source.
  *
- * <p>People copy these files between machines, so the checksum ignores line ends, a byte order
- * mark, and blanks around a line. Fields are ASCII, and so do not depend on the locale.
+ * <p>People copy these files between machines and from terminals, so the checksum ignores line
+ * ends, a byte order mark, a terminal's control sequences, blanks around a line, and all lines
+ * before the title or after the checksum. Fields are ASCII, and so do not depend on the locale.
  */
 public final class SealedText {
   private static final Pattern NOT_PLAIN = Pattern.compile("[^\\w./:@+-]");
   private static final Pattern ESCAPED = Pattern.compile("%(\\p{XDigit}{2})");
+  private static final Pattern INVISIBLE = Pattern.compile("\uFEFF|\\e\\[[0-9;?]*[A-Za-z]");
+  private static final Pattern TITLE = Pattern.compile("bowline disaster \\w+ \\d+");
   private static final int VERSION = 1;
   private static final String NONE = "-";
   private static final String CHECKSUM = "checksum ";
@@ -55,8 +58,11 @@ public final class SealedText {
       throw new IllegalArgumentException(
           name + " is from another release: use the same version of bowline on every host");
     }
-    List<String> body = all.subList(0, all.size() - 1);
-    if (!all.get(body.size()).equals(CHECKSUM + checksum(body))) {
+    if (all.stream().filter(TITLE.asMatchPredicate()).count() > 1) {
+      throw new IllegalArgumentException(name + " holds several texts: give each its own file");
+    }
+    List<String> body = all.stream().takeWhile(line -> !line.startsWith(CHECKSUM)).toList();
+    if (body.size() == all.size() || !all.get(body.size()).equals(CHECKSUM + checksum(body))) {
       throw new IllegalArgumentException(
           name + " is incomplete or was edited: copy it again, or repeat " + command);
     }
@@ -65,16 +71,17 @@ public final class SealedText {
 
   /** Returns the checksum of a whole text, as eight hexadecimal digits. */
   public static String checksumOf(String text) {
-    List<String> all = linesOf(text);
-    return all.get(all.size() - 1).substring(CHECKSUM.length());
+    return checksum(linesOf(text).stream().takeWhile(line -> !line.startsWith(CHECKSUM)).toList());
   }
 
   static String title(String kind) {
     return "bowline disaster " + kind + " ";
   }
 
+  /** Returns the lines from the title on. */
   private static List<String> linesOf(String text) {
-    return text.replace("\uFEFF", "").lines().map(String::strip).filter(s -> !s.isEmpty()).toList();
+    Stream<String> lines = INVISIBLE.matcher(text).replaceAll("").lines().map(String::strip);
+    return lines.filter(s -> !s.isEmpty()).dropWhile(TITLE.asMatchPredicate().negate()).toList();
   }
 
   private static String checksum(List<String> lines) {

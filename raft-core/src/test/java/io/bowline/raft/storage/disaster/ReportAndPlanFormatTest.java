@@ -47,6 +47,28 @@ class ReportAndPlanFormatTest {
     assertThat(PlanFormat.decode(asFromWindows(PlanFormat.encode(plan)))).isEqualTo(plan);
   }
 
+  @Test
+  void otherOutputOfATerminalAroundTheTextIsIgnored() {
+    String plan = PlanFormat.encode(left.plan());
+
+    assertThat(ReportFormat.decode("n1.report", asInATerminal(text))).isEqualTo(report);
+    assertThat(PlanFormat.decode(asInATerminal(plan))).isEqualTo(left.plan());
+    assertThat(SealedText.checksumOf(asInATerminal(plan))).isEqualTo(SealedText.checksumOf(plan));
+    assertRefused(asInATerminal(text.replace("9@3", "8@3")), "was edited");
+  }
+
+  private static String asInATerminal(String text) {
+    return "bowline disaster report data/n1\nverifying data/n1\n\u001b[?2004l"
+        + text
+        + "Connection to host1 closed.\n$ ";
+  }
+
+  @Test
+  void secondReportInOneFileIsNotOverlooked() {
+    assertRefused(text + text, "several");
+    assertRefused(text + text.substring(0, 50), "several");
+  }
+
   private static String asFromWindows(String text) {
     return "\uFEFF" + text.replace("\n", " \r\n") + "\r\n";
   }

@@ -119,9 +119,13 @@ public final class DatabaseClient {
       exitCode = program.run(out, out, arguments.toArray(String[]::new));
     }
     if (exitCode != 0 || output.results.size() != expectedResults) {
+      String remedy =
+          output.lastMessage.matches(".*(NoClassDefFoundError|ClassNotFoundException).*")
+              ? "--classpath lacks that class, and cannot reach into nested jars. Extract a Spring Boot jar with java -Djarmode=tools -jar JAR extract --destination service, and give --classpath 'service/*'"
+              : "Check --classpath, --database and any --database-main";
       throw new IOException(
-          "%s has failed with exit code %d, and its last line was: %s. Check --classpath, --database and any --database-main"
-              .formatted(program.name(), exitCode, output.lastMessage));
+          "%s has failed with exit code %d, and its last line was: %s. %s"
+              .formatted(program.name(), exitCode, output.lastMessage, remedy));
     }
     return output.results;
   }
