@@ -65,8 +65,11 @@ final class DiskError {
     return false;
   }
 
-  /** Describes the error, adding a remedy if the process is out of file descriptors. */
+  /** Describes the error, adding a remedy if the process lacks file descriptors or a permission. */
   static String describe(IOException error) {
+    if (error instanceof AccessDeniedException) {
+      return error + "; if root wrote these files, give them to the service's user with chown -R";
+    }
     return isNoDescriptors(error)
         ? "out of file descriptors; raise the open file limit of this process: " + error
         : error.toString();

@@ -14,6 +14,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.common.DirectoryOwner;
 import io.bowline.raft.storage.log.LogDirectory;
 import io.bowline.raft.storage.log.ReadOnlyLog;
 import io.bowline.raft.storage.log.SegmentedLog;
@@ -92,6 +93,7 @@ public final class Recovery {
       Consumer<String> first)
       throws DirectoryRefusedException, StorageException {
     try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "recover")) {
+      DirectoryOwner.requireSameUser(directory);
       RecoverableState recoverable;
       Identity next = stopped.identity;
       if (stopped.isJustRecovered()) {

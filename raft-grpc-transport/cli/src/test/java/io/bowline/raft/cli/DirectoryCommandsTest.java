@@ -1,6 +1,7 @@
 package io.bowline.raft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.FileDisk;
@@ -18,6 +19,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.shared.offline.SharedLogEditor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,6 +69,45 @@ class DirectoryCommandsTest {
     CommandOutput output = run(command);
     assertThat(output.exit()).as(output.err()).isEqualTo(exit);
     assertThat(exit == 0 ? output.out() : output.err()).contains(expected);
+  }
+
+  @Test
+  void rootIsRefusedInAnotherUsersDataDirectory() throws IOException {
+    openStorage().close();
+    giveIdentityToNobody();
+
+    for (String command : List.of("confirm", "renew", "recover")) {
+      assertRefusedToRoot(command);
+    }
+    assertResult("recover --dry-run", 0, "Nothing was changed");
+  }
+
+  @Test
+  void rootIsRefusedInAnotherUsersHostDirectory(@TempDir Path elsewhere) throws IOException {
+    SharedLogEditor.open(new FileDisk(), temp, ClusterId.of("shop"), N1, new SplittableRandom(1))
+        .close();
+    giveIdentityToNobody();
+    Path backup = Files.createFile(elsewhere.resolve("backup"));
+
+    for (String command : List.of("confirm", "renew --all", "recover --all --lost n2")) {
+      assertRefusedToRoot(command);
+    }
+    assertRefusedToRoot("restore --cluster shop --group g --node n1 --address there:1 " + backup);
+  }
+
+  private void giveIdentityToNobody() throws IOException {
+    assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
+    Files.setOwner(
+        temp.resolve("identity"),
+        temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
+  }
+
+  private void assertRefusedToRoot(String command) throws IOException {
+    byte[] identity = Files.readAllBytes(temp.resolve("identity"));
+    CommandOutput output = run(command);
+    assertThat(output.err()).as(command).contains("sudo -u nobody");
+    assertThat(output.exit()).as(command).isNotZero();
+    assertThat(temp.resolve("identity")).hasBinaryContent(identity);
   }
 
   @Test

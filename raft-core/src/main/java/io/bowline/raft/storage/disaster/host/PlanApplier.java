@@ -1,7 +1,9 @@
 package io.bowline.raft.storage.disaster.host;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.common.DirectoryOwner;
 import io.bowline.raft.storage.disaster.Decision.Replace;
 import io.bowline.raft.storage.disaster.Directory;
 import io.bowline.raft.storage.disaster.Plan;
@@ -55,6 +57,9 @@ public record PlanApplier(
     try {
       for (DirectoryApplier one : all) {
         new DirectoryResolver(disk, one.folder().directory()).requireLogDirectory();
+        if (one.changesFiles()) {
+          requireSameUser(one.folder().directory());
+        }
         locks.add(logs.lock(one.folder().directory()));
       }
       List<String> results = new ArrayList<>();
@@ -77,6 +82,14 @@ public record PlanApplier(
       for (Closeable lock : locks) {
         lock.close();
       }
+    }
+  }
+
+  private static void requireSameUser(Path directory) throws IOException {
+    try {
+      DirectoryOwner.requireSameUser(directory);
+    } catch (StorageException refusal) {
+      throw new IllegalArgumentException(refusal.getMessage(), refusal);
     }
   }
 

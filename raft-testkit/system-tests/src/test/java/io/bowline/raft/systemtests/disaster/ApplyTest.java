@@ -149,6 +149,26 @@ class ApplyTest {
     assertThat(FileTrees.files(damage.root)).isEqualTo(before);
   }
 
+  @Test
+  void rootIsRefusedInTheDirectoryOfAnotherUser() throws Exception {
+    assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
+    writeHistory(Layout.TWO_OWN_DIRECTORIES);
+    strikeAndPlan();
+    assertThat(run("chown", "-R", "nobody", logOf("g1").toString())).isTrue();
+    List<Path> before = FileTrees.files(damage.root);
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> apply(N3, new FileDisk()))
+        .withMessageContainingAll(logOf("g1").toString(), "sudo -u nobody");
+    assertThat(FileTrees.files(damage.root)).isEqualTo(before);
+
+    // A service that runs as root may use another user's directory, such as a bind mount.
+    assertThat(run("chown", "root", logOf("g1").resolve("identity").toString())).isTrue();
+    apply(N2, new FileDisk());
+    apply(N3, new FileDisk());
+    assertAllRows();
+  }
+
   @ParameterizedTest
   @Tag("long")
   @EnumSource(names = {"HOST_DIRECTORY", "TWO_OWN_DIRECTORIES"})
