@@ -115,7 +115,7 @@ final class SurvivorCheck {
                 + old.path()
                 + ", "
                 + held
-                + ". Recover or salvage a copy of them. To give them up, move "
+                + ". Use bowline disaster, which compares them. To give them up, move "
                 + old.path().getParent()
                 + " away");
       }

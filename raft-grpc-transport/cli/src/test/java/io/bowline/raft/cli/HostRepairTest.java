@@ -106,7 +106,7 @@ class HostRepairTest {
     assertThat(run("admin destroy n1", 2)).contains("--group is required");
     assertThat(run("admin destroy n1 --group b --confirm yes", 2)).contains("32 hex digits");
     String refusal = run("admin destroy n1 --group b", 1);
-    assertThat(refusal).contains("MAY_BE_NEEDED");
+    assertThat(refusal).containsSubsequence("MAY_BE_NEEDED", "bowline disaster", "--confirm");
     String bootstrapId = refusal.replaceAll("(?s).*--confirm ([0-9a-f]{32}).*", "$1");
 
     // The restarted host has opened none of its groups.

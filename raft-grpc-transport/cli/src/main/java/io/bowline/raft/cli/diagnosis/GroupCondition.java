@@ -330,6 +330,23 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
         && view.getSnapshotWorkCount() == 0;
   }
 
+  /** Gives a ready command only if no host looks emptied, because it may destroy the last copy. */
+  private String describeDestroy() {
+    return voters().stream().filter(this::hostAnswers).allMatch(this::hasKeptRootGroup)
+        ? ", as in bowline admin destroy %s --group %s --confirm %s"
+            .formatted(reports.get(0).host().getNode(), id(), best().getFounding())
+        : ": see docs/operations/members.md#destroy-a-replica";
+  }
+
+  /** Without autopilot, any group shows that the voter's host has kept its data. */
+  private boolean hasKeptRootGroup(MemberView voter) {
+    Set<String> roots = rootGroups(survey);
+    return all(survey).stream()
+        .filter(group -> roots.isEmpty() || roots.contains(group.id()))
+        .filter(group -> !group.best().getFounding().isEmpty())
+        .anyMatch(group -> group.reportOf(voter.getId()).filter(group::isMember).isPresent());
+  }
+
   /** Explains why no leader of the group has answered, and gives the next step. */
   public Finding describeNoLeader() {
     Survey.Seen follower = followerOfUnreachedLeader().orElse(null);
@@ -367,12 +384,12 @@ public record GroupCondition(Survey survey, List<Survey.Seen> reports) {
     } else if (isOrphaned()) {
       return new Finding(
           Kind.ORPHANED,
-          ("group %1$s is orphaned, because the hosts of most of its voters run without it"
-                  + " (missing: %2$s). If you deleted the group, destroy each leftover, as in bowline"
-                  + " admin destroy %3$s --group %1$s --confirm %4$s. If those hosts lost their data"
-                  + " for good, use bowline disaster instead: see"
-                  + " docs/operations/recover.md#recover-from-a-lost-majority")
-              .formatted(id(), missing, reports.get(0).host().getNode(), best().getFounding()));
+          ("group %s is orphaned, because the hosts of most of its voters run without it"
+                  + " (missing: %s). Check their mounts. If they lost their data for good, recover"
+                  + " the group with bowline disaster: see"
+                  + " docs/operations/recover.md#recover-from-a-lost-majority. Only if you deleted"
+                  + " the group, destroy each leftover%s")
+              .formatted(id(), missing, describeDestroy()));
     } else if (hasLostMajority()) {
       return new Finding(
           Kind.LOST_MAJORITY,

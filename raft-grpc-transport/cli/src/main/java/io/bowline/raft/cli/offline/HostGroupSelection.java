@@ -80,7 +80,7 @@ final class HostGroupSelection {
     } catch (IOException e) {
       EscapingPrinter.printError(spec, e.getMessage());
       if (e instanceof StorageException failure && failure.isCorrupt()) {
-        EscapingPrinter.printError(spec, "bowline salvage copies the directory's intact data.");
+        EscapingPrinter.printError(spec, "Use bowline disaster, or bowline salvage.");
       }
       return FAILED;
     }

@@ -110,7 +110,8 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
                       + ", so the replica may be needed. Run doctor, transfer leadership, or add the"
                       + " other voters to --nodes"
                   : "the replica does not have bootstrap ID " + confirmed)
-              + ". To destroy it anyway, give --confirm "
+              + ". If the group has lost its majority, recover it with bowline disaster"
+              + ". To destroy the replica anyway, give --confirm "
               + (stored.isEmpty()
                   ? "with its bootstrap ID, which bowline log groups prints for a stopped host"
                   : stored));

@@ -2,6 +2,7 @@ package io.bowline.raft.cli.diagnosis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.grpc.proto.GroupView;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -61,11 +62,32 @@ class PlacementDiagnosisTest {
   }
 
   @Test
+  void orphanGetsADestroyCommandOnlyIfTheOtherHostsHaveKeptTheRootGroup() {
+    GroupView orphan = cluster.replica("n3").build();
+    for (String node : List.of("n1", "n2", "n3")) {
+      cluster.replica(node).setGroup("root");
+      cluster.host(node).getInventoryBuilder().addRootGroups("root");
+    }
+    cluster.host("n3").addGroups(orphan.toBuilder());
+    assertThat(findings())
+        .containsSubsequence("bowline disaster", "admin destroy n3 --group g --confirm f");
+
+    cluster.replica("n2").setFounding("").setIncarnation("new").clearMembers();
+    assertThat(findings())
+        .contains("g is orphaned", "bowline disaster")
+        .doesNotContain("--confirm");
+
+    cluster.host("n1").clearGroups();
+    cluster.host("n2").clearGroups();
+    assertThat(findings()).contains("root is orphaned").doesNotContain("--confirm");
+  }
+
+  @Test
   void leftoverIsOrphanedOnlyIfTheOtherHostsShowThatTheyLackIt() {
     cluster.host("n1").clearGroups();
     cluster.host("n2").clearGroups();
     assertThat(row().state()).isEqualTo("orphaned");
-    assertThat(findings()).contains("admin destroy n3 --group g --confirm f", "bowline disaster");
+    assertThat(findings()).contains("group g is orphaned", "bowline disaster");
 
     cluster.silent.add("n2");
     assertThat(row().state()).isEqualTo("leaderless");
