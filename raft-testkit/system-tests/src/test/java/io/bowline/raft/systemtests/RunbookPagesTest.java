@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -129,7 +130,7 @@ class RunbookPagesTest {
   @Tag("long")
   void compactedSurvivorWithACorruptDatabaseTakesAnotherNodes() throws Exception {
     bootstrap(/* hasHostDirectories= */ false);
-    writeAndCompact(11, 600);
+    writeAndCompact(List.of("n1"), 11, 600);
     loseMajorityAfterWriting(601, 605);
     cluster.damageDatabase("n1");
 
@@ -147,7 +148,7 @@ class RunbookPagesTest {
     bootstrap(/* hasHostDirectories= */ false);
     for (int last : List.of(600, 1_200)) {
       saveDatabase("n1", "orders");
-      writeAndCompact(last - 589, last + 4);
+      writeAndCompact(List.of("n1"), last - 589, last + 4);
       loseMajorityAfterWriting(last + 5, last + 9);
       revertDatabase("n1", "orders");
 
@@ -177,6 +178,31 @@ class RunbookPagesTest {
         .containsPattern("restores +orders on n3, from n3's archive");
 
     startNewGroupsAndCheckRows(20);
+  }
+
+  @Test
+  @Tag("long")
+  void corruptDatabasesOnAllVotersKeepTheWritesThatTheArchiveLacks() throws Exception {
+    bootstrap(/* hasHostDirectories= */ false);
+    writeAndCompact(NODES, 11, 600);
+    writeAndArchive(601, 608);
+    cluster.write("orders", 609, 628);
+    cluster.close();
+    for (String node : NODES) {
+      cluster.damageDatabase(node);
+    }
+
+    for (String heading :
+        List.of("If every voter has stopped applying", "If every voter is damaged")) {
+      assertThat(RunbookShell.section("damaged-database.md", heading))
+          .contains("(recover.md#recover-from-a-lost-majority)", "archive")
+          .doesNotContain("#rewind-the-group", "#restore-a-backup");
+    }
+    assertThat(recover(NODES, "--archive " + ARCHIVE))
+        .containsPattern("orders on n\\d, from n\\d's log")
+        .contains("orders keeps every acknowledged write");
+
+    startNewGroupsAndCheckRows(628);
   }
 
   @Test
@@ -276,21 +302,27 @@ class RunbookPagesTest {
   }
 
   /**
-   * Writes the rows, and waits until n1's log has lost every segment that it had before. That takes
-   * up to 400 rows, because the log keeps two snapshot intervals and the rest of a segment.
+   * Writes the rows, and waits until each node's log has lost every segment that it had before.
+   * That takes up to 400 rows, because the log keeps two snapshot intervals and the rest of a
+   * segment.
    *
    * <p>Frequent snapshots end with this method. A later one could need a newer database than any
    * that the walk leaves.
    */
-  private void writeAndCompact(int first, int last) throws Exception {
-    cluster.stop("n1");
-    cluster.start("n1", SnapshotConfig.defaults().withEveryLogBytes(8 << 10));
-    List<Path> before = cluster.segments("n1");
+  private void writeAndCompact(List<String> nodes, int first, int last) throws Exception {
+    List<Path> before = new ArrayList<>();
+    for (String node : nodes) {
+      cluster.stop(node);
+      cluster.start(node, SnapshotConfig.defaults().withEveryLogBytes(8 << 10));
+      before.addAll(cluster.segments(node));
+    }
     cluster.write("orders", first, last);
     awaitEqualReplicas();
     await().atMost(TIMEOUT).until(() -> before.stream().allMatch(Files::notExists));
-    cluster.stop("n1");
-    cluster.start("n1");
+    for (String node : nodes) {
+      cluster.stop(node);
+      cluster.start(node);
+    }
   }
 
   /** Leaves n2 without these rows, and n3 without files. */

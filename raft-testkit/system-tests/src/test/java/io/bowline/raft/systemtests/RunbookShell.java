@@ -39,13 +39,16 @@ final class RunbookShell {
     set("GROUP", group).set("NODE", node).set("ADDRESS", cluster.address(node));
   }
 
-  /** Returns a section's blocks. The count fails a walk that has not kept up with its page. */
-  static List<String> blocks(String page, String heading, int count) throws IOException {
+  static String section(String page, String heading) throws IOException {
     String text = Files.readString(Path.of("../../docs/operations", page));
     assertThat(text).contains("# " + heading + "\n");
-    String section = text.substring(text.indexOf("# " + heading + "\n")).split("\n#", 2)[0];
+    return text.substring(text.indexOf("# " + heading + "\n")).split("\n#", 2)[0];
+  }
+
+  /** Returns a section's blocks. The count fails a walk that has not kept up with its page. */
+  static List<String> blocks(String page, String heading, int count) throws IOException {
     List<String> blocks =
-        BLOCK.matcher(section).results().map(one -> one.group(1).strip()).toList();
+        BLOCK.matcher(section(page, heading)).results().map(one -> one.group(1).strip()).toList();
     assertThat(blocks).as(heading).hasSize(count);
     return blocks;
   }
