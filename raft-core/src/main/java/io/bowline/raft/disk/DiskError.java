@@ -67,7 +67,8 @@ final class DiskError {
 
   /** Describes the error, adding a remedy if the process lacks file descriptors or a permission. */
   static String describe(IOException error) {
-    if (error instanceof AccessDeniedException) {
+    // FileDisk also reports a read-only file system with this type, but then gives a reason.
+    if (error instanceof AccessDeniedException denied && denied.getReason() == null) {
       return error + "; if root wrote these files, give them to the service's user with chown -R";
     }
     return isNoDescriptors(error)

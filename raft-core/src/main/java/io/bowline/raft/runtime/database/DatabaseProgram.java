@@ -111,7 +111,9 @@ public final class DatabaseProgram {
         return "unusable because " + cause.getMessage();
       }
       throw new IOException(
-          database + " cannot be read (" + e + "). If it is beyond repair, move its files away", e);
+          "%s cannot be read (%s). If its disk is failing, copy that with ddrescue. If the database is beyond repair, move its files away"
+              .formatted(database, e),
+          e);
     }
   }
 

@@ -19,6 +19,7 @@ import io.bowline.raft.systemtests.disaster.Topology.State;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,7 +117,9 @@ class FailingDiskTest {
     log = Files.createDirectory(temp.resolve("log"));
     for (IOException error :
         List.of(
-            new FileSystemException("LOCK", null, "Read-only file system"), new IOException(EIO))) {
+            new FileSystemException("LOCK", null, "Read-only file system"),
+            new AccessDeniedException("LOCK", null, "Read-only file system"), // as from FileDisk
+            new IOException(EIO))) {
       Disk disk =
           new ForwardingDisk(new FileDisk()) {
             @Override
@@ -125,7 +128,10 @@ class FailingDiskTest {
             }
           };
 
-      assertThatIOException().isThrownBy(() -> lastIndexes(disk)).withMessageContainingAll(ADVICE);
+      assertThatIOException()
+          .isThrownBy(() -> lastIndexes(disk))
+          .withMessageContainingAll(ADVICE)
+          .withMessageNotContaining("chown");
     }
   }
 
