@@ -9,7 +9,8 @@ import java.util.List;
  * @param terms the entry before a log's first one, and then the last intact entry of each term. A
  *     state lists only its last entry
  * @param committed the last intact entry that the source proves to be committed
- * @param seenIndex the highest index that the source has held, even after any damage
+ * @param seenIndex the highest index that the source has held and not overwritten, even after any
+ *     damage
  * @param seenTerm the highest term of any entry that the source has held
  */
 public record Entries(List<EntryId> terms, EntryId committed, long seenIndex, long seenTerm) {

@@ -97,10 +97,12 @@ public record Source(
     return new Source(kind, directory, group, path, null, Entries.NONE, flags, null, null, 0, null);
   }
 
-  public Source without(Flag flag) {
-    Set<Flag> rest = Set.copyOf(flags.stream().filter(one -> one != flag).toList());
+  /** Drops what is known of the end after any damage. Only verdicts depend on that. */
+  public Source withoutSeenEnd() {
+    Entries intact = new Entries(entries.terms(), entries.committed(), 0, entries.seenTerm());
+    Set<Flag> rest = Set.copyOf(flags.stream().filter(one -> one != Flag.OPEN_ENDED).toList());
     return new Source(
-        kind, directory, group, path, bootstrapId, entries, rest, members, initial, bytes, replica);
+        kind, directory, group, path, bootstrapId, intact, rest, members, initial, bytes, replica);
   }
 
   public boolean is(Flag flag) {

@@ -124,6 +124,21 @@ class ReportAndPlanFormatTest {
     assertThat(PlanFormat.decode(SealedText.seal("plan", lines))).isEqualTo(plan);
   }
 
+  /** Preview 14 counted overwritten entries, and called every damaged log open-ended. */
+  @Test
+  void sourcesThatDifferOnlyInTheirSeenEndsMatch() {
+    Source earlier = sourceOf("0@0 5@1", "38@1", Source.Flag.OPEN_ENDED).withoutSeenEnd();
+
+    assertThat(sourceOf("0@0 5@1", "9@1").withoutSeenEnd()).isEqualTo(earlier);
+    assertThat(sourceOf("0@0 6@1", "9@1").withoutSeenEnd()).isNotEqualTo(earlier);
+  }
+
+  private static Source sourceOf(String entries, String seen, Source.Flag... flags) {
+    Disaster one = new Disaster();
+    one.log("n1", entries).onceHeld(seen).with(flags);
+    return one.plan("n2", "n3").reports().get(0).sources().get(0);
+  }
+
   @Test
   void anyTextSurvivesAsAField() {
     List<String> values = List.of("-", "a b,c", "%2D", "line\nbreak", "é+\u001b");

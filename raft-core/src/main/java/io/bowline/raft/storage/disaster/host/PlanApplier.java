@@ -151,11 +151,11 @@ public record PlanApplier(
     }
   }
 
-  /** Releases differ in where they set {@code OPEN_ENDED}, on which no decision depends. */
+  /** The plan may come from a release that judges the end of a damaged log differently. */
   private static Set<Source> comparableSources(Report report) {
     return report.sources().stream()
         .filter(one -> one.kind() == Kind.LOG || one.kind() == Kind.DATABASE)
-        .map(one -> one.without(Source.Flag.OPEN_ENDED))
+        .map(Source::withoutSeenEnd)
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 

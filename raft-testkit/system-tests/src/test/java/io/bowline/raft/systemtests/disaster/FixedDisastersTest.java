@@ -149,6 +149,19 @@ class FixedDisastersTest {
   }
 
   @Test
+  void entriesThatADamagedLogHasOverwrittenAreNoLoss() throws Exception {
+    bootstrap(new Topology(Layout.OWN_DIRECTORY, State.MEMORY, 3, 3).withoutCleaning());
+    cluster.depose("n1", "g0", 30, Stop.GRACEFUL);
+    cluster.start("n1");
+    cluster.write("g0", 9);
+    Damage damage = stopAll(Stop.GRACEFUL);
+    damage.lose("n2");
+    corruptWrite(damage, "n1", 5);
+
+    assertThat(forecast(damage)).isEqualTo("g0 keeps every acknowledged write");
+  }
+
+  @Test
   void hostThatKeepsNoGroupStillOwesTheCleanupOfADestroyedOne() throws Exception {
     bootstrap(new Topology(Layout.HOST_DIRECTORY, State.MEMORY, 3, 3));
     Damage damage = stopAll(Stop.GRACEFUL);
