@@ -162,6 +162,20 @@ class FixedDisastersTest {
   }
 
   @Test
+  void logThatIsOlderThanItsSnapshotNeitherVotesNorShowsItsEnd() throws Exception {
+    bootstrap(new Topology(Layout.HOST_DIRECTORY, State.MEMORY, 3, 3).withoutCleaning());
+    cluster.write("g0", 3);
+    cluster.depose("n1", "g0", 1, Stop.CRASH);
+    cluster.write("g0", 3);
+    cluster.snapshot("n2", "g0");
+    Damage damage = stopAll(Stop.CRASH);
+    damage.lose("n1");
+    damage.zeroFrom(entryOfWrite(damage.history, "n2", 3));
+
+    assertThat(forecast(damage)).contains("may lose", "n2 (damaged log)");
+  }
+
+  @Test
   void hostThatKeepsNoGroupStillOwesTheCleanupOfADestroyedOne() throws Exception {
     bootstrap(new Topology(Layout.HOST_DIRECTORY, State.MEMORY, 3, 3));
     Damage damage = stopAll(Stop.GRACEFUL);
