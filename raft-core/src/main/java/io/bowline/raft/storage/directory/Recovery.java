@@ -85,6 +85,7 @@ public final class Recovery {
    * @throws DirectoryRefusedException if the recovery is refused; nothing was changed
    * @throws StorageException if I/O fails or a file belongs to another directory
    */
+  @SuppressWarnings("try") // the owner is only closed
   public static Result recover(
       Disk disk,
       Path directory,
@@ -92,8 +93,8 @@ public final class Recovery {
       RandomGenerator random,
       Consumer<String> first)
       throws DirectoryRefusedException, StorageException {
-    try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "recover")) {
-      DirectoryOwner.requireSameUser(directory);
+    try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "recover");
+        Closeable owner = DirectoryOwner.keep(disk, directory)) {
       RecoverableState recoverable;
       Identity next = stopped.identity;
       if (stopped.isJustRecovered()) {

@@ -23,11 +23,14 @@ import io.bowline.raft.storage.shared.offline.SharedLogEditor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the output and exit codes of {@code renew}, {@code restore} and {@code recover}. */
 class DirectoryCommandsTest {
@@ -35,6 +38,7 @@ class DirectoryCommandsTest {
   private static final NodeId N2 = NodeId.of("n2");
   private static final Membership MEMBERS =
       Membership.of(Member.voter(N1, "host1:1"), Member.voter(N2, "host2:1"));
+  private static final String SERVICE = "4001:4002";
   private static final Completion DURABLE = failure -> assertThat(failure).isNull();
 
   @TempDir Path temp;
@@ -71,43 +75,83 @@ class DirectoryCommandsTest {
     assertThat(exit == 0 ? output.out() : output.err()).contains(expected);
   }
 
-  @Test
-  void rootIsRefusedInAnotherUsersDataDirectory() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"confirm", "renew", "recover"})
+  void rootKeepsTheOwnerOfADataDirectory(String command) throws Exception {
     openStorage().close();
-    giveIdentityToNobody();
+    chown(SERVICE, temp);
 
-    for (String command : List.of("confirm", "renew", "recover")) {
-      assertRefusedToRoot(command);
-    }
-    assertResult("recover --dry-run", 0, "Nothing was changed");
+    assertResult(command, 0, "");
+
+    assertThat(owners(temp)).containsOnly(SERVICE);
   }
 
-  @Test
-  void rootIsRefusedInAnotherUsersHostDirectory(@TempDir Path elsewhere) throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"confirm", "renew --all", "recover --all --lost n2"})
+  void rootKeepsTheOwnerOfAHostDirectory(String command) throws Exception {
     SharedLogEditor.open(new FileDisk(), temp, ClusterId.of("shop"), N1, new SplittableRandom(1))
         .close();
-    giveIdentityToNobody();
-    Path backup = Files.createFile(elsewhere.resolve("backup"));
+    chown(SERVICE, temp);
 
-    for (String command : List.of("confirm", "renew --all", "recover --all --lost n2")) {
-      assertRefusedToRoot(command);
-    }
-    assertRefusedToRoot("restore --cluster shop --group g --node n1 --address there:1 " + backup);
+    assertResult(command, 0, "");
+
+    assertThat(owners(temp)).containsOnly(SERVICE);
   }
 
-  private void giveIdentityToNobody() throws IOException {
+  @Test
+  void rootKeepsTheOwnerAfterAFailedRestore(@TempDir Path elsewhere) throws Exception {
+    SharedLogEditor.open(new FileDisk(), temp, ClusterId.of("shop"), N1, new SplittableRandom(1))
+        .close();
+    chown(SERVICE, temp);
+    Path text = Files.writeString(elsewhere.resolve("notes"), "these are thirty bytes of text");
+
+    assertResult(
+        "restore --cluster shop --group g --node n1 --address there:1 " + text, 1, "not a backup");
+
+    assertThat(owners(temp)).containsOnly(SERVICE);
+  }
+
+  @Test
+  void rootLeavesLinkedFilesAndThoseOfOtherUsers(@TempDir Path elsewhere) throws Exception {
+    openStorage().close();
+    chown(SERVICE, temp);
+    Files.createSymbolicLink(temp.resolve("symbolic"), elsewhere);
+    Files.createLink(temp.resolve("hard"), Files.createFile(elsewhere.resolve("linked")));
+    Files.createFile(elsewhere.resolve("plain"));
+    chown("77:78", Files.createFile(temp.resolve("notes")));
+
+    assertResult("renew", 0, "");
+
+    assertThat(owners(temp.resolve("identity"))).containsOnly(SERVICE);
+    assertThat(owners(temp.resolve("notes"))).containsOnly("77:78");
+    assertThat(owners(elsewhere)).containsOnly("0:0");
+  }
+
+  @Test
+  void serviceThatRunsAsRootKeepsItsFilesInAnotherUsersDirectory() throws Exception {
+    chown(SERVICE, temp);
+    openStorage().close();
+
+    assertResult("renew", 0, "");
+
+    assertThat(owners(temp.resolve("identity"))).containsOnly("0:0");
+  }
+
+  private static void chown(String owner, Path tree) throws Exception {
     assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
-    Files.setOwner(
-        temp.resolve("identity"),
-        temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
+    assertThat(new ProcessBuilder("chown", "-R", owner, tree.toString()).start().waitFor())
+        .isZero();
   }
 
-  private void assertRefusedToRoot(String command) throws IOException {
-    byte[] identity = Files.readAllBytes(temp.resolve("identity"));
-    CommandOutput output = run(command);
-    assertThat(output.err()).as(command).contains("sudo -u nobody");
-    assertThat(output.exit()).as(command).isNotZero();
-    assertThat(temp.resolve("identity")).hasBinaryContent(identity);
+  private static List<String> owners(Path tree) throws IOException {
+    List<String> owners = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(tree)) {
+      for (Path file : files.toList()) {
+        owners.add(
+            Files.getAttribute(file, "unix:uid") + ":" + Files.getAttribute(file, "unix:gid"));
+      }
+    }
+    return owners;
   }
 
   @Test

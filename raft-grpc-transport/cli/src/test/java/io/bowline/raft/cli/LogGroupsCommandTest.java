@@ -2,6 +2,7 @@ package io.bowline.raft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupBuilder;
@@ -31,6 +32,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -174,6 +176,54 @@ class LogGroupsCommandTest {
     succeeding("salvage", temp.toString(), target.toString(), "--confirm", code);
     assertThat(succeeding("log", "groups", target.toString())).contains("orders", "stock");
     assertThat(segment()).hasBinaryContent(log);
+  }
+
+  @Test
+  void rootKeepsTheOwnerInARestoreAndASalvage(@TempDir Path other) throws Exception {
+    assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
+    Path backup = other.resolve("orders.backup");
+    try (RaftHost host = openHost();
+        OutputStream out = Files.newOutputStream(backup)) {
+      host.groups().get(GroupId.of("orders")).admin().backup(out).join();
+    }
+    assertThat(new ProcessBuilder("chown", "-R", "4001", temp.toString()).start().waitFor())
+        .isZero();
+    Path empty =
+        Files.setAttribute(Files.createDirectory(other.resolve("empty")), "unix:uid", 4001);
+    for (Path directory : List.of(temp, empty)) {
+      succeeding(
+          "restore",
+          "--cluster=shop",
+          "--group=" + directory.getFileName(),
+          "--node=n1",
+          "--address=h:1",
+          backup.toString(),
+          directory.toString());
+      assertOwner(4001, directory);
+    }
+
+    byte[] log = Files.readAllBytes(segment());
+    log[new String(log, StandardCharsets.ISO_8859_1).indexOf("pears")] ^= 1;
+    Files.write(segment(), log);
+    String target = other.resolve("new/host").toString();
+    String plan = CommandOutput.of("salvage", temp.toString(), target).out();
+    succeeding(
+        "salvage",
+        temp.toString(),
+        target,
+        "--confirm",
+        plan.substring(plan.lastIndexOf(' ')).strip());
+
+    assertOwner(4001, other.resolve("new"));
+    assertOwner(0, backup);
+  }
+
+  private static void assertOwner(int user, Path tree) throws IOException {
+    try (Stream<Path> files = Files.walk(tree)) {
+      for (Path file : files.toList()) {
+        assertThat(Files.getAttribute(file, "unix:uid")).as("%s", file).isEqualTo(user);
+      }
+    }
   }
 
   @Test

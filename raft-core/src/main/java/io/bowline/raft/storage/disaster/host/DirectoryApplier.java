@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toCollection;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.storage.common.DirectoryOwner;
 import io.bowline.raft.storage.disaster.Decision;
 import io.bowline.raft.storage.disaster.Decision.Replace;
 import io.bowline.raft.storage.disaster.Directory;
@@ -15,6 +16,7 @@ import io.bowline.raft.storage.disaster.Report.Replacement;
 import io.bowline.raft.storage.disaster.Source;
 import io.bowline.raft.storage.disaster.Source.Flag;
 import io.bowline.raft.storage.disaster.Source.Kind;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -123,6 +125,17 @@ final class DirectoryApplier {
         .filter(one -> one.kind() == Kind.LOG && one.isInPlace() && !gone.contains(one))
         .map(Source::group)
         .collect(toCollection(LinkedHashSet::new));
+  }
+
+  /** Closing the result gives the trees that the plan writes to the directory's present owner. */
+  Closeable keepOwner() {
+    List<Path> trees = new ArrayList<>(List.of(folder.directory().resolve(".")));
+    if (directory.databases() != null) {
+      DatabaseFolders folders = new DatabaseFolders(disk, directory);
+      trees.add(folders.topFolderOf(folders.movedBy(folder.code())));
+      builds.forEach(one -> trees.add(folders.topFolderOf(folders.inPlace(one.group()))));
+    }
+    return DirectoryOwner.keep(disk, folder.directory(), trees);
   }
 
   /** Does step 1, unless the plan has begun or changes nothing here. */

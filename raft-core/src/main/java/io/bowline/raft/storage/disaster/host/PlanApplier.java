@@ -1,9 +1,7 @@
 package io.bowline.raft.storage.disaster.host;
 
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.storage.common.DirectoryOwner;
 import io.bowline.raft.storage.disaster.Decision.Replace;
 import io.bowline.raft.storage.disaster.Directory;
 import io.bowline.raft.storage.disaster.Plan;
@@ -57,9 +55,6 @@ public record PlanApplier(
     try {
       for (DirectoryApplier one : all) {
         new DirectoryResolver(disk, one.folder().directory()).requireLogDirectory();
-        if (one.changesFiles()) {
-          requireSameUser(one.folder().directory());
-        }
         locks.add(logs.lock(one.folder().directory()));
       }
       List<String> results = new ArrayList<>();
@@ -85,15 +80,8 @@ public record PlanApplier(
     }
   }
 
-  private static void requireSameUser(Path directory) throws IOException {
-    try {
-      DirectoryOwner.requireSameUser(directory);
-    } catch (StorageException refusal) {
-      throw new IllegalArgumentException(refusal.getMessage(), refusal);
-    }
-  }
-
   private static void change(List<DirectoryApplier> all, String plan) throws IOException {
+    List<Closeable> owners = all.stream().map(DirectoryApplier::keepOwner).toList();
     try {
       for (DirectoryApplier one : all) {
         one.begin(plan);
@@ -105,6 +93,10 @@ public record PlanApplier(
       // Files have changed, so this must not look like a refusal.
       throw new IOException(
           e.getMessage() + ". The plan is unfinished: remove the cause, and apply it again", e);
+    } finally {
+      for (Closeable owner : owners) {
+        owner.close();
+      }
     }
   }
 

@@ -11,6 +11,7 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.directory.DisasterRecovery;
+import io.bowline.raft.storage.disaster.Decision;
 import io.bowline.raft.storage.disaster.PlanFormat;
 import io.bowline.raft.systemtests.disaster.HistoryWriter.Stop;
 import io.bowline.raft.systemtests.disaster.KilledDisk.Killed;
@@ -20,8 +21,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -149,24 +153,57 @@ class ApplyTest {
     assertThat(FileTrees.files(damage.root)).isEqualTo(before);
   }
 
-  @Test
-  void rootIsRefusedInTheDirectoryOfAnotherUser() throws Exception {
+  @ParameterizedTest
+  @EnumSource(names = {"HOST_DIRECTORY", "TWO_OWN_DIRECTORIES"})
+  void rootKeepsTheOwnerAfterAFailureAndAfterAKill(Layout layout) throws Exception {
     assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
-    writeHistory(Layout.TWO_OWN_DIRECTORIES);
+    writeHistory(layout);
+    int steps = countSteps();
     strikeAndPlan();
-    assertThat(run("chown", "-R", "nobody", logOf("g1").toString())).isTrue();
-    List<Path> before = FileTrees.files(damage.root);
+    assertThat(run("chown", "-R", "4001:4002", damage.root.toString())).isTrue();
+    DisasterRecovery failing =
+        new DisasterRecovery(
+            new FileDisk(),
+            new SecureRandom(),
+            Operator.databaseTool(),
+            progress -> {
+              if (progress.startsWith("building")) {
+                throw new IllegalArgumentException("injected failure");
+              }
+            });
 
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> apply(N3, new FileDisk()))
-        .withMessageContainingAll(logOf("g1").toString(), "sudo -u nobody");
-    assertThat(FileTrees.files(damage.root)).isEqualTo(before);
+    assertThatThrownBy(() -> failing.apply(plan, N3, false)).hasMessageContaining("unfinished");
+    assertThat(filesOfOtherOwners()).isEmpty();
 
-    // A service that runs as root may use another user's directory, such as a bind mount.
-    assertThat(run("chown", "root", logOf("g1").resolve("identity").toString())).isTrue();
+    strikeAndPlan();
+    assertThat(run("chown", "-R", "4001:4002", damage.root.toString())).isTrue();
+    // Root has also made the plan's copy of a database.
+    for (Decision decision : PlanFormat.decode(plan).decisions()) {
+      if (decision instanceof Decision.Replace replace
+          && replace.recipe().database() != null
+          && replace.recipe().transfer() != null) {
+        assertThat(run("chown", "-R", "0:0", replace.recipe().transfer().to())).isTrue();
+      }
+    }
+    killApply(steps / 2);
+    assertThat(Files.getAttribute(logOf("g1").resolve("identity"), "unix:uid")).isEqualTo(0);
     apply(N2, new FileDisk());
     apply(N3, new FileDisk());
+
+    assertThat(filesOfOtherOwners()).isEmpty();
     assertAllRows();
+  }
+
+  private List<Path> filesOfOtherOwners() throws IOException {
+    List<Path> found = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(damage.root)) {
+      for (Path file : files.toList()) {
+        if (!Files.readAttributes(file, "unix:uid,gid").equals(Map.of("uid", 4001, "gid", 4002))) {
+          found.add(file);
+        }
+      }
+    }
+    return found;
   }
 
   @ParameterizedTest
