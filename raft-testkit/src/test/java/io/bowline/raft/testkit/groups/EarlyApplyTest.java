@@ -14,6 +14,7 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
+import io.bowline.raft.testkit.checks.calls.SimulatedDatabase.Corruption;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
 import io.bowline.raft.testkit.service.Replica;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests a leader that applies committed entries while its own fsync stalls. The election timeout is
@@ -227,6 +229,40 @@ class EarlyApplyTest {
   }
 
   @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void databaseRecoversIfItFailsToWriteWhatItHeld(boolean isCorrupt) {
+    start(Layout.GROUP_DIRECTORY, State.HOLDING_DATABASE, 1);
+    long count = acknowledgeUnstoredWrites();
+    if (isCorrupt) {
+      leadersDatabase().corrupt(Corruption.MERGE, () -> {});
+    } else {
+      leadersDatabase().setLacksDescriptors(true);
+    }
+
+    endStall();
+    leadersDatabase().setLacksDescriptors(false);
+
+    cluster.awaitHealthy();
+    assertThat(status().service().databaseLosses()).isEqualTo(isCorrupt ? 1 : 0);
+    assertRestartsWith(count);
+  }
+
+  @Test
+  void followerWaitsForItsLog() {
+    start(Layout.GROUP_DIRECTORY, State.HEAP, 1);
+    Machine follower = cluster.machines.get((leader.slot + 1) % 3);
+    follower.timing.stallUntil(Long.MAX_VALUE / 2);
+
+    cluster.write(GROUP, "first");
+    cluster.write(GROUP, "second");
+    run(500);
+
+    NodeStatus stalled = cluster.get(follower.node(GROUP)::status);
+    assertThat(stalled.lastApplied()).isEqualTo(stalled.durableIndex());
+    assertThat(stalled.durableIndex()).isLessThan(stalled.commitIndex());
+  }
+
+  @ParameterizedTest
   @MethodSource("setUps")
   void snapshotWaitsForTheLogWhileCallsContinue(Layout layout, State state) {
     start(layout, state, 1);
@@ -328,6 +364,7 @@ class EarlyApplyTest {
   private void start(Layout layout, State state, int groups) {
     cluster = new DamageCluster(1, layout, 3, groups);
     cluster.storageOptions = StorageOptions.defaults().withSegmentBytes(4 * MIB);
+    cluster.hostOptions = host -> host.rebuildFromPeers(Duration.ZERO);
     cluster.stateMachines = (group, slot) -> stateMachine(state, group, slot);
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
@@ -355,11 +392,15 @@ class EarlyApplyTest {
     return database.recoverAfterCrash();
   }
 
+  private SimulatedDatabase<String, Long> leadersDatabase() {
+    return databases.get(List.of(GROUP, leader.slot));
+  }
+
   private record DatabaseContent(long heldBytes, long count) {}
 
   /** Inspects the database that the leader's ended node has left. */
   private DatabaseContent database() {
-    SimulatedDatabase<String, Long> database = databases.get(List.of(GROUP, leader.slot));
+    SimulatedDatabase<String, Long> database = leadersDatabase();
     try {
       return new DatabaseContent(database.holdWritesAfter(0).orElseThrow(), database.query(""));
     } catch (Exception e) {
