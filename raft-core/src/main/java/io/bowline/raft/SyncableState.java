@@ -74,9 +74,9 @@ public interface SyncableState extends DurableState {
    * Forgets all {@linkplain #holdWritesAfter held} batches, as a crash would, and anything in
    * memory that was derived from them. Later batches are not held until the node asks again.
    *
-   * <p>The node calls this when it opens and, if batches may be held, after a failed batch, before
-   * a restore or a reopening, and when it ends. It is never called during {@code apply}. It must
-   * neither block nor throw, even if the database has failed or is closed.
+   * <p>The node calls this when it opens and, if batches may be held, before a restore or a
+   * reopening, and when it ends. It is never called during {@code apply}. It must neither block nor
+   * throw, even if the database has failed or is closed.
    */
   default void discardHeldWrites() {}
 

@@ -265,11 +265,15 @@ public sealed class RocksView permits RocksTransaction {
     private KeySpan remaining;
     private boolean moreStored = true;
 
+    /** Kept until the scan has passed it, because a search skips the rows of later batches. */
+    private Map.@Nullable Entry<byte[], Optional<byte[]>> nextHeld;
+
     /** Grows with each page, because many scans want only their first entry. */
     private int pageEntries;
 
     Scan(KeySpan span) {
       remaining = span;
+      nextHeld = held.firstIn(span);
       // Small pages fill the block cache. A scrub must not, because the cached copies would hide a
       // bad block from every later pass.
       pageEntries = span == KeySpan.ALL ? MAX_PAGE_ENTRIES : 1;
@@ -305,7 +309,10 @@ public sealed class RocksView permits RocksTransaction {
 
     private Map.@Nullable Entry<byte[], Optional<byte[]>> firstChange() {
       Map.Entry<byte[], Optional<byte[]>> newer = remaining.firstIn(changes);
-      Map.Entry<byte[], Optional<byte[]>> older = held.firstIn(remaining);
+      if (nextHeld != null && !remaining.contains(nextHeld.getKey())) {
+        nextHeld = held.firstIn(remaining);
+      }
+      Map.Entry<byte[], Optional<byte[]>> older = nextHeld;
       return older == null
               || (newer != null && remaining.compare(newer.getKey(), older.getKey()) <= 0)
           ? newer

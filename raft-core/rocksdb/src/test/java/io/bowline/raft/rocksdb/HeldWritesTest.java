@@ -3,18 +3,22 @@ package io.bowline.raft.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.Scripts.Script;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.MemoryEngine;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import io.bowline.raft.testkit.faults.DiskFault;
-import java.io.OutputStream;
+import java.io.ByteArrayOutputStream;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,8 +27,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the writes that a leader's database holds until its log has stored their entries. */
 class HeldWritesTest {
@@ -126,21 +136,106 @@ class HeldWritesTest {
   }
 
   @Test
-  void discardEndsTheHoldingAndFailsEarlierSyncsAndSnapshots() throws Exception {
+  void discardEndsTheHoldingAndFailsAnEarlierSync() throws Exception {
     state.holdWritesAfter(0);
     Scripts.applyAt(state, 1, put(1, 1));
     Callable<Void> sync = state.beginSync();
 
-    try (StateSnapshot snapshot = state.snapshot()) {
-      state.discardHeldWrites();
-      Scripts.applyAt(state, 1, put(2, 1));
+    state.discardHeldWrites();
+    Scripts.applyAt(state, 1, put(2, 1));
 
-      assertThat(keys(state)).containsExactly(2L);
-      assertThat(Scripts.storedIndex(state)).isOne();
-      assertThatThrownBy(sync::call).hasMessageContaining("has not written entry 1");
-      assertThatThrownBy(() -> snapshot.writeTo(OutputStream.nullOutputStream()))
-          .hasMessageContaining("has not written entry 1");
+    assertThat(keys(state)).containsExactly(2L);
+    assertThat(Scripts.storedIndex(state)).isOne();
+    assertThatThrownBy(sync::call).hasMessageContaining("has not written entry 1");
+  }
+
+  /** An invariant in a simulation may write a snapshot at any time. */
+  @Test
+  void snapshotHasTheHeldWritesAndLeavesThemHeld() throws Exception {
+    var plain = RocksStateMachine.inMemory(Scripts.APPLICATION);
+    Scripts.applyAt(plain, 1, put(1, 1));
+    state.holdWritesAfter(0);
+    Scripts.applyAt(state, 1, put(1, 1));
+
+    assertThat(Scripts.snapshot(state)).isEqualTo(Scripts.snapshot(plain));
+    assertThat(Scripts.storedIndex(state)).isZero();
+  }
+
+  /** A scan that skipped the later rows anew for each of its own would take many minutes. */
+  @Test
+  @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+  void scanOfAViewSkipsTheRowsOfLaterBatchesOnlyOnce() throws Exception {
+    long rows = 50_000;
+    Scripts.applyAt(
+        state, 1, tx -> LongStream.range(0, rows).forEach(key -> tx.put(ROWS, key, new byte[0])));
+    state.holdWritesAfter(1);
+    Scripts.applyAt(state, 2, put(0, 1));
+    byte[] expected = Scripts.snapshot(state);
+    ByteArrayOutputStream actual = new ByteArrayOutputStream();
+
+    try (StateSnapshot view = state.canonicalForm()) {
+      Scripts.applyAt(
+          state, 3, tx -> LongStream.range(0, rows).forEach(key -> tx.delete(ROWS, key)));
+      view.writeTo(actual);
     }
+
+    assertThat(actual.toByteArray()).isEqualTo(expected);
+  }
+
+  enum Wrapper {
+    RETURNS_NULL_FOR_UNKNOWN_METHODS,
+    THROWS_FOR_UNKNOWN_METHODS,
+    KNOWS_ONLY_THE_INDEXES_OF_COMMANDS
+  }
+
+  /** These dynamic proxies were written before a database could hold writes. */
+  @ParameterizedTest
+  @EnumSource
+  void olderWrapperKeepsItsDatabaseBehindTheLog(Wrapper wrapper) {
+    var service = cluster.serve(ServiceUnderTest.of(() -> wrap(loans.inMemory(), wrapper)));
+    NodeId leader = cluster.leader();
+    cluster.strike(new DiskFault.DiskStall(leader, Duration.ofMillis(500).toNanos()));
+
+    service.write(LEND, 100_000L);
+    cluster.crash(leader);
+    cluster.restart(leader);
+    cluster.settle();
+
+    assertThat(service.read(LOOKUP, 0L)).isOne();
+  }
+
+  @SuppressWarnings("unchecked") // the proxy has the interfaces of its target
+  private static QueryableStateMachine<Command, Reply> wrap(
+      RocksStateMachine<Command, Reply> machine, Wrapper wrapper) {
+    return (QueryableStateMachine<Command, Reply>)
+        Proxy.newProxyInstance(
+            HeldWritesTest.class.getClassLoader(),
+            RocksStateMachine.class.getInterfaces(),
+            (proxy, method, arguments) -> {
+              boolean isUnknown = method.getName().contains("Writes");
+              if (isUnknown && wrapper == Wrapper.RETURNS_NULL_FOR_UNKNOWN_METHODS) {
+                return null;
+              } else if (isUnknown && wrapper == Wrapper.THROWS_FOR_UNKNOWN_METHODS) {
+                throw new UnsupportedOperationException(method.getName());
+              } else if (method.getName().equals("apply")) {
+                return method.invoke(machine, withoutEndIndex(arguments[0]));
+              }
+              return method.invoke(machine, arguments);
+            });
+  }
+
+  private static Object withoutEndIndex(Object batch) {
+    AtomicBoolean hasEnded = new AtomicBoolean();
+    return Proxy.newProxyInstance(
+        HeldWritesTest.class.getClassLoader(),
+        new Class<?>[] {CommittedBatch.class},
+        (proxy, method, arguments) -> {
+          Object result = method.invoke(batch, arguments);
+          if (method.getName().equals("next")) {
+            hasEnded.set(result.equals(false));
+          }
+          return hasEnded.get() && method.getName().equals("index") ? (Object) 0L : result;
+        });
   }
 
   @Test

@@ -26,6 +26,7 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by the apply stage.
  */
-final class DurableStateRecords {
+public final class DurableStateRecords {
   private static final byte[] POSITION = {0};
   private static final byte[] MEMBERSHIP = {1};
   private static final byte VERSION = 1;
@@ -303,6 +304,14 @@ final class DurableStateRecords {
     }
     all.add(position(batch.last(), batch.lastTime(), false));
     return all;
+  }
+
+  /** Returns the end of a batch, or empty if its records are not from {@link #recordsFor}. */
+  public static OptionalLong lastIndexIn(List<StateRecord> records) {
+    ByteBuffer position = find(POSITION, records);
+    return position == null || position.remaining() != POSITION_BYTES
+        ? OptionalLong.empty()
+        : OptionalLong.of(position.getLong(position.position() + 2));
   }
 
   private StateRecord position(EntryId last, long time, boolean incomplete) {

@@ -9,8 +9,10 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
@@ -18,8 +20,10 @@ import io.bowline.raft.testkit.checks.calls.SimulatedDatabase.Corruption;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
 import io.bowline.raft.testkit.service.Replica;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -101,6 +105,8 @@ class EarlyApplyTest {
 
   private final Map<List<Object>, SimulatedDatabase<String, Long>> databases = new HashMap<>();
   private int heldBatchBytes = 100;
+  private boolean restartsInOneProcess;
+  private Runnable onUnlock = () -> {};
   private DamageCluster cluster;
 
   /** Leads every group at first. */
@@ -170,6 +176,33 @@ class EarlyApplyTest {
       assertThat(database().count()).isEqualTo(count);
     }
     cluster.machines.stream().filter(other -> other != leader).forEach(Machine::start);
+    assertRestartsWith(count);
+  }
+
+  /** Otherwise a node that opens the same state machine would apply the held entries again. */
+  @Test
+  void directoryStaysLockedUntilTheHeldWritesAreWritten() {
+    start(Layout.GROUP_DIRECTORY, State.HOLDING_DATABASE, 1);
+    long count = acknowledgeUnstoredWrites();
+    List<DatabaseContent> atUnlock = new ArrayList<>();
+    onUnlock = () -> atUnlock.add(database());
+
+    var unused = call(leader.node(GROUP)::closeAsync);
+    run(5_000);
+    endStall();
+
+    assertThat(atUnlock).containsOnly(new DatabaseContent(0, count));
+  }
+
+  @Test
+  void nodeDiscardsWhatAnEarlierNodeHasLeftHeld() {
+    start(Layout.GROUP_DIRECTORY, State.HOLDING_DATABASE, 1);
+    long count = acknowledgeUnstoredWrites();
+    restartsInOneProcess = true;
+
+    leader.crash();
+    endStall();
+
     assertRestartsWith(count);
   }
 
@@ -316,6 +349,47 @@ class EarlyApplyTest {
     acknowledgeUnstoredWrites();
   }
 
+  /** The write commits while the disk has space, but has to wait for a membership entry. */
+  @Test
+  void fullLeaderAppliesNothingEarly() {
+    start(Layout.GROUP_DIRECTORY, State.HOLDING_DATABASE, 1);
+    stall();
+    var change = call(() -> leader.node(GROUP).admin().describe(leader.id, 2, List.of()));
+    run(50);
+    var write = propose(GROUP, "x".repeat(4 * MIB - 100));
+    run(50);
+
+    leadersDatabase().setFull(true);
+    cluster.get(() -> leader.node(GROUP).read("count", ReadMode.anyMember())); // the node notices
+    leader.disk.full(true);
+    endStall();
+
+    assertThat(change).isCompleted();
+    assertThat(status().commitIndex()).isGreaterThan(status().durableIndex());
+    assertThat(write).isNotDone();
+  }
+
+  @Test
+  void unstoredEntriesOfAFormerLeaderStillCount() {
+    start(Layout.GROUP_DIRECTORY, State.HEAP, 2);
+    GroupId other = GroupId.of("g1");
+    String command = "x".repeat(3 * MIB);
+    stall();
+    for (int i = 0; i < 5; i++) {
+      cluster.write(other, command);
+    }
+    cluster.get(
+        () -> leader.node(other).admin().transfer(cluster.machines.get((leader.slot + 1) % 3).id));
+    assertThat(leader.node(other).isLeader()).isFalse();
+
+    var write = propose(GROUP, command);
+    run(100);
+
+    assertThat(write).isNotDone();
+    endStall();
+    assertThat(write).isCompletedWithValueMatching(Outcome::hasReply);
+  }
+
   @ParameterizedTest
   @EnumSource
   void unstoredEntriesOfAllGroupsShareOneBound(Layout layout) {
@@ -345,10 +419,10 @@ class EarlyApplyTest {
     start(Layout.GROUP_DIRECTORY, state, 2);
     GroupId other = GroupId.of("g1");
     stall();
-    propose(other, "stalls");
+    var unused = propose(other, "stalls");
     run(20);
     for (int i = 0; i < 6; i++) {
-      propose(other, "x".repeat(state == State.HEAP ? 3 * MIB : MIB / 2));
+      unused = propose(other, "x".repeat(state == State.HEAP ? 3 * MIB : MIB / 2));
       run(20);
     }
     leader.disk.full(true);
@@ -366,6 +440,18 @@ class EarlyApplyTest {
     cluster.storageOptions = StorageOptions.defaults().withSegmentBytes(4 * MIB);
     cluster.hostOptions = host -> host.rebuildFromPeers(Duration.ZERO);
     cluster.stateMachines = (group, slot) -> stateMachine(state, group, slot);
+    cluster.diskWrapper =
+        disk ->
+            new ForwardingDisk(disk) {
+              @Override
+              public Closeable lock(Path file, String holder) throws IOException {
+                Closeable lock = super.lock(file, holder);
+                return () -> {
+                  onUnlock.run();
+                  lock.close();
+                };
+              }
+            };
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
     leader = cluster.leader(GROUP);
@@ -389,7 +475,7 @@ class EarlyApplyTest {
             any ->
                 new SimulatedDatabase<>(() -> new Counter(new HashingStateMachine(group, slot))));
     database.setHeldBatchBytes(state == State.HOLDING_DATABASE ? heldBatchBytes : 0);
-    return database.recoverAfterCrash();
+    return restartsInOneProcess ? database : database.recoverAfterCrash();
   }
 
   private SimulatedDatabase<String, Long> leadersDatabase() {

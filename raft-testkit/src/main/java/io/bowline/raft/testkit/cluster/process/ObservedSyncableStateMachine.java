@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.function.LongConsumer;
@@ -93,7 +94,8 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
 
   @Override
   public OptionalLong holdWritesAfter(long storedIndex) throws Exception {
-    OptionalLong heldBytes = state.holdWritesAfter(storedIndex);
+    OptionalLong heldBytes =
+        Objects.requireNonNullElse(state.holdWritesAfter(storedIndex), OptionalLong.empty());
     boolean wasHolding = position > holdIndex;
     holdIndex = storedIndex;
     if (checks != null) {

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.FutureTask;
 import java.util.function.IntConsumer;
@@ -173,6 +174,16 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     }
     records.add(positionRecord(position));
     return records;
+  }
+
+  /** Returns whether the state can hold writes. Like a node, this tolerates an older proxy. */
+  static boolean tryHold(SyncableState state, long storedIndex) throws Exception {
+    try {
+      OptionalLong heldBytes = state.holdWritesAfter(storedIndex);
+      return heldBytes != null && heldBytes.isPresent();
+    } catch (UnsupportedOperationException e) {
+      return false;
+    }
   }
 
   private static StateRecord positionRecord(int position) {

@@ -54,7 +54,7 @@ enum DatabaseKillPoint {
       }
       case SYNC_BETWEEN_HELD_BATCHES -> {
         SyncableState state = (SyncableState) database.state();
-        boolean canHold = state.holdWritesAfter(database.position()).isPresent();
+        boolean canHold = DatabaseDriver.tryHold(state, database.position());
         database.applyBatch(late);
         Callable<Void> sync = state.beginSync();
         if (canHold) {

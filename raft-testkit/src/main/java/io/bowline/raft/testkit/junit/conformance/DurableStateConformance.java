@@ -214,8 +214,7 @@ public abstract class DurableStateConformance<C, R, M extends StateMachine<C, R>
   private static SyncableState assumeHolding(DurableState state, long storedIndex)
       throws Exception {
     assumeTrue(
-        state instanceof SyncableState syncable
-            && syncable.holdWritesAfter(storedIndex).isPresent(),
+        state instanceof SyncableState syncable && DatabaseDriver.tryHold(syncable, storedIndex),
         "the state cannot hold writes");
     return (SyncableState) state;
   }
