@@ -10,6 +10,7 @@ import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.rocksdb.Scripts.Script;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ class HoldingEquivalenceTest {
 
   private record Command(long seed, List<Object> reads) {}
 
-  private record OpenView(StateSnapshot view, byte[] expected) {}
+  private record OpenView(StateSnapshot view, ByteBuffer expected) {}
 
   private record Sync(Callable<Void> task, long index) {}
 
@@ -106,7 +107,9 @@ class HoldingEquivalenceTest {
     for (int step = 0; step < steps; step++) {
       switch (random.nextInt(40)) {
         case 0, 1, 2, 3 -> release(random.nextLong(storedIndex, log.lastKey() + 1));
-        case 4, 5 -> views.add(new OpenView(holder.canonicalForm(), Scripts.snapshot(plain)));
+        case 4, 5 ->
+            views.add(
+                new OpenView(holder.canonicalForm(), ByteBuffer.wrap(Scripts.snapshot(plain))));
         case 6, 7 -> checkOldestView();
         case 8 -> syncs.add(new Sync(holder.beginSync(), log.lastKey()));
         case 9 -> runOldestSync();
@@ -187,7 +190,7 @@ class HoldingEquivalenceTest {
       try (StateSnapshot view = oldest.view()) {
         ByteArrayOutputStream actual = new ByteArrayOutputStream();
         view.writeTo(actual);
-        assertThat(actual.toByteArray()).isEqualTo(oldest.expected());
+        assertThat(actual.toByteArray()).isEqualTo(oldest.expected().array());
       }
     }
   }

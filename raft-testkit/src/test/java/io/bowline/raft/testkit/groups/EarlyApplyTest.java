@@ -12,7 +12,6 @@ import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
@@ -360,7 +359,8 @@ class EarlyApplyTest {
     run(50);
 
     leadersDatabase().setFull(true);
-    cluster.get(() -> leader.node(GROUP).read("count", ReadMode.anyMember())); // the node notices
+    var unused = call(() -> leader.node(GROUP).read("wakes the apply stage, which notices"));
+    run(20);
     leader.disk.full(true);
     endStall();
 
