@@ -271,9 +271,15 @@ class EarlyApplyTest {
       leadersDatabase().setLacksDescriptors(true);
     }
 
+    List<Machine> peers = cluster.machines.stream().filter(other -> other != leader).toList();
+    peers.forEach(Machine::crash); // so that no snapshot replaces the database yet
     endStall();
-    leadersDatabase().setLacksDescriptors(false);
+    run(1_000);
 
+    assertThat(leadersDatabase().holdWritesAfter(0)).hasValue(0);
+    leadersDatabase().discardHeldWrites(); // undoes that question
+    leadersDatabase().setLacksDescriptors(false);
+    peers.forEach(Machine::start);
     cluster.awaitHealthy();
     assertThat(status().service().databaseLosses()).isEqualTo(isCorrupt ? 1 : 0);
     assertRestartsWith(count);
