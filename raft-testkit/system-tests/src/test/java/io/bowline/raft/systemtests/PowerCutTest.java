@@ -127,7 +127,7 @@ class PowerCutTest {
     await().atMost(TIMEOUT).until(() -> acknowledged.size() >= target);
     if (stallsLeader) {
       int leader = cluster.awaitLeader(TIMEOUT);
-      cluster.process(leader).ask("stall", TIMEOUT).orElseThrow();
+      assertThat(cluster.process(leader).ask("stall", TIMEOUT)).isPresent();
       int later = acknowledged.size() + writes / 2; // often enough for a snapshot to be due
       await().atMost(TIMEOUT).until(() -> acknowledged.size() >= later);
       cutsWithUnstoredEntries += reports().get(leader).number("unstored") > 0 ? 1 : 0;
