@@ -221,8 +221,9 @@ class TimersSimTest {
   /** Run by the next test. */
   static class DelayProperties {
     private static void run(long seed, String delayMillis) {
+      // With only a few calls, a seed can spend them all before the first election.
       RaftProperty.run(
-          SHORT_RUN.withSeed(seed).withMaxOperations(5),
+          SHORT_RUN.withSeed(seed).withMaxOperations(300),
           service(Leases::new).querying(random -> null).asking(random -> delayMillis));
     }
 
