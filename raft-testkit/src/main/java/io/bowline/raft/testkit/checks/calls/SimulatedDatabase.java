@@ -397,15 +397,22 @@ public final class SimulatedDatabase<C, R>
     machine = emptyMachine.get();
     hasStopped = false;
     hasFailedRead = false;
-    loadCommitted();
+    if (committedState() != null) {
+      loadCommitted();
+    }
     return withAllInterfaces();
   }
 
-  private void loadCommitted() {
+  private @Nullable StateSnapshot committedState() {
     StateSnapshot state = durableState;
     for (Transaction transaction : unsynced) {
       state = transaction.state() == null ? state : transaction.state();
     }
+    return state;
+  }
+
+  private void loadCommitted() {
+    StateSnapshot state = committedState();
     try {
       state = state == null ? ((Snapshottable) emptyMachine.get()).snapshot() : state;
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
