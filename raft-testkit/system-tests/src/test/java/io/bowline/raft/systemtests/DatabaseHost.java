@@ -1,5 +1,7 @@
 package io.bowline.raft.systemtests;
 
+import static org.awaitility.Awaitility.await;
+
 import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
@@ -25,9 +27,11 @@ import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.storage.StorageOptions;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 
 /**
  * Main class of a node with a RocksDB database that is larger than its cache, and that may heal
@@ -91,8 +95,19 @@ final class DatabaseHost implements RaftListener {
               .listener(listener)
               .bootstrapOrResume(arguments.membership().withFeatureLevel(3));
       ParentLink.serve(
-          line -> line.equals("hash") ? "hash=" + state.get().stateHash() : listener.status(node));
+          line -> line.equals("hash") ? "hash=" + stateHash(state::get) : listener.status(node));
     }
+  }
+
+  /** Reads again if the node begins to install a snapshot, which closes the read's view. */
+  static long stateHash(Supplier<RocksStateMachine<?, ?>> state) {
+    return await()
+        .dontCatchUncaughtExceptions()
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .atMost(Duration.ofMinutes(1))
+        .ignoreException(IllegalStateException.class)
+        .until(() -> state.get().stateHash(), Objects::nonNull);
   }
 
   static Path database(Path data) {

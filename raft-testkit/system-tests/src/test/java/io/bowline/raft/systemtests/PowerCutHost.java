@@ -101,7 +101,7 @@ final class PowerCutHost {
                     status.service().databaseLosses(),
                     status.haltedBecause() != null,
                     status.lastApplied() - status.durableIndex(),
-                    line.equals("hash") ? state.stateHash() : 0);
+                    line.equals("hash") ? DatabaseHost.stateHash(() -> state) : 0);
           });
     }
   }
