@@ -11,6 +11,7 @@ import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.storage.StorageOptions;
@@ -103,6 +104,7 @@ class EarlyApplyTest {
   }
 
   private final Map<List<Object>, SimulatedDatabase<String, Long>> databases = new HashMap<>();
+  private final Map<NodeId, RecordedMetrics> metrics = new HashMap<>();
   private int heldBatchBytes = 100;
   private boolean restartsInOneProcess;
   private Runnable onUnlock = () -> {};
@@ -130,6 +132,22 @@ class EarlyApplyTest {
 
     assertThat(read).isCompletedWithValueMatching(outcome -> replyOf(outcome) == count);
     assertThat(status().durableIndex()).isLessThan(status().lastApplied());
+  }
+
+  @Test
+  void cacheGaugeFallsOnceTheLogHasStoredTheAppliedEntries() {
+    start(Layout.GROUP_DIRECTORY, State.HEAP, 1);
+    Map<String, Long> gauges = metrics.get(leader.id).values;
+    stall();
+    for (int i = 0; i < 3; i++) {
+      var unused = propose(GROUP, "x".repeat(3 * MIB));
+      run(50);
+    }
+    assertThat(gauges.get("bowline.log.cache.bytes")).isGreaterThan(9L * MIB);
+
+    endStall();
+
+    assertThat(gauges.get("bowline.log.cache.bytes")).isLessThan(4L * MIB);
   }
 
   @Test
@@ -444,7 +462,11 @@ class EarlyApplyTest {
   private void start(Layout layout, State state, int groups) {
     cluster = new DamageCluster(1, layout, 3, groups);
     cluster.storageOptions = StorageOptions.defaults().withSegmentBytes(4 * MIB);
-    cluster.hostOptions = host -> host.rebuildFromPeers(Duration.ZERO);
+    cluster.hostOptions =
+        host ->
+            host.rebuildFromPeers(Duration.ZERO)
+                .metrics(
+                    (group, node) -> metrics.computeIfAbsent(node, any -> new RecordedMetrics()));
     cluster.stateMachines = (group, slot) -> stateMachine(state, group, slot);
     cluster.diskWrapper =
         disk ->

@@ -103,8 +103,8 @@ public final class ResourceLimitChecks {
   }
 
   /**
-   * Checks the size of a node's in-memory cache of recent entries. The node must have applied all
-   * its entries, so that they are durable and can be evicted.
+   * Checks the size of a node's in-memory cache of recent entries. The node must have stored and
+   * applied all its entries, so that they can be evicted.
    *
    * @param largest bytes of the largest batch that the node has written
    */

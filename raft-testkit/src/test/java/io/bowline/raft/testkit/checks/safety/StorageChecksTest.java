@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.checks.safety;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolation;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.commands;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.model.Ballot;
@@ -342,6 +343,40 @@ class StorageChecksTest {
     machine.checks().recordCacheSize(3, overLimit - 1);
     group.simulation.run(Duration.ofSeconds(1));
     machine.checks().checkTailCache();
+  }
+
+  @Test
+  void checksTheCacheSizeThatFollowsAnEarlyApply() {
+    long overLimit = NodeSettings.faultFree().tailCacheBytes() + 1;
+    machine.vote(1, 0);
+    machine.blockFsyncs();
+    machine.append(1, 1, 3);
+    group.simulation.run(Duration.ofSeconds(1));
+    machine.checks().recordCacheSize(3, overLimit);
+    group.simulation.run(Duration.ofSeconds(1));
+    machine.releaseFsyncs();
+    // The node may not know yet that the write has ended.
+    machine.checks().checkTailCache();
+
+    group.simulation.run(Duration.ofSeconds(1));
+    assertViolation("TAIL_BOUND", () -> machine.checks().checkTailCache());
+    machine.checks().recordCacheSize(overLimit - 1);
+    group.simulation.run(Duration.ofSeconds(1));
+    machine.checks().checkTailCache();
+  }
+
+  @Test
+  void forgetsTheCacheSizeOfAProcessThatCrashedDuringAWrite() {
+    machine.vote(1, 0);
+    machine.blockFsyncs();
+    machine.append(1, 1, 3);
+    group.simulation.run(Duration.ofSeconds(1));
+    machine.checks().recordCacheSize(3, Long.MAX_VALUE);
+
+    machine.checks().crashed(false);
+    group.simulation.run(Duration.ofSeconds(1));
+
+    assertThatCode(machine.checks()::checkTailCache).doesNotThrowAnyException();
   }
 
   @Test
