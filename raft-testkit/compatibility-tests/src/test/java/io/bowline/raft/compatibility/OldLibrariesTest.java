@@ -138,7 +138,7 @@ class OldLibrariesTest {
       }
       await()
           .atMost(Duration.ofMinutes(1))
-          .ignoreException(IOException.class) // A descriptor was closed during the listing.
+          .ignoreExceptionsInstanceOf(IOException.class) // A descriptor closed during the listing.
           .untilAsserted(FailingProgram::assertNoThreadOrEventLoop);
 
       try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
