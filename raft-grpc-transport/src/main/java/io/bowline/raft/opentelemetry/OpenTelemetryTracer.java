@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Traces commands with OpenTelemetry. The caller records a {@code bowline.submit} span. For each
  * attempt, the leader records {@code bowline.propose} with the children {@code bowline.fsync},
- * {@code bowline.replicate} and {@code bowline.apply}. The SDK's sampler decides at the submit
- * span. Thread-safe.
+ * {@code bowline.replicate} and {@code bowline.apply}. The first is absent if the leader replies
+ * before its own fsync ends. The SDK's sampler decides at the submit span. Thread-safe.
  */
 public final class OpenTelemetryTracer implements Tracer {
   private static final int HEX_DIGITS = 16;

@@ -63,7 +63,9 @@ class MetricsAndTracingTest {
 
   @Test
   void oneTraceContainsSpansFromBothCallerAndLeader() throws Exception {
-    group.leader();
+    // With one follower stopped, the quorum needs the leader's fsync. Otherwise the reply can come
+    // first, and the trace then has no span for the fsync.
+    group.nodes.get((group.leader() + 1) % 3).close();
     Span request =
         TELEMETRY.getOpenTelemetry().getTracer("service").spanBuilder("request").startSpan();
     try (RaftClient<String, Long> client = group.client().tracer(tracer).open()) {

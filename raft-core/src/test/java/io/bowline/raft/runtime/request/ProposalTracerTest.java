@@ -113,6 +113,21 @@ class ProposalTracerTest {
   }
 
   @Test
+  void replyBeforeTheLeadersFsyncIsTracedOnceWithoutThatStep() throws StorageException {
+    CommitLatencyTracker tracker = tracker();
+    Proposal traced = proposal(PARENT);
+    tracker.onAppended(5, List.of(traced));
+    environment.advance(2);
+    tracker.onCommitted(5);
+    traced.committed(5, null, null);
+    environment.advance(4);
+    tracker.onDurable(5);
+
+    List<Tracer.Step> steps = List.of(new Tracer.Step("replicate", 0, 2));
+    assertThat(finished).containsExactly(new Tracer.Steps(GROUP, NODE, 5, 2, steps, null));
+  }
+
+  @Test
   void laterLeadersEntriesDoNotCompleteTheSteps() throws StorageException {
     CommitLatencyTracker tracker = tracker();
     Proposal traced = proposal(PARENT);
