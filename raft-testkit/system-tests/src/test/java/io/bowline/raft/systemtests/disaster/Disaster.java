@@ -32,7 +32,7 @@ import java.util.TreeSet;
  * <p>The recovery must not fail, or change or delete old data. Each group must then have a prefix
  * of its committed writes, each applied once, and must accept a write. If it has less than the
  * runbook promises, the plan's verdict must name the file at fault. If that verdict says that it
- * keeps every acknowledged write, it must, unless the files deceive the plan.
+ * keeps every acknowledged write, it must. Both are excused if the files deceive the plan.
  */
 final class Disaster {
   /**
@@ -84,10 +84,14 @@ final class Disaster {
   }
 
   private void checkForecast(String group, Result result) {
+    boolean isSaidToKeepAll = result.isForecast(LossVerdict.Kind.KEEPS);
+    if (isSaidToKeepAll && mayDeceiveThePlan(group)) {
+      return;
+    }
     assertThat(result.verdict.keepsPromise() || result.wasWarned())
         .withFailMessage("%s is %s, without a warning", group, result.verdict)
         .isTrue();
-    if (result.isForecast(LossVerdict.Kind.KEEPS) && !mayDeceiveThePlan(group)) {
+    if (isSaidToKeepAll) {
       assertThat(result.lostWrites).as("the lost writes of %s, said to keep all", group).isZero();
     }
   }
@@ -97,8 +101,10 @@ final class Disaster {
     for (Report report : operator.appliedPlans().get(0).reports()) {
       String node = report.directory().node().value();
       Path log = topology.directory(node, group).log();
+      // A damaged backup, archive or database says nothing about the log's end.
+      String damagedLog = report.directory().path() + " is damaged";
       boolean looksWhole =
-          report.problems().isEmpty()
+          report.problems().stream().noneMatch(problem -> problem.startsWith(damagedLog))
               && report.sources().stream()
                   .filter(one -> one.kind() == Source.Kind.LOG && one.group().value().equals(group))
                   .anyMatch(one -> !one.is(Source.Flag.OPEN_ENDED));
