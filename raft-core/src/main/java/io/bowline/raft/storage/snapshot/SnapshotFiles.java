@@ -734,7 +734,7 @@ public final class SnapshotFiles {
               ? intactCount > 0
               : ++intactCount > RETAINED_SNAPSHOTS
                   && !readers.containsKey(name)
-                  && !isNewestFull(name);
+                  && !mayBeNewestFull(name);
       if (obsolete) {
         delete(name);
       }
@@ -756,9 +756,20 @@ public final class SnapshotFiles {
     }
   }
 
-  private boolean isNewestFull(String name) {
-    List<EntryId> full = keptFull();
-    return !full.isEmpty() && name(full.get(0)).equals(name);
+  /**
+   * A file whose first chunk cannot be read may be a metadata snapshot. It therefore does not
+   * replace an older full one, which may be the last copy of the state.
+   */
+  private boolean mayBeNewestFull(String name) {
+    for (EntryId last : keptFull()) {
+      if (name(last).equals(name)) {
+        return true;
+      }
+      if (metadataOnly.containsKey(name(last))) {
+        return false;
+      }
+    }
+    return false;
   }
 
   void warn(String what, IOException cause) {

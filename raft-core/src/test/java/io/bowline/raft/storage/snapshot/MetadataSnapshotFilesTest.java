@@ -8,6 +8,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import java.io.IOException;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /** Tests how {@link SnapshotFiles} keeps metadata snapshots and full ones apart. */
@@ -38,6 +39,26 @@ class MetadataSnapshotFilesTest {
     files.discardFull(6);
 
     assertThat(Snapshots.on(disk).kept()).map(EntryId::index).containsExactly(8L, 7L);
+  }
+
+  @Test
+  void snapshotWithACorruptFirstChunkDoesNotReplaceTheFullOne() throws IOException {
+    Snapshots.publish(files, 5, 0, 10);
+    publishMetadata(6, false);
+    publishMetadata(7, false);
+    Path corrupt = files.path(new EntryId(6, 3));
+    byte[] bytes = disk.content(corrupt);
+    bytes[30] ^= 1;
+    disk.overwrite(corrupt, bytes);
+    SnapshotFiles restarted = Snapshots.on(disk);
+
+    restarted.settle();
+
+    assertThat(restarted.stored()).map(EntryId::index).containsExactly(5L, 6L, 7L);
+
+    Snapshots.publish(restarted, 8, 0, 10);
+
+    assertThat(restarted.stored()).map(EntryId::index).containsExactly(7L, 8L);
   }
 
   @Test
