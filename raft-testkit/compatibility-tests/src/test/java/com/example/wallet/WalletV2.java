@@ -72,7 +72,7 @@ final class WalletV2 {
 
   /** The handlers without a level guard, which version 3 keeps. */
   static final RocksService UNGUARDED =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .command(CLOSE, WalletV2::close)
           .command(START_FILL, WalletV2::startFill)
           .timers(FILL, WalletV2::fill)

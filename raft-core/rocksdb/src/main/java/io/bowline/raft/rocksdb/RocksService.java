@@ -105,21 +105,21 @@ public final class RocksService
    *       maxReadBytes} replace them, from level 1 or from a later level.
    * </ul>
    *
-   * <p><b>A deployed service must not change from {@link #create} to this method,</b> because the
-   * limits change results: an upgraded member would reject a command that the others apply. It
-   * keeps {@code create()}, and adds each limit at a new application level.
+   * <p><b>A deployed service must not change from {@link #withoutSafeguards} to this method,</b>
+   * because the limits change results: an upgraded member would reject a command that the others
+   * apply. It keeps {@code withoutSafeguards()}, and adds each limit at a new application level.
    *
    * @throws IllegalArgumentException if two tables have the same name
    */
   public static RocksService of(Table<?, ?>... tables) {
-    return create().with(RejectionPolicy.Rules.SAFE).tables(tables);
+    return withoutSafeguards().with(RejectionPolicy.Rules.SAFE).tables(tables);
   }
 
   /**
    * Starts a service that has no table checks and no limits, and whose node halts if a handler
    * throws anything but a {@link Rejection}. A new service should start with {@link #of}.
    */
-  public static RocksService create() {
+  public static RocksService withoutSafeguards() {
     return new RocksService(
         ServiceHandlers.EMPTY,
         DeclaredTables.NONE,
@@ -277,7 +277,7 @@ public final class RocksService
    * Limits the writes of each command and timer, which stay on the heap until their batch ends.
    * Above the limit, every replica rejects the command, even if the handler catches the {@link
    * Rejection}, and reports it as {@link #rejectingExceptions} does. The default is 16 MiB after
-   * {@link #of}, and no limit after {@link #create}.
+   * {@link #of}, and no limit after {@link #withoutSafeguards}.
    *
    * <p>Each distinct key that a handler writes or deletes counts with its table's name, its last
    * value and 129 more bytes. Setting a timer writes up to five keys. Once the timers before a
@@ -310,7 +310,7 @@ public final class RocksService
    * as {@code scan(table).toList()} does. Above the limit, every replica rejects the command, even
    * if the handler catches the {@link Rejection}, and reports it as {@link #rejectingExceptions}
    * does. After {@link #of}, the default is the larger of 16 MiB and the write limit. After {@link
-   * #create}, there is no limit by default.
+   * #withoutSafeguards}, there is no limit by default.
    *
    * <p>Each row that {@code get}, {@code scan} or {@code keys} returns counts every time, with its
    * table's name, its encoded key, its encoded value (except for {@code keys}) and 129 more bytes.

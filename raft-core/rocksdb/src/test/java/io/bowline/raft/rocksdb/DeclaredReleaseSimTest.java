@@ -20,7 +20,7 @@ class DeclaredReleaseSimTest {
       CommandType.of("echo", Codec.utf8(), Codec.utf8());
   private static final Table<String, String> BANS = Table.of("bans", KeyCodec.utf8(), Codec.utf8());
   private static final RocksService ECHOING =
-      RocksService.create().command(ECHO, (text, tx) -> text);
+      RocksService.withoutSafeguards().command(ECHO, (text, tx) -> text);
   private static final RocksService FIRST = ECHOING.tables(BANS);
 
   @SimTest(upgrade = true, seeds = 1, nodes = 1, clients = 1, seconds = 1)
@@ -46,7 +46,7 @@ class DeclaredReleaseSimTest {
       faults = {})
   void earlierCodecThatRefusesOldClientsFails(SimCluster cluster) {
     RocksService wrong =
-        RocksService.create().command(ECHO.before(2, Codec.int64()), (text, tx) -> text);
+        RocksService.withoutSafeguards().command(ECHO.before(2, Codec.int64()), (text, tx) -> text);
 
     assertThatThrownBy(() -> cluster.run(release(ECHOING, wrong)))
         .hasMessageContainingAll("VERSIONS_AGREE", "cannot decode 'echo hi'");
@@ -61,7 +61,7 @@ class DeclaredReleaseSimTest {
   void timerTableWithoutAHandlerFails(SimCluster cluster) {
     TimerTable<String> fill = TimerTable.of("fill", KeyCodec.utf8());
     RocksService service =
-        RocksService.create()
+        RocksService.withoutSafeguards()
             .tables(BANS)
             .command(
                 ECHO,

@@ -36,7 +36,7 @@ class DeclaredTablesTest {
 
   private Consumer<RocksTransaction> script = tx -> {};
   private final RocksService service =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .command(
               RUN,
               (text, tx) -> {

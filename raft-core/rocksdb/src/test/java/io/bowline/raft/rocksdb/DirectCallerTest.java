@@ -25,7 +25,7 @@ class DirectCallerTest {
   private static final QueryType<String, Long> GET =
       QueryType.of("get", Codec.utf8(), Codec.int64());
   private static final RocksService SERVICE =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .applicationLevel(6)
           .command(
               DIVIDE,
@@ -120,7 +120,8 @@ class DirectCallerTest {
         List.of(
             withTimerThatThrows(RocksService.of(), new Rejection("not yet")),
             withTimerThatThrows(
-                RocksService.create().rejectingExceptions(), new IllegalStateException()))) {
+                RocksService.withoutSafeguards().rejectingExceptions(),
+                new IllegalStateException()))) {
       machine.call(DIVIDE, 1L);
 
       machine.letPass(Duration.ofSeconds(61));
@@ -131,7 +132,7 @@ class DirectCallerTest {
 
   @Test
   void refusesUnknownTypesAndARealDatabase(@TempDir Path directory) throws IOException {
-    var empty = RocksService.create().inMemory();
+    var empty = RocksService.withoutSafeguards().inMemory();
 
     assertThatThrownBy(() -> empty.call(DIVIDE, 1L)).hasMessageContaining("no command 'divide'");
     assertThatThrownBy(() -> empty.call(GET, "")).hasMessageContaining("no query 'get'");

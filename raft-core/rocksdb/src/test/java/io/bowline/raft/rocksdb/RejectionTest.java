@@ -53,7 +53,7 @@ class RejectionTest {
   private Consumer<RocksTransaction> afterTimer = tx -> {};
 
   private final RocksService service =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .command(
               RUN,
               (number, tx) -> {
@@ -420,7 +420,7 @@ class RejectionTest {
   }
 
   private static final RocksService FLAKY =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .rejectingExceptions()
           .command(
               RUN,
@@ -450,7 +450,7 @@ class RejectionTest {
   @SimTest(seeds = 2, firstSeed = 5, nodes = 3, clients = 2)
   void batchesThatEndEarlySurviveRandomFaults(SimCluster cluster) {
     RocksService counter =
-        RocksService.create()
+        RocksService.withoutSafeguards()
             .command(
                 RUN,
                 (serial, tx) -> {

@@ -40,7 +40,7 @@ class RocksServiceTest {
   private final List<Consumer<RocksTransaction>> scripts = new ArrayList<>();
   private final List<String> signals = new ArrayList<>();
   private final RocksService service =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .command(
               RUN,
               (number, tx) -> {

@@ -54,7 +54,7 @@ class SafeDefaultsTest {
   private long time;
 
   private final RocksService safe = withHandlers(RocksService.of(ROWS));
-  private final RocksService plain = withHandlers(RocksService.create());
+  private final RocksService plain = withHandlers(RocksService.withoutSafeguards());
 
   private RocksService withHandlers(RocksService service) {
     return service

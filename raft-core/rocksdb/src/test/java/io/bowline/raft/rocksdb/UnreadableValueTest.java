@@ -54,7 +54,7 @@ class UnreadableValueTest {
   void serviceWithoutDeclaredTablesOnlyWarnsOnceForEachTable() throws Exception {
     Table<Long, String> copies = Table.of("copies", KeyCodec.int64(), DIGITS);
     var machine =
-        RocksService.create()
+        RocksService.withoutSafeguards()
             .command(
                 STORE,
                 (code, tx) -> {

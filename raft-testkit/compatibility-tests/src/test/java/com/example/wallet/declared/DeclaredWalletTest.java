@@ -129,7 +129,8 @@ class DeclaredWalletTest {
       raise(nodes, 3);
       assertInvalid(client.submitAndWait(CLOSE, "a"), "does not admit");
 
-      var withoutClose = RocksService.create().command(WalletV2.OPEN, (in, tx) -> in.cents());
+      var withoutClose =
+          RocksService.withoutSafeguards().command(WalletV2.OPEN, (in, tx) -> in.cents());
       deploy(nodes, node -> node.group(withoutClose.applicationLevel(3).oldestApplicationLevel(3)));
       assertInvalid(client.submitAndWait(CLOSE, "a"), "close");
       assertThat(client.submitAndWait(WalletV2.OPEN, new Open("c", "cy", 5)).orElseThrow())

@@ -41,7 +41,7 @@ final class WalletV1 {
       Table.of("accounts", KeyCodec.utf8(), JacksonCodec.stable(Account.class));
 
   static final RocksService SERVICE =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .tables(ACCOUNTS)
           .command(OPEN, WalletV1::open)
           .command(PAY, WalletV1::pay)

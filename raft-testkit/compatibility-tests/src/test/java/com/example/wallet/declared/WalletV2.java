@@ -65,7 +65,7 @@ final class WalletV2 {
 
   /** The handlers without a level guard, which version 3 keeps. */
   static final RocksService UNGUARDED =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .tables(ACCOUNTS, BY_OWNER, FILLED)
           .applicationLevel(2)
           .command(CLOSE, WalletV2::close)

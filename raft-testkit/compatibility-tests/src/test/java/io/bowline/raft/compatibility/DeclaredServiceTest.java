@@ -45,7 +45,7 @@ class DeclaredServiceTest {
   private static final CommandType<String, String> BAN =
       CommandType.of("ban", Codec.utf8(), Codec.utf8());
   private static final RocksService HANDLERS =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .command(BAN, (customer, tx) -> tx.merge(BANS, customer, "x", String::concat));
   private static final RocksService FIRST = HANDLERS.tables(BANS);
   private static final RocksService RENAMED =

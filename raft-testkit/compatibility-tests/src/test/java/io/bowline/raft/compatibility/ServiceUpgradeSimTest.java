@@ -56,7 +56,7 @@ class ServiceUpgradeSimTest {
     static final Table<String, OldStock> ITEMS =
         Table.of("items", KeyCodec.utf8(), JacksonCodec.of(OldStock.class));
     static final RocksService SERVICE =
-        RocksService.create()
+        RocksService.withoutSafeguards()
             .command(
                 DELIVER,
                 (in, tx) -> {
@@ -102,7 +102,7 @@ class ServiceUpgradeSimTest {
               KeyCodec.utf8(),
               mistake == Mistake.WRITTEN_NULL ? stocks : stocks.omittingNulls());
       service =
-          RocksService.create()
+          RocksService.withoutSafeguards()
               .command(
                   deliver,
                   (in, tx) -> {

@@ -71,7 +71,7 @@ final class ShardHost implements AutoCloseable {
       Table.of("counts", KeyCodec.utf8(), Codec.int64());
   private static final TimerTable<Long> TIMERS = TimerTable.of("timers", KeyCodec.int64());
   static final RocksService SERVICE =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .command(ADD, (key, tx) -> tx.merge(COUNTS, key, 1L, Long::sum))
           .command(REMIND, ShardHost::remind)
           .timers(TIMERS, ShardHost::fire)

@@ -58,7 +58,7 @@ final class DatabaseHost implements RaftListener {
       Table.of("visits", KeyCodec.utf8(), Codec.int64());
 
   private static final RocksService SERVICE =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .config(RocksConfig.defaults().withMemoryBytes(4 << 20))
           .command(PUT, DatabaseHost::putDocument)
           .command(VISIT, (padding, tx) -> tx.merge(VISITS, "all", 1L, Long::sum))

@@ -68,7 +68,7 @@ class OversizedRequestTest {
       QueryType.of("export", Codec.int64(), JacksonCodec.stable(String[].class));
 
   private static final RocksService SERVICE =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .rejectingExceptions()
           .maxWriteBytes(16 << 20)
           .command(ADD, (amount, tx) -> tx.merge(COUNTS, 0L, amount, Long::sum))

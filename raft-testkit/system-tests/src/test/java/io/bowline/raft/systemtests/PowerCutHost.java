@@ -58,7 +58,7 @@ final class PowerCutHost {
       Table.of("filler", KeyCodec.int64(), Codec.bytes());
 
   private static final RocksService SERVICE =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .command(WRITE, PowerCutHost::write)
           .scan(
               APPLIED,

@@ -75,7 +75,7 @@ final class ReleaseHost {
             : PARDONS;
     boolean indexes = release == Release.UNGUARDED_INDEX;
     RocksService service =
-        RocksService.create()
+        RocksService.withoutSafeguards()
             .tables(ORDERS, bans)
             .applicationLevel(release == Release.FIRST ? 1 : 2)
             .timers(pardons, (customer, tx) -> tx.delete(BANS, customer))

@@ -44,7 +44,7 @@ final class RowsHost {
 
   private static RocksService service(long level) {
     RocksService first =
-        RocksService.create()
+        RocksService.withoutSafeguards()
             .command(ADD, (key, tx) -> tx.merge(ROWS, key, 1L, Long::sum))
             .scan(
                 LIST,

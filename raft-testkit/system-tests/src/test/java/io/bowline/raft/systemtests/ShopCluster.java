@@ -52,7 +52,7 @@ final class ShopCluster implements AutoCloseable {
 
   private static final Table<Long, String> ROWS = Table.of("rows", KeyCodec.int64(), Codec.utf8());
   private static final RocksService SERVICE =
-      RocksService.create().command(APPEND, ShopCluster::append);
+      RocksService.withoutSafeguards().command(APPEND, ShopCluster::append);
   private static final RaftConfig CONFIG =
       RaftConfig.builder().electionTimeout(Duration.ofSeconds(2)).build();
 

@@ -52,7 +52,7 @@ final class EtcdService {
 
   /** Has no limits, unlike {@link RocksService#of}, because one delete may cover every key. */
   static final RocksService SERVICE =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .tables(KeyReader.KEYS, History.EVENTS, History.MARKS)
           .tables(Leases.TTLS, Leases.ATTACHED, Leases.ATTACHED_BYTES)
           .command(PUT, changingKeys(KeyWriter::put))

@@ -112,7 +112,7 @@ class EtcdServiceSimTest {
     var renamed = Table.of("old-keys", KeyCodec.utf8(), Codec.int64());
     var add = CommandType.of("add", Codec.utf8(), Codec.int64());
     var earlier =
-        RocksService.create()
+        RocksService.withoutSafeguards()
             .command(add, (key, tx) -> tx.merge(renamed, key, 1L, Long::sum))
             .inMemory();
     earlier.call(add, "a");

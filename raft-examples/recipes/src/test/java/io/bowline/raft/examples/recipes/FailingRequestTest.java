@@ -74,7 +74,7 @@ class FailingRequestTest {
   private final BlockingQueue<String> halts = new LinkedBlockingQueue<>();
   private final Map<Integer, Integer> fillsByTransaction = new ConcurrentHashMap<>();
   private final RocksService service =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .command(DIVIDE, (divisor, tx) -> 60 / divisor)
           .command(
               FILL,

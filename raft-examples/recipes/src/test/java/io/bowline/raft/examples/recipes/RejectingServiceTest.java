@@ -54,7 +54,7 @@ class RejectingServiceTest {
 
   /** Until it is unlocked, fails for one seat in ten and rejects another. */
   private static final RocksService SERVICE =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .rejectingExceptions()
           .command(
               TAKE,
@@ -195,7 +195,7 @@ class RejectingServiceTest {
   void haltNamesTheTimerAndDoesNotOfferToDropACommand() throws Exception {
     TimerTable<String> holds = TimerTable.of("holds", KeyCodec.utf8());
     RocksService service =
-        RocksService.create()
+        RocksService.withoutSafeguards()
             .command(
                 TAKE,
                 (seat, tx) -> {

@@ -66,7 +66,7 @@ class TypedServiceTest {
   private static final QueryType<String, Long> COUNT =
       QueryType.of("count", Codec.utf8(), Codec.int64()).waitingOn(key -> key, (key, n) -> n == 0);
   private static final RocksService SERVICE =
-      RocksService.create()
+      RocksService.withoutSafeguards()
           .command(ADD, (key, tx) -> tx.merge(COUNTS, key, 1L, Long::sum))
           .command(
               RESET,
@@ -168,7 +168,10 @@ class TypedServiceTest {
           .isInstanceOf(RaftException.class);
       assertThat(home).doesNotExist();
       assertThatThrownBy(
-              () -> host.group(GROUP, RocksService.create()).directory(home).bootstrap(alone(host)))
+              () ->
+                  host.group(GROUP, RocksService.withoutSafeguards())
+                      .directory(home)
+                      .bootstrap(alone(host)))
           .isInstanceOf(ConfigException.class);
 
       var node = host.group(GROUP, SERVICE).directory(home).bootstrap(alone(host));
