@@ -165,9 +165,12 @@ class ChangingMembersTest {
     assertThat(n4After(admin.promote(N4)).role()).isEqualTo(Member.Role.VOTER);
     assertThat(n4After(admin.demote(N4)).role()).isEqualTo(Member.Role.LEARNER);
     assertThat(outcome(admin.move(N4, "local:4"))).extracting("reason").isEqualTo(Reason.UNCHANGED);
-    GroupSettings fewer = new GroupSettings(60_000_000_000L, 7, 16, 0, 1);
+    GroupSettings fewer =
+        new GroupSettings(60_000_000_000L, 7, 16, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1);
     assertThat(assertDone(admin.set(fewer)).settings()).isEqualTo(fewer);
-    assertThat(outcome(admin.set(new GroupSettings(1, 7, 16, 0, 1))))
+    assertThat(
+            outcome(
+                admin.set(new GroupSettings(1, 7, 16, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1))))
         .isInstanceOfSatisfying(
             Refused.class, no -> assertThat(no.message()).contains("sessionLifetime"));
   }

@@ -135,7 +135,7 @@ class OpeningErrorsTest {
 
   @Test
   void bootstrapReportsAllMemberListProblems() {
-    GroupSettings settings = new GroupSettings(-1, 0, 0, 5, -1, 99);
+    GroupSettings settings = new GroupSettings(-1, 0, 0, 5, -1, 99, 1);
     Membership bad =
         new Membership(
             List.of(
@@ -143,7 +143,8 @@ class OpeningErrorsTest {
                 Member.voter(NodeId.of("n2"), "host:1"),
                 Member.voter(NodeId.of("n3"), "http://host:1"),
                 Member.voter(NodeId.of("n4"), "host"),
-                new Member(NodeId.of("n5"), null, "host:5", Member.Role.LEARNER, 0, 1)),
+                new Member(
+                    NodeId.of("n5"), null, "host:5", Member.Role.LEARNER, 0, 1, 1, List.of())),
             settings);
 
     assertThatThrownBy(() -> group().directory(directory.resolve("a")).bootstrap(bad))
@@ -180,7 +181,11 @@ class OpeningErrorsTest {
 
   @Test
   void decodingRejectsInvalidSessionLimits() {
-    byte[] bad = new Membership(SINGLE_MEMBER.members(), new GroupSettings(1, 0, 1, 0, 1)).encode();
+    byte[] bad =
+        new Membership(
+                SINGLE_MEMBER.members(),
+                new GroupSettings(1, 0, 1, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1))
+            .encode();
 
     assertThatThrownBy(() -> Membership.decode(ByteBuffer.wrap(bad)))
         .isInstanceOf(IllegalArgumentException.class)

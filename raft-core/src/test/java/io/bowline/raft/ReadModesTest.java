@@ -99,7 +99,15 @@ class ReadModesTest extends ThreeHostsTestBase {
     awaitResult(
         leader
             .admin()
-            .set(new GroupSettings(usual.sessionLifetimeNanos(), 10, 10, 200_000_000, 1)));
+            .set(
+                new GroupSettings(
+                    usual.sessionLifetimeNanos(),
+                    10,
+                    10,
+                    GroupSettings.DEFAULT_REPLY_BYTES,
+                    200_000_000,
+                    1,
+                    1)));
 
     assertThat(write().reply()).isEqualTo(answer(leader.read("", ReadMode.lease())));
   }

@@ -103,7 +103,9 @@ public final class FailoverWarmup {
     } else if (message instanceof Message.RequestVote) {
       reply(new Message.VoteReply(other, term, true));
     } else if (message instanceof Message.Heartbeat beat) {
-      reply(new Message.HeartbeatReply(other, term, beat.replication(), beat.round()));
+      reply(
+          new Message.HeartbeatReply(
+              other, term, beat.replication(), beat.round(), 0, false, 0, false));
     } else if (message instanceof Message.TimeoutNow) {
       reply(new Message.RequestVote(other, term + 1, core.status().last(), true));
       reply(new Message.Heartbeat(other, term + 1, 1, 1, 0, 0));

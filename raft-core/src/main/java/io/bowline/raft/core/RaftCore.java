@@ -417,9 +417,11 @@ public final class RaftCore {
       state.sendAfterTermAndVote(
           sender, new Message.AppendReply(self, term, 0, false, prev, last, List.of()));
     } else if (message instanceof Message.SnapshotChunk chunk) {
-      state.sendAfterTermAndVote(sender, new Message.SnapshotReply(self, term, 0, chunk.id(), 0));
+      state.sendAfterTermAndVote(
+          sender, new Message.SnapshotReply(self, term, 0, chunk.id(), 0, 0));
     } else if (message instanceof Message.Heartbeat) {
-      state.sendAfterTermAndVote(sender, new Message.HeartbeatReply(self, term, 0, 0));
+      state.sendAfterTermAndVote(
+          sender, new Message.HeartbeatReply(self, term, 0, 0, 0, false, 0, false));
     } else if (message instanceof Message.Rest) {
       state.sendAfterTermAndVote(sender, new Message.RestReply(self, term, 0));
     } else if (message instanceof Message.RequestVote) {

@@ -33,40 +33,6 @@ public record GroupSettings(
   /** The default of {@code maxReplyBytes}: 64 MiB. */
   public static final long DEFAULT_REPLY_BYTES = 64L << 20;
 
-  /** Creates settings with application level 1. */
-  public GroupSettings(
-      long sessionLifetimeNanos,
-      int maxSessions,
-      int maxRepliesPerSession,
-      long maxReplyBytes,
-      long leaseBoundNanos,
-      int featureLevel) {
-    this(
-        sessionLifetimeNanos,
-        maxSessions,
-        maxRepliesPerSession,
-        maxReplyBytes,
-        leaseBoundNanos,
-        featureLevel,
-        1);
-  }
-
-  /** Creates settings with application level 1 and {@link #DEFAULT_REPLY_BYTES}. */
-  public GroupSettings(
-      long sessionLifetimeNanos,
-      int maxSessions,
-      int maxRepliesPerSession,
-      long leaseBoundNanos,
-      int featureLevel) {
-    this(
-        sessionLifetimeNanos,
-        maxSessions,
-        maxRepliesPerSession,
-        DEFAULT_REPLY_BYTES,
-        leaseBoundNanos,
-        featureLevel);
-  }
-
   /** Validates user-supplied settings, adding each out-of-range value to {@code problems}. */
   public void check(Problems problems) {
     problems.within(
@@ -103,7 +69,8 @@ public record GroupSettings(
    * run.
    */
   public static GroupSettings defaults() {
-    return new GroupSettings(TimeUnit.HOURS.toNanos(1), 10_000, 4_096, 0, 1);
+    return new GroupSettings(
+        TimeUnit.HOURS.toNanos(1), 10_000, 4_096, DEFAULT_REPLY_BYTES, 0, 1, 1);
   }
 
   /**

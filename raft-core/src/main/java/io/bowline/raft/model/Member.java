@@ -138,37 +138,11 @@ public record Member(
   }
 
   /**
-   * Creates a member that supports application level 1, the first version of the application's
-   * commands.
-   */
-  public Member(
-      NodeId id,
-      @Nullable Incarnation incarnation,
-      String address,
-      Role role,
-      int priority,
-      int featureLevel,
-      List<String> attributes) {
-    this(id, incarnation, address, role, priority, featureLevel, 1, attributes);
-  }
-
-  /** Creates a member with application level 1 and no attributes. */
-  public Member(
-      NodeId id,
-      @Nullable Incarnation incarnation,
-      String address,
-      Role role,
-      int priority,
-      int featureLevel) {
-    this(id, incarnation, address, role, priority, featureLevel, List.of());
-  }
-
-  /**
    * Creates a voter for an initial member list. Its incarnation (the ID of its data directory) is
    * null until the group is bootstrapped.
    */
   public static Member voter(NodeId id, String address) {
-    return new Member(id, null, address, Role.VOTER, 0, 1);
+    return new Member(id, null, address, Role.VOTER, 0, 1, 1, List.of());
   }
 
   /** Returns this member's node ID and incarnation, or null if the incarnation is not yet known. */

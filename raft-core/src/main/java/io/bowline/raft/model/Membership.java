@@ -220,7 +220,9 @@ public record Membership(
    */
   public long listHash() {
     List<Member> bare =
-        members.stream().map(m -> new Member(m.id(), null, "", m.role(), m.priority(), 1)).toList();
+        members.stream()
+            .map(m -> new Member(m.id(), null, "", m.role(), m.priority(), 1, 1, List.of()))
+            .toList();
     return FoundingId.of(new Membership(bare, settings.withLevels(1, 1))).high();
   }
 

@@ -21,18 +21,4 @@ public record DirectoryState(
     long listHash,
     int featureLevel,
     int applicationLevel,
-    String address) {
-  /**
-   * Creates the state of a replica that supports only the first version of the application's
-   * commands (application level 1).
-   */
-  public DirectoryState(
-      Incarnation incarnation,
-      StartPair start,
-      Founding founding,
-      long listHash,
-      int featureLevel,
-      String address) {
-    this(incarnation, start, founding, listHash, featureLevel, 1, address);
-  }
-}
+    String address) {}

@@ -30,15 +30,7 @@ public sealed interface GroupWord {
    *     (identity.md rule 16)
    */
   record Hello(GroupId group, long number, DirectoryState self, boolean named)
-      implements GroupWord {
-    /**
-     * Creates the first handshake message for a receiver that is not a group member, or whose
-     * identity is not known yet.
-     */
-    public Hello(GroupId group, long number, DirectoryState self) {
-      this(group, number, self, false);
-    }
-  }
+      implements GroupWord {}
 
   /**
    * The second handshake message, which replies to {@code Hello} with the responder's identity and
@@ -55,12 +47,7 @@ public sealed interface GroupWord {
       DirectoryState self,
       boolean named,
       @Nullable StartPair remembered)
-      implements GroupWord {
-    /** Creates an answer for a replica that is not a member. */
-    public Answer(GroupId group, long number, DirectoryState self, @Nullable StartPair remembered) {
-      this(group, number, self, false, remembered);
-    }
-  }
+      implements GroupWord {}
 
   /**
    * The third handshake message. The {@link Answer} named the initiator's latest startup (boot ID)

@@ -103,6 +103,7 @@ final class BootstrapFixtures {
         founding,
         list.listHash(),
         1,
+        1,
         "host" + node + ":1");
   }
 }

@@ -90,6 +90,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
             Founding.FRESH,
             list.listHash(),
             supported,
+            1,
             "");
     Membership record = new BootstrapProtocol(id(1), own, list, false, 0, 1).createRecord();
     assertThat(record).isNotNull();
@@ -102,7 +103,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
 
     DirectoryState own =
         new DirectoryState(
-            fresh(1).incarnation(), fresh(1).start(), Founding.FRESH, list.listHash(), 1, "");
+            fresh(1).incarnation(), fresh(1).start(), Founding.FRESH, list.listHash(), 1, 1, "");
 
     Membership record = new BootstrapProtocol(id(1), own, list, false, 0, 1).createRecord();
 

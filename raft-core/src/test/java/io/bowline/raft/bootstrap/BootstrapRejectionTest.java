@@ -13,6 +13,7 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.FoundingStatus.Seen;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -166,7 +167,7 @@ class BootstrapRejectionTest extends BootstrapTestBase {
     Membership moved =
         new Membership(
             INITIAL_LIST.members().stream()
-                .map(m -> new Member(m.id(), null, "x" + m.address(), m.role(), 0, 9))
+                .map(m -> new Member(m.id(), null, "x" + m.address(), m.role(), 0, 9, 1, List.of()))
                 .toList(),
             INITIAL_LIST.settings().withLevels(9, 8));
 

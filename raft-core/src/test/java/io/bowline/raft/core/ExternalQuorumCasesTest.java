@@ -56,7 +56,9 @@ class ExternalQuorumCasesTest {
     for (String id : ids) {
       Member.Role role = first.contains(id) ? Member.Role.JOINING : Member.Role.LEAVING;
       boolean both = !joint || (first.contains(id) && second.contains(id));
-      members.add(new Member(NodeId.of("n" + id), null, "", both ? Member.Role.VOTER : role, 0, 1));
+      members.add(
+          new Member(
+              NodeId.of("n" + id), null, "", both ? Member.Role.VOTER : role, 0, 1, 1, List.of()));
     }
     List<String> values = words(MEMBER_VALUES, command);
     if (command.startsWith("vote")) {

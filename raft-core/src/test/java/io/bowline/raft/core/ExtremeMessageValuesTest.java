@@ -56,8 +56,8 @@ class ExtremeMessageValuesTest {
     all.add(new Message.AppendEntries(N3, term, small, EntryId.ZERO, EntryBatch.EMPTY, n));
     all.add(new Message.Heartbeat(N3, term, small, 1, 0, 0));
     all.add(new Message.Heartbeat(N3, term, 1, n, n, n));
-    all.add(new Message.HeartbeatReply(N3, term, 1, n));
-    all.add(new Message.HeartbeatReply(N3, term, small, 1));
+    all.add(new Message.HeartbeatReply(N3, term, 1, n, 0, false, 0, false));
+    all.add(new Message.HeartbeatReply(N3, term, small, 1, 0, false, 0, false));
     for (boolean matched : new boolean[] {true, false}) {
       all.add(new Message.AppendReply(N3, term, 1, matched, n, n, List.of(run)));
       all.add(new Message.AppendReply(N3, term, small, matched, 1, 1, List.of()));

@@ -118,6 +118,7 @@ class LeaseAfterRestartTest {
   }
 
   private static GroupSettings settings(long leaseBoundNanos) {
-    return new GroupSettings(3_600 * SECOND, 10_000, 4_096, leaseBoundNanos, 1);
+    return new GroupSettings(
+        3_600 * SECOND, 10_000, 4_096, GroupSettings.DEFAULT_REPLY_BYTES, leaseBoundNanos, 1, 1);
   }
 }

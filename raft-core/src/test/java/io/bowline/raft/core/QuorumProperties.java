@@ -62,7 +62,7 @@ class QuorumProperties {
   private static Membership membership(List<Member.Role> roles) {
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < roles.size(); i++) {
-      members.add(new Member(NodeId.of("n" + i), null, "", roles.get(i), 0, 1));
+      members.add(new Member(NodeId.of("n" + i), null, "", roles.get(i), 0, 1, 1, List.of()));
     }
     return new Membership(members, GroupSettings.defaults());
   }

@@ -81,7 +81,8 @@ final class RandomCluster {
 
   private Member member(String name, boolean learner) {
     Member.Role role = learner ? Member.Role.LEARNER : Member.Role.VOTER;
-    return new Member(NodeId.of(name), Incarnation.draw(random), name + ":1", role, 0, 1);
+    return new Member(
+        NodeId.of(name), Incarnation.draw(random), name + ":1", role, 0, 1, 1, List.of());
   }
 
   // ---- the run

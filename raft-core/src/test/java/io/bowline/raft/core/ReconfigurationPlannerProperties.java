@@ -68,7 +68,7 @@ class ReconfigurationPlannerProperties {
       case 10 -> new MemberChange.RaiseApplicationLevel(1 + random.nextInt(3));
       default ->
           new MemberChange.Settings(
-              new GroupSettings(1_000_000_000L * (1 + random.nextInt(9)), 9, 9, 1 << 20, 0, 1));
+              new GroupSettings(1_000_000_000L * (1 + random.nextInt(9)), 9, 9, 1 << 20, 0, 1, 1));
     };
   }
 

@@ -19,7 +19,7 @@ class MessageValidatorTest {
         new Message.AppendEntries(N2, 1, replication, EntryId.ZERO, EntryBatch.EMPTY, 0),
         new Message.AppendReply(N2, 1, replication, true, 0, 0, List.of()),
         new Message.Heartbeat(N2, 1, replication, 1, 0, 0),
-        new Message.HeartbeatReply(N2, 1, replication, 1));
+        new Message.HeartbeatReply(N2, 1, replication, 1, 0, false, 0, false));
   }
 
   @ParameterizedTest

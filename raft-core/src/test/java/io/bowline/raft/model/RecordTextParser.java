@@ -244,7 +244,9 @@ final class RecordTextParser {
         address,
         (Member.Role) constant(role, Member.Role.class),
         priority,
-        level);
+        level,
+        1,
+        List.of());
   }
 
   private static String after(String token, char sign, String otherwise) {

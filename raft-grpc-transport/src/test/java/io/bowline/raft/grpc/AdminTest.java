@@ -290,7 +290,18 @@ class AdminTest {
   @Test
   void clientThatOpensTooManySessionsEvictsOnlyItsOwn() throws Exception {
     RaftAdmin admin = group.nodes.get(group.leader()).admin();
-    assertThat(admin.set(new GroupSettings(TimeUnit.HOURS.toNanos(1), 4, 16, 0, 1)).join())
+    assertThat(
+            admin
+                .set(
+                    new GroupSettings(
+                        TimeUnit.HOURS.toNanos(1),
+                        4,
+                        16,
+                        GroupSettings.DEFAULT_REPLY_BYTES,
+                        0,
+                        1,
+                        1))
+                .join())
         .isInstanceOf(MembershipOutcome.Done.class);
     RaftClient<String, Long> shop = client("shop");
     shop.submitAndWait("word");

@@ -402,7 +402,8 @@ class FloodTest {
           flood,
           stream,
           new Packet.Handshake(
-              i, new GroupWord.Hello(GroupId.of("g" + i), i, TestHost.replicaState("n9", 1))));
+              i,
+              new GroupWord.Hello(GroupId.of("g" + i), i, TestHost.replicaState("n9", 1), false)));
     }
 
     awaitWarning("groups that are not served here");

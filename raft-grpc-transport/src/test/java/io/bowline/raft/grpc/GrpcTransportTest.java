@@ -57,7 +57,7 @@ class GrpcTransportTest {
         List.of(
             new Message.PreVoteReply(n2.id, 4, true),
             new Message.VoteReply(n2.id, 4, false),
-            new Message.HeartbeatReply(n2.id, 4, 2, 9),
+            new Message.HeartbeatReply(n2.id, 4, 2, 9, 0, false, 0, false),
             new Message.AppendReply(n2.id, 4, 2, false, 7, 9, List.of(new TermRun(3, 1, 9))));
 
     requests.forEach(request -> assertThat(n1.send(n2, request)).isTrue());

@@ -86,7 +86,8 @@ class PeerConnectionTest {
       await()
           .pollInterval(Duration.ofMillis(2))
           .until(() -> n2.messages().contains(heartbeat(expected)));
-      assertThat(n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, round))).isTrue();
+      assertThat(n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, round, 0, false, 0, false)))
+          .isTrue();
     }
 
     await().until(() -> n1.received.size() == 50);
@@ -192,6 +193,7 @@ class PeerConnectionTest {
     n1.close();
 
     assertThat(n1.send(n2, heartbeat(1))).isFalse();
-    await().until(() -> !n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1)));
+    await()
+        .until(() -> !n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1, 0, false, 0, false)));
   }
 }

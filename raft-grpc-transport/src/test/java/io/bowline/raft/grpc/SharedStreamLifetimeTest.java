@@ -158,7 +158,7 @@ class SharedStreamLifetimeTest {
 
       for (int i = 0; i < 2 * MESSAGES_LEFT; i++) {
         await().until(() -> node.received.poll() != null);
-        node.send(n2, new Message.HeartbeatReply(node.id, 1, 1, 1));
+        node.send(n2, new Message.HeartbeatReply(node.id, 1, 1, 1, 0, false, 0, false));
         await().until(() -> n2.received.poll() != null);
         n2.send(node, request);
       }

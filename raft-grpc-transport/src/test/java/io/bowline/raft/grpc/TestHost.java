@@ -112,6 +112,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
         Founding.FRESH,
         0x1234_5678L,
         1,
+        1,
         "here");
   }
 
@@ -167,7 +168,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
     opened.add(link);
     DirectoryState own = replicas.get(link.group());
     if (own != null) {
-      link.say(new GroupWord.Hello(link.group(), numbers.incrementAndGet(), own));
+      link.say(new GroupWord.Hello(link.group(), numbers.incrementAndGet(), own, false));
     }
   }
 
@@ -178,7 +179,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
       link.refuse("no replica of this group");
     } else if (handshake instanceof GroupWord.Hello hello) {
       if (acceptOrRefuse(link, hello.self())) {
-        link.say(new GroupWord.Answer(link.group(), hello.number(), own, null));
+        link.say(new GroupWord.Answer(link.group(), hello.number(), own, false, null));
       }
     } else if (handshake instanceof GroupWord.Answer answer) {
       if (acceptOrRefuse(link, answer.self())) {

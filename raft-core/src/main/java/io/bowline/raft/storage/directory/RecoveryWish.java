@@ -69,58 +69,12 @@ public record RecoveryWish(
     }
   }
 
-  /** Creates options without {@link #keepsDatabases}. */
-  public RecoveryWish(
-      boolean dropsTail,
-      @Nullable Range givenUp,
-      long applied,
-      @Nullable String address,
-      List<Path> others,
-      String note,
-      Set<NodeId> lost,
-      long minTerm,
-      @Nullable EntryId stopBefore) {
-    this(dropsTail, givenUp, applied, address, others, note, lost, minTerm, stopBefore, false);
-  }
-
-  /** Creates options without a {@link #minTerm} or {@link #stopBefore}. */
-  public RecoveryWish(
-      boolean dropsTail,
-      @Nullable Range givenUp,
-      long applied,
-      @Nullable String address,
-      List<Path> others,
-      String note,
-      Set<NodeId> lost) {
-    this(dropsTail, givenUp, applied, address, others, note, lost, 0, null);
-  }
-
-  /**
-   * Creates options that name no lost nodes.
-   *
-   * @param dropsTail whether to discard entries after the last known commit index
-   * @param givenUp the lost range that a refusal reported, or {@code null}
-   * @param applied the last applied index of a state machine with its own store, or 0
-   * @param address the node's new {@code host:port}, or {@code null}
-   * @param others stopped directories of other survivors
-   * @param note text for the audit record
-   */
-  public RecoveryWish(
-      boolean dropsTail,
-      @Nullable Range givenUp,
-      long applied,
-      @Nullable String address,
-      List<Path> others,
-      String note) {
-    this(dropsTail, givenUp, applied, address, others, note, Set.of());
-  }
-
   /**
    * Returns options that keep every log entry and the node's address, and do not check whether
    * another surviving replica has a more up-to-date log.
    */
   public static RecoveryWish keepingAll(String note) {
-    return new RecoveryWish(false, null, 0, null, List.of(), note);
+    return new RecoveryWish(false, null, 0, null, List.of(), note, Set.of(), 0, null, false);
   }
 
   /** Returns a copy with the given {@link #minTerm}. */

@@ -30,12 +30,7 @@ public final class SnapshotInspector {
       long bytes,
       @Nullable SnapshotMeta meta,
       @Nullable String damage,
-      boolean metadataOnly) {
-    /** Describes a full snapshot. */
-    public Found(EntryId last, long bytes, @Nullable SnapshotMeta meta, @Nullable String damage) {
-      this(last, bytes, meta, damage, false);
-    }
-  }
+      boolean metadataOnly) {}
 
   private SnapshotInspector() {}
 

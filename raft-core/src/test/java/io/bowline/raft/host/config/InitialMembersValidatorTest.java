@@ -21,7 +21,7 @@ class InitialMembersValidatorTest {
   }
 
   private static Member member(int node, String address, Member.Role role) {
-    return new Member(id(node), null, address, role, 0, Membership.FEATURE_LEVEL);
+    return new Member(id(node), null, address, role, 0, Membership.FEATURE_LEVEL, 1, List.of());
   }
 
   private static List<String> problems(Member... members) {

@@ -25,7 +25,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ApplyCursorTest {
-  private static final GroupSettings ONE_SESSION = new GroupSettings(1_000, 1, 16, 0, 1);
+  private static final GroupSettings ONE_SESSION =
+      new GroupSettings(1_000, 1, 16, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1);
 
   /** An applier whose replies are byte arrays. The tests advance the cursor themselves. */
   private static final Applier RAW_REPLIES =
@@ -55,7 +56,9 @@ class ApplyCursorTest {
             .add(EntryType.SESSION_OPEN, SessionTableTest.key(1).payload())
             .add(EntryType.SESSION_OPEN, SessionTableTest.key(2).payload())
             .build();
-    SessionTable sessions = new SessionTable(new GroupSettings(1_000, 9, 16, 0, 1));
+    SessionTable sessions =
+        new SessionTable(
+            new GroupSettings(1_000, 9, 16, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1));
     CompletionBatch outcomes =
         new CompletionBatch(new AdmissionControl(AdmissionControlTest.CONFIG, () -> 0));
 

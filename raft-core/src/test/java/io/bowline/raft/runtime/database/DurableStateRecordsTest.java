@@ -126,7 +126,7 @@ class DurableStateRecordsTest {
     Membership changed =
         new Membership(
             StorageFixture.bootstrapRecord(storage).members(),
-            new GroupSettings(1L << 40, 5, 6, 0, 1));
+            new GroupSettings(1L << 40, 5, 6, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1));
     DurableStateRecords first = open();
     first.sessions().open(7, new SessionOpening(KEY, ""), 100);
     recordReply(first.sessions(), 1, 1, Payload.of(new byte[5]));

@@ -134,6 +134,7 @@ class HandshakeProtocolTest {
             storage.identity().founding(),
             list.listHash(),
             Membership.FEATURE_LEVEL,
+            1,
             "n1:1");
     bootstrap = new BootstrapProtocol(N1, state, list, false, 0, 1_000_000_000L);
     PeerBootRegistry bootIds =
@@ -209,17 +210,18 @@ class HandshakeProtocolTest {
   private DirectoryState peerState(Founding founding) {
     long hash = record.listHash();
     return new DirectoryState(
-        PEER_INCARNATION, PEER_BOOT_ID, founding, hash, Membership.FEATURE_LEVEL, "n2:1");
+        PEER_INCARNATION, PEER_BOOT_ID, founding, hash, Membership.FEATURE_LEVEL, 1, "n2:1");
   }
 
   private void receiveAnswer(Founding founding) {
     long number = forEntries.last().number();
-    protocol.onMessage(forEntries, new GroupWord.Answer(GROUP, number, peerState(founding), null));
+    protocol.onMessage(
+        forEntries, new GroupWord.Answer(GROUP, number, peerState(founding), false, null));
   }
 
   private void receiveBootstrappedHello() {
     protocol.onMessage(
-        inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(record))));
+        inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(record)), false));
   }
 
   @Test
@@ -252,7 +254,7 @@ class HandshakeProtocolTest {
     Membership others = record.naming(N1, new Incarnation(9, 9));
 
     protocol.onMessage(
-        inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(others))));
+        inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(others)), false));
 
     assertThat(inbound.refused).singleElement().asString().contains("bootstrapped separately");
     assertThat(refusals).isEqualTo(inbound.refused);
@@ -262,7 +264,8 @@ class HandshakeProtocolTest {
   @Test
   void neverSendsHelloOnInboundLink() {
     Link earlier = new Link(false, true);
-    protocol.onMessage(earlier, new GroupWord.Hello(GROUP, 1, peerState(Founding.written(record))));
+    protocol.onMessage(
+        earlier, new GroupWord.Hello(GROUP, 1, peerState(Founding.written(record)), false));
 
     receiveBootstrappedHello();
 
@@ -302,13 +305,14 @@ class HandshakeProtocolTest {
     Link control = new Link(true, false);
     protocol.onOpened(control);
     protocol.onMessage(
-        control, new GroupWord.Answer(GROUP, control.last().number(), peerState(founding), null));
+        control,
+        new GroupWord.Answer(GROUP, control.last().number(), peerState(founding), false, null));
     return control;
   }
 
   @Test
   void peerCountsAsReachableUntilTheNewestOutboundConnectionCloses() {
-    protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.FRESH)));
+    protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.FRESH), false));
     assertThat(identified).as("an inbound link does not verify the peer's address").isEmpty();
     Link older = dialled(Founding.FRESH);
     // A peer that has completed bootstrap but is not a member also counts as reachable. The entry
@@ -382,13 +386,14 @@ class HandshakeProtocolTest {
         Founding.complete(record),
         record.listHash(),
         Membership.FEATURE_LEVEL,
+        1,
         "n2:1");
   }
 
   /** Simulates n2 sending Hello and Confirm on a new inbound link. */
   private Link connectInbound(StartPair start) {
     Link link = new Link(false, false);
-    protocol.onMessage(link, new GroupWord.Hello(GROUP, 1, peerWithBootId(start)));
+    protocol.onMessage(link, new GroupWord.Hello(GROUP, 1, peerWithBootId(start), false));
     protocol.onMessage(link, new GroupWord.Confirm(GROUP, 1, null));
     return link;
   }
@@ -406,11 +411,11 @@ class HandshakeProtocolTest {
     assertThat(connectInbound(new StartPair(5, 55)).admitted).hasSize(1);
     DirectoryState copy = peerWithBootId(new StartPair(counter, nonce));
 
-    protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, copy));
+    protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, copy, false));
     assertRefused(inbound, "restored copy, or it is the original and a copy of it was started");
     protocol.onOpened(forEntries);
     protocol.onMessage(
-        forEntries, new GroupWord.Answer(GROUP, forEntries.last().number(), copy, null));
+        forEntries, new GroupWord.Answer(GROUP, forEntries.last().number(), copy, false, null));
     assertRefused(forEntries, "restored copy");
   }
 
@@ -434,14 +439,15 @@ class HandshakeProtocolTest {
   void refusesOutOfOrderMessage() {
     Link wrongEnd = new Link(true, true);
     protocol.onMessage(
-        wrongEnd, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(record))));
+        wrongEnd, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(record)), false));
     assertRefused(wrongEnd, "sent by the wrong end");
 
     protocol.onOpened(forEntries);
     protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
     assertRefused(forEntries, "before both sides completed bootstrap");
 
-    protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.written(record))));
+    protocol.onMessage(
+        inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.written(record)), false));
     protocol.onMessage(inbound, new GroupWord.Confirm(GROUP, 1, null));
     assertRefused(inbound, "before both sides completed bootstrap");
   }
@@ -455,7 +461,7 @@ class HandshakeProtocolTest {
     protocol.onMessage(
         control,
         new GroupWord.Answer(
-            GROUP, control.last().number(), peerState(Founding.complete(record)), null));
+            GROUP, control.last().number(), peerState(Founding.complete(record)), false, null));
     protocol.perform(bootstrap.onWriteDurable());
     assertThat(bootstrap.isComplete()).isTrue();
 

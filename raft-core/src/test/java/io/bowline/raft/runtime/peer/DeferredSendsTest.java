@@ -102,7 +102,8 @@ class DeferredSendsTest {
     List<Effect.Send> replies = new ArrayList<>();
     for (int round = 0; round < 1_000; round++) {
       replies.add(
-          new Effect.Send(LEADER, new Message.HeartbeatReply(SELF, 2, 1, round, 0, false, 0), 3));
+          new Effect.Send(
+              LEADER, new Message.HeartbeatReply(SELF, 2, 1, round, 0, false, 0, false), 3));
     }
     replies.forEach(deferred::send);
     deferred.onDurable(3);

@@ -27,7 +27,8 @@ import net.jqwik.api.constraints.Size;
 class NamedSessionsProperties {
   private static final int MAX_SESSIONS = 6;
   private static final GroupSettings SETTINGS =
-      new GroupSettings(TimeUnit.HOURS.toNanos(1), MAX_SESSIONS, 4, 0, 1);
+      new GroupSettings(
+          TimeUnit.HOURS.toNanos(1), MAX_SESSIONS, 4, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1);
   private static final List<String> NAMES = List.of("", "client/a", "client/b", "client/c");
 
   private record Open(long id, String name) {}

@@ -63,7 +63,8 @@ class SessionRecordsTest {
             8,
             1 << 10,
             0,
-            Membership.FEATURE_LEVEL);
+            Membership.FEATURE_LEVEL,
+            1);
     SessionTable table = SessionTable.load(settings, List.of(), changes);
     List<Long> sessions = new ArrayList<>();
     long time = 0;

@@ -31,8 +31,8 @@ class SessionTableProperties {
   private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
   private static final SessionKey WRONG_KEY = new SessionKey(0, 0);
 
-  private static final GroupSettings WIDE = new GroupSettings(LIFETIME, 4, 6, 320, 0, 1);
-  private static final GroupSettings TIGHT = new GroupSettings(LIFETIME, 3, 6, 48, 0, 1);
+  private static final GroupSettings WIDE = new GroupSettings(LIFETIME, 4, 6, 320, 0, 1, 1);
+  private static final GroupSettings TIGHT = new GroupSettings(LIFETIME, 3, 6, 48, 0, 1, 1);
 
   @Property(tries = 3_000, edgeCases = EdgeCasesMode.NONE)
   void deduplicationDecisionsMatchTheReferenceModel(@ForAll("scripts") List<Step> script) {

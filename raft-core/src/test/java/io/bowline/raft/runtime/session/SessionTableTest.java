@@ -371,11 +371,12 @@ public class SessionTableTest {
   }
 
   private static GroupSettings bytes(long maxReplyBytes) {
-    return new GroupSettings(LIFETIME, 3, 16, maxReplyBytes, 0, 1);
+    return new GroupSettings(LIFETIME, 3, 16, maxReplyBytes, 0, 1, 1);
   }
 
   static GroupSettings settings(long lifetimeNanos, int maxSessions, int maxReplies) {
-    return new GroupSettings(lifetimeNanos, maxSessions, maxReplies, 0, 1);
+    return new GroupSettings(
+        lifetimeNanos, maxSessions, maxReplies, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1);
   }
 
   static SessionHeader header(long session, long sequence, long lowestWanted) {

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
@@ -48,7 +49,8 @@ final class ForcedRecoveryFixture {
 
   static RecoveryWish options(boolean dropsTail, String givenUp, long applied) {
     RecoveryWish.Range range = givenUp.isEmpty() ? null : RecoveryWish.Range.parse(givenUp);
-    return new RecoveryWish(dropsTail, range, applied, null, List.of(), "by a test");
+    return new RecoveryWish(
+        dropsTail, range, applied, null, List.of(), "by a test", Set.of(), 0, null, false);
   }
 
   void addSnapshot(long index) throws IOException {

@@ -53,7 +53,7 @@ final class HostFixture {
 
   static RecoveryWish options(List<Path> others, int... lost) {
     var ids = Arrays.stream(lost).mapToObj(HostFixture::id).collect(Collectors.toSet());
-    return new RecoveryWish(false, null, 0, null, others, "test", ids);
+    return new RecoveryWish(false, null, 0, null, others, "test", ids, 0, null, false);
   }
 
   SharedLog open(CrashDisk on, Path directory, int node) throws StorageException {

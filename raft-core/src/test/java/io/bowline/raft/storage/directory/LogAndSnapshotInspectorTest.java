@@ -65,7 +65,8 @@ class LogAndSnapshotInspectorTest {
 
     assertThat(SnapshotInspector.look(directory, false))
         .containsExactly(
-            new SnapshotInspector.Found(new EntryId(5, 3), bytes.length, Snapshots.meta(5), null));
+            new SnapshotInspector.Found(
+                new EntryId(5, 3), bytes.length, Snapshots.meta(5), null, false));
     assertThat(SnapshotInspector.look(directory, true).get(0).damage()).contains("byte 4096");
   }
 }

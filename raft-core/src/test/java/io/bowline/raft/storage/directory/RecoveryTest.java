@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,12 +101,15 @@ class RecoveryTest {
   @Test
   void initialMembershipKeepsOriginalSettingsAndAppendedOneUsesTheLatest() throws IOException {
     Membership record = Objects.requireNonNull(survivor.originalIdentity.founding().record());
-    GroupSettings later = new GroupSettings(1L << 40, 5, 6, 0, 1);
+    GroupSettings later =
+        new GroupSettings(1L << 40, 5, 6, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1);
     try (RaftStorage storage = resume(disk)) {
       append(storage, Entries.membership(10, 4, new Membership(record.members(), later)));
     }
 
-    survivor.recover(disk, new RecoveryWish(false, null, 0, "elsewhere:9", List.of(), ""));
+    survivor.recover(
+        disk,
+        new RecoveryWish(false, null, 0, "elsewhere:9", List.of(), "", Set.of(), 0, null, false));
 
     RaftStorage storage = resume(disk);
     Membership first = Objects.requireNonNull(storage.identity().founding().record());
@@ -236,7 +240,9 @@ class RecoveryTest {
 
   @Test
   void onlyMostUpToDateSurvivorCanBeRecovered() throws IOException {
-    RecoveryWish shown = new RecoveryWish(false, null, 0, null, List.of(OTHER), "by a test");
+    RecoveryWish shown =
+        new RecoveryWish(
+            false, null, 0, null, List.of(OTHER), "by a test", Set.of(), 0, null, false);
     SegmentedStorage place = new SegmentedStorage(disk, OTHER, SMALL, Runnable::run);
     SplittableRandom random = new SplittableRandom(2);
     place

@@ -66,7 +66,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RestoreArchiveTest {
   private static final Instant START = Instant.parse("2027-01-05T09:00:00Z");
   private static final GroupSettings SETTINGS =
-      new GroupSettings(7_000_000_000L, 50, 60, 1 << 20, 500_000_000, 1);
+      new GroupSettings(7_000_000_000L, 50, 60, 1 << 20, 500_000_000, 1, 1);
   private static final Membership MEMBERS = members(2);
 
   @TempDir Path root;
@@ -357,7 +357,7 @@ class RestoreArchiveTest {
 
     try (LogInspector.Log log = new LogInspector(data).read()) {
       assertThat(log.read(16, 1 << 10).memberships().get(0).membership().settings())
-          .isEqualTo(new GroupSettings(7_000_000_000L, 70, 60, 1 << 20, 500_000_000, 1));
+          .isEqualTo(new GroupSettings(7_000_000_000L, 70, 60, 1 << 20, 500_000_000, 1, 1));
     }
   }
 

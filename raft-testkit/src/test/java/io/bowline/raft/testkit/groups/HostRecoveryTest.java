@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -148,7 +149,10 @@ class HostRecoveryTest {
     survivor.crash();
     assertThatThrownBy(() -> recover(KEEP_ALL, GroupId.of("typo")))
         .hasMessageContaining("does not store group 'typo'");
-    assertThatThrownBy(() -> recover(new RecoveryWish(true, null, 0, null, List.of(), "")))
+    assertThatThrownBy(
+            () ->
+                recover(
+                    new RecoveryWish(true, null, 0, null, List.of(), "", Set.of(), 0, null, false)))
         .hasMessageContaining("--drop-tail");
 
     survivor.start();

@@ -39,6 +39,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
@@ -253,7 +254,8 @@ class StopBeforeTest {
   }
 
   private RecoveryWish wish(List<Path> others, @Nullable Range givenUp) {
-    return new RecoveryWish(false, givenUp, 0, null, others, "test").withStopBefore(poison);
+    return new RecoveryWish(false, givenUp, 0, null, others, "test", Set.of(), 0, null, false)
+        .withStopBefore(poison);
   }
 
   /** Returns the plan, or the refusal's code and text. */
@@ -485,7 +487,8 @@ class StopBeforeTest {
     assertThat(recover(disk, plain.withStopBefore(new EntryId(99, 1)))).startsWith("NO_SUCH_ENTRY");
     assertThat(recover(disk, plain.withStopBefore(new EntryId(index - 1, poison.term()))))
         .startsWith("ALREADY_APPLIED");
-    RecoveryWish applied = new RecoveryWish(false, null, index, null, List.of(), "test");
+    RecoveryWish applied =
+        new RecoveryWish(false, null, index, null, List.of(), "test", Set.of(), 0, null, false);
     assertThat(recover(disk, applied.withStopBefore(poison))).startsWith("ALREADY_APPLIED");
 
     assertThat(recoverWithAllMembers(only)).contains("no loss");

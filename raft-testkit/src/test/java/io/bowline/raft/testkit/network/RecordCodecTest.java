@@ -40,7 +40,7 @@ class RecordCodecTest {
             new Message.AppendReply(
                 N1, 8, 3, false, 12, 99, List.of(new TermRun(5, 3, 9), new TermRun(2, 1, 2))),
             new Message.Heartbeat(N1, Long.MAX_VALUE, 3, 17, 5, 0),
-            new Message.HeartbeatReply(N1, 8, 3, 17));
+            new Message.HeartbeatReply(N1, 8, 3, 17, 0, false, 0, false));
 
     for (Message sample : samples) {
       assertThat(messages.decode(messages.encode(sample))).isEqualTo(sample);
@@ -113,7 +113,7 @@ class RecordCodecTest {
     Membership sample =
         Membership.of(
             Member.voter(N1, "n1:1").named(new Incarnation(1, -2)),
-            new Member(NodeId.of("n2"), null, "n2:1", Member.Role.LEARNER, 3, 1));
+            new Member(NodeId.of("n2"), null, "n2:1", Member.Role.LEARNER, 3, 1, 1, List.of()));
 
     assertThat(memberships.decode(memberships.encode(sample))).isEqualTo(sample);
   }

@@ -79,19 +79,19 @@ class SimulatedNetworkTest {
     }
 
     private DirectoryState self() {
-      return new DirectoryState(own, new StartPair(1, 1), Founding.FRESH, 7, 1, "here");
+      return new DirectoryState(own, new StartPair(1, 1), Founding.FRESH, 7, 1, 1, "here");
     }
 
     @Override
     public void opened(GroupLink link) {
-      link.say(new GroupWord.Hello(GROUP, 1, self()));
+      link.say(new GroupWord.Hello(GROUP, 1, self(), false));
     }
 
     @Override
     public void said(GroupLink link, GroupWord handshake) {
       if (handshake instanceof GroupWord.Hello hello) {
         recordHello(link, hello.self());
-        link.say(new GroupWord.Answer(GROUP, 1, self(), null));
+        link.say(new GroupWord.Answer(GROUP, 1, self(), false, null));
       } else if (handshake instanceof GroupWord.Answer answer) {
         recordHello(link, answer.self());
         link.say(new GroupWord.Confirm(GROUP, 1, null));
@@ -184,7 +184,7 @@ class SimulatedNetworkTest {
 
     a.send(heartbeat(0, 1));
     a.send(new Message.AppendEntries(id(0), 2, 1, EntryId.ZERO, batch, 0));
-    b.send(new Message.HeartbeatReply(id(1), 3, 1, 1));
+    b.send(new Message.HeartbeatReply(id(1), 3, 1, 1, 0, false, 0, false));
     b.send(new Message.AppendReply(id(1), 4, 1, true, 1, 1, List.of()));
     simulation.run(SECOND);
 

@@ -140,7 +140,8 @@ final class BusyGroup {
             usual.maxRepliesPerSession(),
             /* maxReplyBytes= */ 16L * 50 * LARGE_REPLY_BYTES,
             usual.leaseBoundNanos(),
-            /* featureLevel= */ 3));
+            /* featureLevel= */ 3,
+            1));
   }
 
   private final class Node implements StateMachine<Integer, Integer> {

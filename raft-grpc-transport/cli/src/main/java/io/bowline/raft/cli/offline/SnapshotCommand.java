@@ -74,7 +74,7 @@ public final class SnapshotCommand {
   private int verifyBackup(Path file) {
     try {
       SnapshotMeta meta = BackupFormat.verify(new FileDisk(), file.toRealPath());
-      print(file, new Found(meta.last(), Files.size(file), meta, null), true);
+      print(file, new Found(meta.last(), Files.size(file), meta, null, false), true);
       return INTACT;
     } catch (IOException e) {
       EscapingPrinter.printError(spec, file + ": " + e.getMessage());

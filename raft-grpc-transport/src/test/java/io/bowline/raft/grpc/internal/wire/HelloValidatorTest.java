@@ -162,7 +162,8 @@ class HelloValidatorTest {
     await().until(() -> warnings.containing("refused by a peer", reason).size() == 1);
     assertThat(n1.connected).isEmpty();
     // The refused node cannot send replies either.
-    assertThat(n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1))).isFalse();
+    assertThat(n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1, 0, false, 0, false)))
+        .isFalse();
   }
 
   @Test

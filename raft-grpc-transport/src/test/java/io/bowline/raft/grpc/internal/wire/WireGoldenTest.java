@@ -72,9 +72,11 @@ class WireGoldenTest {
             .build();
     return List.of(
         new Packet.NodeHello(2, node, 2),
-        new Packet.Handshake(1, new GroupWord.Hello(GROUP, 7, replicaState(Founding.FRESH))),
+        new Packet.Handshake(1, new GroupWord.Hello(GROUP, 7, replicaState(Founding.FRESH), false)),
         new Packet.Handshake(
-            2, new GroupWord.Answer(GROUP, 7, replicaState(Founding.complete(RECORD)), remembered)),
+            2,
+            new GroupWord.Answer(
+                GROUP, 7, replicaState(Founding.complete(RECORD)), false, remembered)),
         new Packet.Handshake(2, new GroupWord.TooOld(GROUP, 7, 2, 3)),
         new Packet.Handshake(1, new GroupWord.Confirm(GROUP, 7, remembered)),
         new Packet.Handshake(2, new GroupWord.Confirmed(GROUP, 7)),
@@ -94,11 +96,11 @@ class WireGoldenTest {
                 290,
                 List.of(new TermRun(4, 200, 290), new TermRun(3, 1, 199)))),
         raft(new Message.Heartbeat(N1, 6, 2, 1000, 299, 50)),
-        raft(new Message.HeartbeatReply(N1, 6, 2, 1000, 298, true, 40)),
+        raft(new Message.HeartbeatReply(N1, 6, 2, 1000, 298, true, 40, false)),
         raft(
             new Message.SnapshotChunk(
                 N1, 6, 2, SNAPSHOT, LAST, 8192, 4096, Payload.of(new byte[] {1, 2, 3}))),
-        raft(new Message.SnapshotReply(N1, 6, 2, SNAPSHOT, 4099)),
+        raft(new Message.SnapshotReply(N1, 6, 2, SNAPSHOT, 4099, 0)),
         raft(new Message.StateLostReply(N1, 6, 2, 4099)),
         raft(new Message.TimeoutNow(N1, 6)),
         raft(new Message.Release(N1, 6)),
@@ -113,7 +115,7 @@ class WireGoldenTest {
 
   private static DirectoryState replicaState(Founding founding) {
     return new DirectoryState(
-        new Incarnation(-2, 99), new StartPair(12, -3), founding, -4, 1, "10.0.0.1:4000");
+        new Incarnation(-2, 99), new StartPair(12, -3), founding, -4, 1, 1, "10.0.0.1:4000");
   }
 
   private static Packet raft(Message message) {

@@ -250,6 +250,7 @@ public record ClusterSettings(
         16 + random.nextInt(64),
         maxReplyBytes,
         usual.leaseBoundNanos(),
-        usual.featureLevel());
+        usual.featureLevel(),
+        1);
   }
 }

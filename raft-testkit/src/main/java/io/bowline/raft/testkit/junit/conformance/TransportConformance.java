@@ -243,7 +243,8 @@ public abstract class TransportConformance extends TransportClusterContract {
         await(() -> n2.eventsAfterClose() > 0, aWhile()),
         "the handler was called after close() returned");
     assertFalse(
-        n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1)), "a send succeeded after close()");
+        n2.send(n1, TransportSamples.heartbeatReply(n2.id, 1, 1, 1)),
+        "a send succeeded after close()");
     n2.close();
   }
 
@@ -337,7 +338,7 @@ public abstract class TransportConformance extends TransportClusterContract {
         TransportTestHost.GROUP, Map.of(n2.id, proxied, n3.id, List.of(n3.transport.address())));
     awaitConnected(n1, n2);
     awaitConnected(n1, n3);
-    Message reply = new Message.HeartbeatReply(n2.id, 1, 1, 0);
+    Message reply = TransportSamples.heartbeatReply(n2.id, 1, 1, 0);
     awaitUntil("n2 answers", () -> n2.send(n1, reply) && n1.messages().contains(reply));
 
     // Only the stream for entries exceeds this limit, so it stays stalled when the limit returns.
@@ -393,7 +394,8 @@ public abstract class TransportConformance extends TransportClusterContract {
     fillQueueAndNetwork(n1, n2);
     n2.runsHandshakes = false;
     GroupWord hello =
-        new GroupWord.Hello(TransportTestHost.GROUP, 99, TransportTestHost.replicaState(n1.id, 1));
+        new GroupWord.Hello(
+            TransportTestHost.GROUP, 99, TransportTestHost.replicaState(n1.id, 1), false);
 
     n1.events(TransportTestHost.Event.Opened.class).stream()
         .filter(one -> one.link().isForEntries())

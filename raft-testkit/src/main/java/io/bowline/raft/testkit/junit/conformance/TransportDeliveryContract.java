@@ -199,13 +199,13 @@ abstract class TransportDeliveryContract extends TransportEncodingContract {
     n2.onReceived =
         (peer, message) -> {
           if (message instanceof Message.Heartbeat beat && beat.round() > 0) {
-            n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, beat.round()));
+            n2.send(n1, TransportSamples.heartbeatReply(n2.id, 1, 1, beat.round()));
           }
         };
 
     assertTrue(n1.send(n2, n1.heartbeat(5)));
 
-    Message reply = new Message.HeartbeatReply(n2.id, 1, 1, 5);
+    Message reply = TransportSamples.heartbeatReply(n2.id, 1, 1, 5);
     awaitUntil("the reply arrives", () -> n1.messages().contains(reply));
   }
 
@@ -219,7 +219,8 @@ abstract class TransportDeliveryContract extends TransportEncodingContract {
     awaitConnected(n1, n2);
 
     awaitUntil(
-        "sending a reply succeeds", () -> n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 5)));
+        "sending a reply succeeds",
+        () -> n2.send(n1, TransportSamples.heartbeatReply(n2.id, 1, 1, 5)));
     awaitUntil("a reply arrives", () -> !n1.received().isEmpty());
     assertFalse(n2.send(n1, n2.heartbeat(1)), "a request was sent on an inbound connection");
   }

@@ -104,7 +104,8 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     assertFalse(
         await(
             () ->
-                n2.send(n1, new Message.HeartbeatReply(n2.id, 1, 1, 1)) || !n2.received().isEmpty(),
+                n2.send(n1, TransportSamples.heartbeatReply(n2.id, 1, 1, 1))
+                    || !n2.received().isEmpty(),
             aWhile()),
         "n2 sent or received a message without admitting the peer");
   }
@@ -122,14 +123,14 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     awaitUntil(
         "the heartbeat is attributed to the second incarnation", () -> isFrom(n2, 2, second));
 
-    assertTrue(n2.send(first, new Message.HeartbeatReply(n2.id, 1, 1, 11)));
-    assertTrue(n2.send(second, new Message.HeartbeatReply(n2.id, 1, 1, 12)));
+    assertTrue(n2.send(first, TransportSamples.heartbeatReply(n2.id, 1, 1, 11)));
+    assertTrue(n2.send(second, TransportSamples.heartbeatReply(n2.id, 1, 1, 12)));
 
     awaitUntil(
         "each incarnation receives its reply",
         () -> first.messages().size() + second.messages().size() == 2);
-    assertEquals(List.of(new Message.HeartbeatReply(n2.id, 1, 1, 11)), first.messages());
-    assertEquals(List.of(new Message.HeartbeatReply(n2.id, 1, 1, 12)), second.messages());
+    assertEquals(List.of(TransportSamples.heartbeatReply(n2.id, 1, 1, 11)), first.messages());
+    assertEquals(List.of(TransportSamples.heartbeatReply(n2.id, 1, 1, 12)), second.messages());
   }
 
   private static boolean isFrom(TransportTestHost host, long round, TransportTestHost sender) {
@@ -156,9 +157,9 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
 
     awaitUntil(
         "sends to the closed second incarnation fail",
-        () -> !n2.send(second, new Message.HeartbeatReply(n2.id, 1, 1, 12)));
+        () -> !n2.send(second, TransportSamples.heartbeatReply(n2.id, 1, 1, 12)));
     assertTrue(
-        n2.send(first, new Message.HeartbeatReply(n2.id, 1, 1, 11)),
+        n2.send(first, TransportSamples.heartbeatReply(n2.id, 1, 1, 11)),
         "the first incarnation became unreachable");
     awaitUntil("the first incarnation receives its reply", () -> !first.messages().isEmpty());
     assertEquals(
@@ -193,8 +194,8 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     awaitUntil(
         "a reply arrives after reconnecting",
         () ->
-            n2.send(older, new Message.HeartbeatReply(n2.id, 1, 1, 9))
-                && older.messages().contains(new Message.HeartbeatReply(n2.id, 1, 1, 9)));
+            n2.send(older, TransportSamples.heartbeatReply(n2.id, 1, 1, 9))
+                && older.messages().contains(TransportSamples.heartbeatReply(n2.id, 1, 1, 9)));
   }
 
   @Test

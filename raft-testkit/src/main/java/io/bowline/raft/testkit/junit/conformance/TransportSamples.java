@@ -47,6 +47,12 @@ final class TransportSamples {
 
   private TransportSamples() {}
 
+  /** Returns a reply that reports nothing about its sender, and grants no lease. */
+  static Message.HeartbeatReply heartbeatReply(
+      NodeId from, long term, int replication, long round) {
+    return new Message.HeartbeatReply(from, term, replication, round, 0, false, 0, false);
+  }
+
   /** Returns the Raft messages that travel on the sender's outgoing streams. */
   static List<Message> peerRequests(NodeId from) {
     EntryBatch entries =
@@ -92,11 +98,18 @@ final class TransportSamples {
   /** Returns the message as a transport delivers it that omits the two optional fields. */
   static Message withoutOptionalFields(Message message) {
     if (message instanceof Message.SnapshotReply m) {
-      return new Message.SnapshotReply(m.from(), m.term(), m.replication(), m.id(), m.offset());
+      return new Message.SnapshotReply(m.from(), m.term(), m.replication(), m.id(), m.offset(), 0);
     }
     if (message instanceof Message.HeartbeatReply m) {
       return new Message.HeartbeatReply(
-          m.from(), m.term(), m.replication(), m.round(), m.applied(), m.full(), m.promisedNanos());
+          m.from(),
+          m.term(),
+          m.replication(),
+          m.round(),
+          m.applied(),
+          m.full(),
+          m.promisedNanos(),
+          false);
     }
     return message;
   }

@@ -32,7 +32,8 @@ class LeaderStepDownChecksTest {
         checks.sent(0, other, new Message.Heartbeat(Names.id(0), term, 1, round, 0, 0));
       }
       for (int other = 1; other <= answering; other++) {
-        Message reply = new Message.HeartbeatReply(Names.id(other), term, 1, round);
+        Message reply =
+            new Message.HeartbeatReply(Names.id(other), term, 1, round, 0, false, 0, false);
         checks.received(other, 0, false, reply);
       }
     }
@@ -71,7 +72,8 @@ class LeaderStepDownChecksTest {
     runHeartbeatRounds(1, 1, 1);
     assertViolation("READ_CONFIRMED", () -> checks.checkRead(0, askedAt));
 
-    checks.received(2, 0, false, new Message.HeartbeatReply(Names.id(2), 1, 1, 1));
+    checks.received(
+        2, 0, false, new Message.HeartbeatReply(Names.id(2), 1, 1, 1, 0, false, 0, false));
 
     assertThatCode(() -> checks.checkRead(0, askedAt)).doesNotThrowAnyException();
   }

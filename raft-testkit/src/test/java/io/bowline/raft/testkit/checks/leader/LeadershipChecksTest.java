@@ -65,7 +65,7 @@ class LeadershipChecksTest {
 
   private void round(long round, long promised) {
     deliver(0, 1, new Message.Heartbeat(Names.id(0), 1, 1, round, 0, promised));
-    deliver(1, 0, new Message.HeartbeatReply(Names.id(1), 1, 1, round, 0, false, promised));
+    deliver(1, 0, new Message.HeartbeatReply(Names.id(1), 1, 1, round, 0, false, promised, false));
   }
 
   /** Writes a membership on n1 and n2 that enables leases and gives n2 a higher priority. */
@@ -199,7 +199,7 @@ class LeadershipChecksTest {
         // The request has an older term, so the requester does not count towards the quorum that
         // confirms the leader.
         2, 0, new Message.ReadIndex(Names.id(2), 0, 7));
-    deliver(1, 0, new Message.HeartbeatReply(Names.id(1), 1, 1, 1));
+    deliver(1, 0, new Message.HeartbeatReply(Names.id(1), 1, 1, 1, 0, false, 0, false));
     assertViolation("QUESTION_CONFIRMED", () -> deliver(0, 2, answer));
 
     round(2, 0);

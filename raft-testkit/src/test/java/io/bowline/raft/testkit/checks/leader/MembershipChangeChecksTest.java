@@ -115,7 +115,8 @@ class MembershipChangeChecksTest {
   }
 
   private void receiveReplyFrom(int slot) {
-    contact.received(slot, 0, false, new Message.HeartbeatReply(Names.id(slot), 1, 1, 1));
+    contact.received(
+        slot, 0, false, new Message.HeartbeatReply(Names.id(slot), 1, 1, 1, 0, false, 0, false));
   }
 
   // Tests of which memberships may follow each other.

@@ -33,7 +33,7 @@ class MessageRateChecksTest {
   }
 
   private static Message replyTo(long round) {
-    return new Message.HeartbeatReply(Names.id(1), 5, 1, round);
+    return new Message.HeartbeatReply(Names.id(1), 5, 1, round, 0, false, 0, false);
   }
 
   @Test

@@ -22,7 +22,7 @@ class SessionModelTest {
 
   private final SessionModel model =
       new SessionModel(
-          new GroupSettings(10 * SECOND, 2, 4, 0, 1),
+          new GroupSettings(10 * SECOND, 2, 4, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1),
           new SessionModel.Replies() {
             @Override
             public int hash(long index) {

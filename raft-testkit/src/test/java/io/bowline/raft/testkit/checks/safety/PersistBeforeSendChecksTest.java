@@ -82,7 +82,7 @@ class PersistBeforeSendChecksTest {
 
   @Test
   void replyRequiresDurableTerm() {
-    Message reply = new Message.HeartbeatReply(N2, 5, 1, 1);
+    Message reply = new Message.HeartbeatReply(N2, 5, 1, 1, 0, false, 0, false);
     Message refusal = new Message.AppendReply(N2, 6, 1, false, 0, 0, List.of());
 
     assertRequiresDurableBallot(1, new Ballot(5, null), () -> group.protocol.sent(1, 0, reply));
@@ -125,7 +125,7 @@ class PersistBeforeSendChecksTest {
     group.on(1).vote(1, 0);
     group.on(1).disk().failFsyncs(1);
     group.on(1).append(1, 1, 1);
-    Message reply = new Message.HeartbeatReply(N2, 1, 1, 1);
+    Message reply = new Message.HeartbeatReply(N2, 1, 1, 1, 0, false, 0, false);
 
     assertThat(group.on(1).hasFailed()).isTrue();
     // Sending is allowed briefly, until the rest of the node learns of the failed write.
@@ -139,7 +139,7 @@ class PersistBeforeSendChecksTest {
     group.on(1).vote(1, 0);
     group.on(1).disk().failFsyncs(1);
     group.on(1).append(1, 1, 1);
-    Message reply = new Message.HeartbeatReply(N2, 1, 1, 1);
+    Message reply = new Message.HeartbeatReply(N2, 1, 1, 1, 0, false, 0, false);
     group.protocol.sent(1, 0, reply);
     group.on(1).powerCut();
     group.on(1).open();
@@ -196,7 +196,7 @@ class PersistBeforeSendChecksTest {
     for (int round = 2; round < 52; round++) {
       group.send(0, new Message.Heartbeat(N1, 1, 1, round, 0, 0));
       for (int slot = 1; slot < 3; slot++) {
-        Message reply = new Message.HeartbeatReply(Names.id(slot), 1, 1, round);
+        Message reply = new Message.HeartbeatReply(Names.id(slot), 1, 1, round, 0, false, 0, false);
         group.protocol.persistence().received(slot, 0, reply);
       }
       group.simulation.run(Duration.ofMillis(100));

@@ -26,7 +26,8 @@ final class FaultyConnectionTransports {
     void deliverHandshake(LoopbackLink link, GroupWord word) {
       GroupWord delivered = word;
       if (word instanceof GroupWord.Answer a) {
-        delivered = new GroupWord.Answer(a.group(), a.number() + 1, a.self(), a.remembered());
+        delivered =
+            new GroupWord.Answer(a.group(), a.number() + 1, a.self(), false, a.remembered());
       }
       super.deliverHandshake(link, delivered);
     }

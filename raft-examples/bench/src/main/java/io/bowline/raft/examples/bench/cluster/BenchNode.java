@@ -74,8 +74,10 @@ public final class BenchNode {
             usual.sessionLifetimeNanos(),
             usual.maxSessions(),
             usual.maxRepliesPerSession(),
+            GroupSettings.DEFAULT_REPLY_BYTES,
             Duration.ofMillis(Long.getLong(LEASE_MILLIS, 0)).toNanos(),
-            usual.featureLevel()));
+            usual.featureLevel(),
+            1));
   }
 
   private static String report(NodeStatus status, CountingDisk disk) {

@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -335,7 +336,9 @@ public final class DatabaseBenchmark extends Benchmark {
     long applied = ask(nodes, survivor, "status").number("applied");
     nodes.killAll();
 
-    RecoveryWish wish = new RecoveryWish(false, null, applied, null, List.of(), "benchmark");
+    RecoveryWish wish =
+        new RecoveryWish(
+            false, null, applied, null, List.of(), "benchmark", Set.of(), 0, null, false);
     Recovery.recover(new FileDisk(), nodes.data(survivor), wish, new SecureRandom(), plan -> {});
     checkSoleVoter("a recovered survivor", root, nodes.addresses(), survivor, writes);
 
