@@ -230,6 +230,20 @@ class AbilityToServeTest {
   }
 
   @Test
+  void leaderThatAppliesAheadOfASlowDiskReportsItsLagAndStays() {
+    writeWithoutTheLeader(0);
+    step("Applied index=2");
+    runWithBusyDisk(10, "applied=2", "applied=2");
+    assertThat(world.status().leaderProblem()).isNull();
+    runWithBusyDisk(90, "applied=2", "applied=2");
+    assertThat(world.status().leaderProblem()).isEqualTo(ServingProblem.LOG_LAGGING);
+    assertThat(world.status().role()).isEqualTo(NodeRole.LEADER);
+    assertThat(effects(Effect.TransferInProgress.class)).isEmpty();
+    step("Durable write=1");
+    assertThat(world.status().leaderProblem()).isNull();
+  }
+
+  @Test
   void leaderMustTrailForTwiceAsLongAsTheQuorumTook() {
     writeWithoutTheLeader(14);
     runWithBusyDisk(29, "applied=2", "applied=2");

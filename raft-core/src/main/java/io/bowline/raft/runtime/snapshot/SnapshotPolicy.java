@@ -118,7 +118,7 @@ public final class SnapshotPolicy {
   /** When a failed snapshot is due again, even if no entry is applied. */
   private OptionalLong retryNanos = OptionalLong.empty();
 
-  /** The index of this process's last snapshot of the current database, or 0. */
+  /** The index of the newest snapshot that the current database has reached, or 0. */
   private long syncedIndex;
 
   /** How long the full snapshots have been kept since the last copy or expiry. */
@@ -184,13 +184,19 @@ public final class SnapshotPolicy {
    * not applied by this process, but count all the same. Otherwise a node that restarts often would
    * never compact its log.
    *
+   * <p>The database counts as synced up to that snapshot, because it was synced before the snapshot
+   * or after its restore. The exception is an older database that was put in its place, has
+   * replayed the log, and has not synced since. A power failure then makes it need a peer's
+   * snapshot, like a lost database.
+   *
+   * @param snapshotIndex of the newest snapshot that the state has reached, or 0
    * @param logBytes negative if unknown, in which case the log may already be too long
    */
-  void onRestored(long snapshotBytes, long logBytes) {
+  void onRestored(long snapshotIndex, long snapshotBytes, long logBytes) {
     long next = interval(snapshotBytes);
     dueAt = position + (logBytes < 0 ? 0 : next - logBytes);
     retryNanos = OptionalLong.empty();
-    syncedIndex = 0;
+    syncedIndex = snapshotIndex;
   }
 
   /** Postpones a due snapshot briefly, unless it is already {@code maxBytes} of entries late. */

@@ -118,7 +118,7 @@ class SnapshotPolicyTest {
   @ParameterizedTest
   @CsvSource({"10, 300, 500", "2000, 300, 1700", "10, 900, 0", "10, -1, 0"})
   void countsTheLogBeforeARestoredState(long snapshotBytes, long logBytes, long expected) {
-    policy.onRestored(snapshotBytes, logBytes);
+    policy.onRestored(0, snapshotBytes, logBytes);
 
     assertThat(bytesUntilDue()).isEqualTo(expected);
   }

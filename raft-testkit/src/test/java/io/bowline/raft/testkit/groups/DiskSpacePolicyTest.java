@@ -215,8 +215,15 @@ class DiskSpacePolicyTest {
 
   /** A new snapshot would wait for the log, and the log waits for the space of the copy. */
   @ParameterizedTest
-  @CsvSource({"GROUP_DIRECTORY, false", "GROUP_DIRECTORY, true", "HOST_DIRECTORY, true"})
-  void fullNodeWithUnstoredEntriesDeletesItsCopy(Layout layout, boolean hasWaitingSnapshot) {
+  @CsvSource({
+    "GROUP_DIRECTORY, false, false",
+    "GROUP_DIRECTORY, true, false",
+    "HOST_DIRECTORY, true, false",
+    "GROUP_DIRECTORY, false, true",
+    "HOST_DIRECTORY, true, true"
+  })
+  void fullNodeWithUnstoredEntriesDeletesItsCopy(
+      Layout layout, boolean hasWaitingSnapshot, boolean hasRestarted) {
     heldBatchBytes = 1;
     config = hasWaitingSnapshot ? config : config.withEveryLogBytes(10 << 20);
     start(layout);
@@ -224,6 +231,12 @@ class DiskSpacePolicyTest {
     cluster.write(GROUP, "after the newest snapshot");
     runSeconds(1);
     copy(leader);
+    if (hasRestarted) {
+      start(leader);
+      runSeconds(8);
+      cluster.get(() -> cluster.leader(GROUP).node(GROUP).admin().transfer(leader.id));
+      cluster.write(GROUP, "first of its term");
+    }
     leader.timing.stallUntil(Long.MAX_VALUE / 2);
     cluster.write(GROUP, "stalls");
     cluster.write(GROUP, "x".repeat(400_000));

@@ -340,6 +340,24 @@ class EarlyApplyTest {
 
   @ParameterizedTest
   @MethodSource("setUps")
+  void fullNodeWithUnstoredEntriesRefusesASnapshotAtOnce(Layout layout, State state) {
+    start(layout, state, 1);
+    acknowledgeUnstoredWrites();
+    leader.disk.full(true);
+    endStall();
+
+    var snapshot = call(leader.node(GROUP)::snapshot);
+    run(20);
+
+    assertThat(snapshot)
+        .isCompletedWithValueMatching(
+            outcome ->
+                outcome instanceof SnapshotOutcome.NotTaken refused
+                    && refused.reason() == SnapshotOutcome.Reason.DISK_FULL);
+  }
+
+  @ParameterizedTest
+  @MethodSource("setUps")
   void closeEndsASnapshotThatWaitsForTheLog(Layout layout, State state) {
     start(layout, state, 1);
     long count = acknowledgeUnstoredWrites();
