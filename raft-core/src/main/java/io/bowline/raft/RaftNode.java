@@ -193,10 +193,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   private static <A> Outcome<A> unwrap(CommandType<?, A> type, Outcome<Reply> outcome) {
-    String reason = outcome.hasReply() ? outcome.orElseThrow().rejection().orElse(null) : null;
-    return reason == null
+    Refusal refusal = outcome.hasReply() ? outcome.orElseThrow().refusal().orElse(null) : null;
+    return refusal == null
         ? outcome.map(reply -> reply.value(type))
-        : new Outcome.NotCommitted<>(new Refusal.Invalid(reason), null);
+        : new Outcome.NotCommitted<>(refusal, null);
   }
 
   /** Like {@link #propose}, but refuses the command unless this node leads the given term. */

@@ -1,5 +1,7 @@
 package io.bowline.raft.model;
 
+import java.util.Objects;
+
 /** The reason why a request was definitely not executed. */
 public sealed interface Refusal {
   /** Returns whether the same call can succeed later or on another node. */
@@ -126,12 +128,65 @@ public sealed interface Refusal {
 
   /**
    * The request is invalid, for example because a codec or query threw, the command is too large,
-   * or its handler threw a {@link Rejection}.
+   * or its handler threw a {@link Rejection}. Two refusals are equal if their details are.
+   *
+   * @param detail the reason, for people
+   * @param kind the reason, for programs
    */
-  record Invalid(String detail) implements Refusal {
+  record Invalid(String detail, Kind kind) implements Refusal {
+    /** Tells a caller's mistake from a bug and from a broken deployment. */
+    public enum Kind {
+      /** The command's handler threw a {@link Rejection}, whose reason is the detail. */
+      REJECTED,
+
+      /** The command's handler has a bug: it threw another exception, or exceeded a limit. */
+      HANDLER_FAILED,
+
+      /**
+       * No command's handler ran, for example because the command is unknown or the caller is
+       * denied. An invalid query always has this kind, even if it threw a {@link Rejection}.
+       */
+      REFUSED
+    }
+
+    /**
+     * Creates a refusal of the kind {@link Kind#REFUSED}.
+     *
+     * @param detail the reason, for people
+     */
+    public Invalid(String detail) {
+      this(detail, Kind.REFUSED);
+    }
+
+    /**
+     * Returns the refusal for a committed reply that is a rejection.
+     *
+     * @param reason the {@linkplain Reply#rejection reply's reason}
+     * @return a refusal of the kind {@link Kind#REJECTED} or {@link Kind#HANDLER_FAILED}
+     */
+    public static Invalid ofRejection(String reason) {
+      return new Invalid(
+          reason, Reply.isHandlerFailure(reason) ? Kind.HANDLER_FAILED : Kind.REJECTED);
+    }
+
     @Override
     public boolean retryable() {
       return false;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Invalid that && Objects.equals(detail, that.detail);
+    }
+
+    @Override
+    public int hashCode() {
+      return Objects.hashCode(detail);
+    }
+
+    @Override
+    public String toString() {
+      return "Invalid[detail=" + detail + "]";
     }
   }
 }

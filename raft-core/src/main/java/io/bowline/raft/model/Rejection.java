@@ -5,7 +5,8 @@ import java.util.Objects;
 /**
  * Rejects the current command of a {@code RocksService}. The command's writes, timer changes and
  * signals are rolled back, and its caller gets {@link Outcome.NotCommitted} with the reason as a
- * {@link Refusal.Invalid}. A retry within the session gets the same rejection.
+ * {@link Refusal.Invalid} of the kind {@code REJECTED}. A retry within the session gets the same
+ * rejection.
  *
  * <pre>{@code
  * throw new Rejection("insufficient funds");

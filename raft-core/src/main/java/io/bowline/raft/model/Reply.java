@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /**
  * The reply to a {@link Command}, together with its {@link CommandType}. A caller that passes a
@@ -21,6 +22,16 @@ public final class Reply {
 
   /** Must never change, because all replicas must cache the same bytes. */
   private static final int MAX_REASON_BYTES = 1_024;
+
+  /**
+   * The reasons with which a {@code RocksService} rejects the command of a faulty handler. Sessions
+   * store them, so they never change, and a reply needs no flag that an older node would lack.
+   */
+  private static final Pattern HANDLER_FAILURE =
+      Pattern.compile(
+          "the handler threw an exception; see the server's log"
+              + "|the (writes exceed maxWriteBytes|reads exceed maxReadBytes)=\\d+:"
+              + " split the work into several commands");
 
   /** The value of a rejection. */
   private record Rejected(String reason) {
@@ -86,6 +97,20 @@ public final class Reply {
   /** Returns the reason if the command was {@linkplain Rejection rejected}, and so has no value. */
   public Optional<String> rejection() {
     return value instanceof Rejected rejected ? Optional.of(rejected.reason()) : Optional.empty();
+  }
+
+  /**
+   * Returns the refusal that a typed call reports instead of this reply.
+   *
+   * @return empty unless the command was rejected. The {@linkplain Refusal.Invalid#kind kind} tells
+   *     a handler's {@link Rejection} from its bug
+   */
+  public Optional<Refusal.Invalid> refusal() {
+    return rejection().map(Refusal.Invalid::ofRejection);
+  }
+
+  static boolean isHandlerFailure(String reason) {
+    return HANDLER_FAILURE.matcher(reason).matches();
   }
 
   /**

@@ -100,10 +100,10 @@ public final class SimulatedService<C, R> {
   @SuppressWarnings("unchecked") // A service with plain commands refuses it.
   public <Q, A> Outcome<A> tryToWrite(CommandType<Q, A> type, Q request) {
     Outcome<Reply> outcome = (Outcome<Reply>) tryToWrite((C) type.command(request));
-    String reason = outcome.hasReply() ? outcome.orElseThrow().rejection().orElse(null) : null;
-    return reason == null
+    Refusal refusal = outcome.hasReply() ? outcome.orElseThrow().refusal().orElse(null) : null;
+    return refusal == null
         ? outcome.map(reply -> reply.value(type))
-        : new Outcome.NotCommitted<>(new Refusal.Invalid(reason), null);
+        : new Outcome.NotCommitted<>(refusal, null);
   }
 
   /** Starts a linearizable read, advances time until it completes, and returns the outcome. */

@@ -16,6 +16,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.Refusal.Invalid.Kind;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.model.SnapshotOutcome;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -162,6 +164,54 @@ class RejectingServiceTest {
             .isInstanceOf(Outcome.NotCommitted.class);
       }
     }
+  }
+
+  @Test
+  void everyCallerTellsARejectionFromABugAndFromARefusal() throws Exception {
+    var write = CommandType.of("write", Codec.int64(), Codec.int64());
+    var read = CommandType.of("read", Codec.int64(), Codec.int64());
+    var unknown = CommandType.of("unknown", Codec.int64(), Codec.int64());
+    RocksService service =
+        SERVICE
+            .maxWriteBytes(1_024)
+            .maxReadBytes(1_024)
+            .command(
+                write,
+                (rows, tx) -> {
+                  LongStream.range(0, rows).forEach(seat -> tx.put(SEATS, seat, 1L));
+                  return rows;
+                })
+            .command(
+                read,
+                (times, tx) ->
+                    LongStream.range(0, times).map(any -> tx.get(SEATS, 0L).orElseThrow()).sum());
+    var simulated =
+        SimulatedCluster.of(1).serve(ServiceUnderTest.of(service).allowingHandlerExceptions());
+    try (var cluster = LocalCluster.start(1, node -> node.group(service))) {
+      RaftNode<Command, Reply> node = cluster.node(cluster.leader());
+      List<BiFunction<CommandType<Long, Long>, Long, Outcome<Long>>> callers =
+          List.of(
+              (type, request) -> cluster.client().submit(type, request).join(),
+              (type, request) -> node.propose(type, request).join(),
+              simulated::tryToWrite);
+      for (var caller : callers) {
+        caller.apply(write, 1L).orElseThrow();
+
+        assertThat(kindOf(caller.apply(TAKE, 7L))).isEqualTo(Kind.REJECTED);
+        assertThat(kindOf(caller.apply(TAKE, 3L))).isEqualTo(Kind.HANDLER_FAILED);
+        assertThat(kindOf(caller.apply(write, 100L))).isEqualTo(Kind.HANDLER_FAILED);
+        assertThat(kindOf(caller.apply(read, 100L))).isEqualTo(Kind.HANDLER_FAILED);
+      }
+      assertThat(kindOf(cluster.client().submitAndWait(unknown, 1L))).isEqualTo(Kind.REFUSED);
+      assertThat(LongStream.of(1, 7, 3))
+          .map(seat -> cluster.client().submitAndWait(TAKE.command(seat)).orElseThrow())
+          .map(reply -> reply.refusal().map(Refusal.Invalid::kind).orElse(null))
+          .containsExactly(null, Kind.REJECTED, Kind.HANDLER_FAILED);
+    }
+  }
+
+  private static Kind kindOf(Outcome<Long> outcome) {
+    return ((Refusal.Invalid) ((Outcome.NotCommitted<Long>) outcome).refusal()).kind();
   }
 
   @Test

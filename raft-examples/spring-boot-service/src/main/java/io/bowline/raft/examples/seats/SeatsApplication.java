@@ -6,6 +6,7 @@ import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.Refusal.Invalid.Kind;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.RocksService;
 import java.util.Optional;
@@ -63,14 +64,8 @@ class SeatsApplication {
         .thenApply(outcome -> respond(outcome, ResponseEntity::of));
   }
 
-  /** Submits a {@link Command}, so that a rejection arrives as a reply, apart from refusals. */
-  private <Q> CompletableFuture<ResponseEntity<?>> submit(CommandType<Q, ?> type, Q request) {
-    Function<Reply, ResponseEntity<?>> answer =
-        reply ->
-            reply.rejection().isPresent()
-                ? error(409, reply.rejection().get())
-                : ResponseEntity.ok(reply.value(type));
-    return client.submit(type.command(request)).thenApply(outcome -> respond(outcome, answer));
+  private <Q, A> CompletableFuture<ResponseEntity<?>> submit(CommandType<Q, A> type, Q request) {
+    return client.submit(type, request).thenApply(outcome -> respond(outcome, ResponseEntity::ok));
   }
 
   /** After 503, the request had no effect and can be retried. After 504, it may have had one. */
@@ -78,7 +73,10 @@ class SeatsApplication {
       Outcome<A> outcome, Function<A, ResponseEntity<?>> answer) {
     return outcome.fold(
         answer,
-        refusal -> error(refusal instanceof Refusal.Invalid ? 500 : 503, refusal),
+        refusal ->
+            refusal instanceof Refusal.Invalid invalid
+                ? error(invalid.kind() == Kind.REJECTED ? 409 : 500, invalid.detail())
+                : error(503, refusal),
         unknown -> error(504, unknown));
   }
 

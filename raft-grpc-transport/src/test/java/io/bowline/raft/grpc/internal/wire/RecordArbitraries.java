@@ -14,6 +14,7 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StartPair;
 import io.bowline.raft.transport.GroupWord;
 import java.lang.reflect.Constructor;
@@ -97,6 +98,8 @@ final class RecordArbitraries {
           .as((number, handshake) -> new Packet.Handshake(number, (GroupWord) handshake));
     } else if (raw == Message.AppendEntries.class) {
       return append();
+    } else if (raw == Refusal.Invalid.Kind.class) {
+      return Arbitraries.just(Refusal.Invalid.Kind.REFUSED); // Only a caller sets another kind.
     } else if (raw.isSealed()) {
       return Arbitraries.oneOf(
           Arrays.stream(raw.getPermittedSubclasses()).map(RecordArbitraries::any).toList());

@@ -9,6 +9,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.transport.GroupWord;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -73,7 +74,7 @@ class TransportSamplesTest {
     }
     List<?> values = samples.stream().filter(Objects::nonNull).toList();
     List<String> gaps = new ArrayList<>();
-    if (type.isEnum()) {
+    if (type.isEnum() && type != Refusal.Invalid.Kind.class) { // That kind is never sent.
       Arrays.stream(type.getEnumConstants())
           .filter(constant -> !values.contains(constant))
           .forEach(constant -> gaps.add(path + "." + constant + " has no sample"));
