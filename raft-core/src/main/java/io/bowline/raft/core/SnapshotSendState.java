@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>The leader sends one chunk. The reply gives the next offset and the follower's window.
- *   <li>The leader pipelines chunks up to that window and its own {@link SendWindow}. An older
- *       follower grants no window, because it drops a chunk while it stores another.
+ *   <li>The leader pipelines chunks up to that window and its own {@link SendWindow}. If a custom
+ *       transport omits the window, the leader sends one chunk at a time.
  *   <li>If the acknowledged offset stands still, the leader sends an empty chunk as a probe. The
  *       follower answers in order, so a reply without progress shows that chunks were lost, and the
  *       leader returns to step 1. A follower that is merely slow receives no duplicates.

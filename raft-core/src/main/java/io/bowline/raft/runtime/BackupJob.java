@@ -134,7 +134,7 @@ public final class BackupJob {
           || failure.reason() == SnapshotOutcome.Reason.DISK_FULL) {
         environment.guard().failures().record(Work.BACKUP, failure.detail());
       }
-      // Released CLIs read the snapshot's reason from this text, so its start must not change.
+      // The CLI reads the snapshot's reason from this text, so its start must not change.
       complete(
           new NotWritten(
               Reason.NO_SNAPSHOT,

@@ -342,12 +342,11 @@ class UnauthorizedCallerTest {
   }
 
   @Test
-  void plaintextBeyondLoopbackRequiresAnExplicitChoice() {
-    assertThatThrownBy(GrpcTransport.builder().listen("0.0.0.0:0")::build)
-        .hasMessageContaining("plaintext()");
-    try (GrpcClientTransport client = GrpcClientTransport.builder().build()) {
-      assertThat(client.problem("192.0.2.1:4000")).contains("plaintext()");
-    }
+  void transportNeedsTlsOrPlaintext() {
+    assertThatThrownBy(GrpcTransport.builder().listen("127.0.0.1:0")::build)
+        .hasMessageContainingAll("tls(...)", "plaintext()");
+    assertThatThrownBy(GrpcClientTransport.builder()::build)
+        .hasMessageContainingAll("tls(...)", "plaintext()");
   }
 
   @Test

@@ -40,7 +40,7 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
       commandFailure = failure;
     } else if (timerFailure == null
         && !(timer.getCause() instanceof Rejection)
-        // Tests of rejectingExceptions() may rely on the retry, as earlier releases let them.
+        // Without the safeguards, a failed timer is retried, as it is on a node.
         && application.rejections.rules.hasSafeDefaults()) {
       timerFailure = timer;
     }

@@ -8,7 +8,7 @@ package io.bowline.raft.host.common;
 public record HostResult(Status status, String detail) {
   public static final HostResult DONE = new HostResult(Status.DONE, "");
 
-  /** The prefixes are frozen: older hosts send them, and {@code GroupAdmin} documents them. */
+  /** The prefixes are frozen: they are the wire format, and {@code GroupAdmin} documents them. */
   public enum Status {
     DONE(""),
     /** The host has kept the replica that it was asked to destroy. */

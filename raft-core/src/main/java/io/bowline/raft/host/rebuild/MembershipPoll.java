@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -53,14 +52,13 @@ public final class MembershipPoll {
    * @param hasQuorum whether that leader confirmed its quorum under this membership
    * @param healingIndex the index that a snapshot must reach to replace a database that cannot
    *     open, or 0 if the leader does not approve that
-   * @param bootstrapId null if an older release reported the group
    */
   record GroupReport(
       Membership membership,
       @Nullable NodeId leader,
       boolean hasQuorum,
       long healingIndex,
-      @Nullable FoundingId bootstrapId) {}
+      FoundingId bootstrapId) {}
 
   private record LeaderClaim(NodeId leader, MembershipReport report) {}
 
@@ -73,7 +71,7 @@ public final class MembershipPoll {
       newest = first;
     }
 
-    @Nullable FoundingId bootstrapId() {
+    FoundingId bootstrapId() {
       return newest.bootstrapId();
     }
 
@@ -210,7 +208,7 @@ public final class MembershipPoll {
   private History historyOf(MembershipReport report) {
     List<History> known = histories.computeIfAbsent(report.group(), any -> new ArrayList<>());
     for (History history : known) {
-      if (Objects.equals(history.bootstrapId(), report.bootstrapId())) {
+      if (history.bootstrapId().equals(report.bootstrapId())) {
         return history;
       }
     }
@@ -237,21 +235,13 @@ public final class MembershipPoll {
     histories.forEach(
         (group, all) ->
             reports.put(
-                group,
-                all.stream().map(one -> summarize(one, all, now)).max(preference).orElseThrow()));
+                group, all.stream().map(one -> summarize(one, now)).max(preference).orElseThrow()));
     return reports;
   }
 
-  private static GroupReport summarize(History history, List<History> all, long now) {
+  private static GroupReport summarize(History history, long now) {
     FoundingId bootstrapId = history.bootstrapId();
     MembershipReport newest = history.newest;
-    for (History other : all) {
-      // The reports of an older release may belong to any history.
-      if ((bootstrapId == null || other.bootstrapId() == null)
-          && other.newest.index() > newest.index()) {
-        newest = other.newest;
-      }
-    }
     LeaderClaim claim = history.claim;
     if (claim == null || now - claim.report().nonce().issuedNanos() > REPORT_LIFETIME_NANOS) {
       return new GroupReport(newest.membership(), null, false, 0, bootstrapId);

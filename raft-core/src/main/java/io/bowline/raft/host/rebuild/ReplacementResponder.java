@@ -8,6 +8,7 @@ import io.bowline.raft.host.common.HostMessage.ReplaceReplica;
 import io.bowline.raft.host.common.HostMessageSender;
 import io.bowline.raft.host.common.OpenGroups;
 import io.bowline.raft.host.common.OpenGroups.Replica;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MemberChange;
@@ -131,6 +132,10 @@ final class ReplacementResponder {
       int groupCount,
       boolean hasQuorum,
       String problem) {
+    FoundingId bootstrapId = replica.runtime().bootstrapId();
+    if (bootstrapId == null) {
+      return;
+    }
     ReplacementService.Placement placed = placement;
     replica
         .runtime()
@@ -149,7 +154,7 @@ final class ReplacementResponder {
                       problem.substring(0, Math.min(problem.length(), MAX_PROBLEM_LENGTH)),
                       index,
                       core.committed().membership(),
-                      replica.runtime().bootstrapId(),
+                      bootstrapId,
                       placed != null && placed.isPlaced(replica.group()),
                       hasQuorum && hasServingQuorum(replica, core, to) ? core.commitIndex() : 0));
             });

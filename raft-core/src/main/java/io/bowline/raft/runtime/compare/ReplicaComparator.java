@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>A new reply starts a timer, unless it is running. An idle group has no timer.
  *   <li>When the timer fires, the replica sends its recent {@link ReplyHashes} to every other
- *       member. The report is a host message, so it wakes no quiescent group, and older releases
- *       drop it.
+ *       member. The report is a host message, so it wakes no quiescent group.
  *   <li>The receiver compares the windows that it has too, and ignores all others. If it lags, its
  *       own report will cover the same windows later.
  *   <li>A replica that finds a new difference sends all its hashes at once, so that the other

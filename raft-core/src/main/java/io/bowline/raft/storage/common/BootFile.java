@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The {@link BootArchive} of both directory layouts, stored in {@code DIR/boots} and replaced
- * atomically. Older releases ignore the file. A missing or corrupt one never prevents a start,
- * because it only means that fewer boot IDs are known.
+ * atomically. A missing or corrupt one never prevents a start, because it only means that fewer
+ * boot IDs are known.
  *
  * <p>An <i>owner</i> ties the file to one history of starts. It is the ID of a host directory, or
  * the high half of the incarnation in a group's own directory. Callers hold the directory's lock.

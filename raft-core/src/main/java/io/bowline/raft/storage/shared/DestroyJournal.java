@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
  * <p>Each entry is an empty file, {@code destroyed/INCARNATION-GROUP.pending}, in the host
  * directory. It becomes durable before the replica is erased from the log, and is deleted after the
  * application has cleaned up. After a crash the log decides: an entry whose replica still exists is
- * void. Older releases ignore these files.
+ * void.
  *
  * <p>Thread-safe for different groups. Methods that throw {@link StorageException} block on the
  * disk.

@@ -68,18 +68,6 @@ class HostMessageCodecTest {
               "no",
               7,
               Membership.of(Member.voter(N1, "h:1")),
-              null,
-              false,
-              0),
-          new HostMessage.MembershipReport(
-              NONCE,
-              GROUP,
-              2,
-              true,
-              false,
-              "no",
-              7,
-              Membership.of(Member.voter(N1, "h:1")),
               new FoundingId(5, 6),
               false,
               9),
@@ -178,21 +166,19 @@ class HostMessageCodecTest {
   }
 
   @Test
-  void bootstrapIdsOnlyExtendTheMessagesOfOlderReleases() {
+  void bootstrapIdsKeepTheirPlaceOnTheWire() {
     FoundingId id = new FoundingId(5, 6);
     Membership members = Membership.of(Member.voter(N1, "h:1"));
-    byte[] oldReport =
-        bytes(
-            new HostMessage.MembershipReport(
-                NONCE, GROUP, 1, true, true, "", 7, members, null, false, 0));
+    HostMessage report =
+        new HostMessage.MembershipReport(NONCE, GROUP, 1, true, true, "", 7, members, id, false, 9);
 
-    assertThat(oldReport).endsWith(members.encode());
-    assertThat(
-            bytes(
-                new HostMessage.MembershipReport(
-                    NONCE, GROUP, 1, true, true, "", 7, members, id, false, 9)))
-        .startsWith(oldReport)
-        .endsWith(6, 0, 0, 0, 0, 0, 0, 0, 0, 9); // the last release reads one 0, as "not placed"
+    assertThat(HexFormat.of().formatHex(bytes(report)))
+        .endsWith(
+            HexFormat.of().formatHex(members.encode())
+                + "0000000000000005"
+                + "0000000000000006"
+                + "00"
+                + "0000000000000009");
     assertThat(
             HexFormat.of()
                 .formatHex(
@@ -202,7 +188,7 @@ class HostMessageCodecTest {
   }
 
   @Test
-  void resultsKeepTheTextsOfOlderReleases() {
+  void resultsKeepTheirTextsOnTheWire() {
     Map.of(
             "", HostResult.DONE,
             "refused: a", HostResult.refused("a"),

@@ -15,7 +15,7 @@ final class UpgradeRunTracker {
     if (application.previousVersion() == null) {
       return;
     }
-    // Other services get only the warning, because their tests passed with earlier releases.
+    // A service without a declaration of its tables gets only the warning (docs/guide/testing.md).
     if (!plan.upgrade() && DeclarationCheck.declaresTables(application)) {
       throw new AssertionError(
           "this test would never run the version given to upgradedFrom: add upgrade = true to"

@@ -20,7 +20,7 @@ public final class ScratchDirectory {
    * Creates the directory if necessary, and marks it as the program's. Deletes nothing.
    *
    * @param isDefault whether this is the program's default directory. That one needs no marker,
-   *     because it holds only build output, and earlier releases wrote none.
+   *     because it holds only build output.
    * @return false if the path is a file, or holds files and no marker of this program
    */
   public static boolean claim(Path directory, String program, boolean isDefault)

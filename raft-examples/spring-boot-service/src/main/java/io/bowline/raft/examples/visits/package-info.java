@@ -3,8 +3,7 @@
  * Boot, and {@code PlainService} in plain Java.
  *
  * <p>{@code Visits} uses the low-level interfaces: plain commands and its own snapshots. For a new
- * service, start from the {@code seats} example instead. This one shows that released programs keep
- * working.
+ * service, start from the {@code seats} example instead.
  */
 @NullMarked
 package io.bowline.raft.examples.visits;

@@ -231,6 +231,16 @@ public final class ClusterDiagnosis {
       }
     }
     List<HostView> hosts = survey.hosts();
+    List<String> outdated =
+        hosts.stream().filter(StatusCodes::isTooOld).map(HostView::getNode).sorted().toList();
+    reportIf(
+        Kind.VERSION_TOO_OLD,
+        !outdated.isEmpty(),
+        "Bowline is older than preview %d on %s, so other findings may be wrong: roll the cluster to"
+            + " preview %1$d first, or stop all hosts and then upgrade them; see"
+            + " docs/operations/upgrade.md#rolling-upgrade",
+        StatusCodes.OLDEST_PREVIEW,
+        String.join(", ", outdated));
     reportIfDifferent(
         Kind.CLUSTERS_DIFFER,
         "the cluster IDs",

@@ -20,6 +20,7 @@ public record Finding(Kind kind, String text) {
   /** The names are a stable interface. docs/operations/doctor.md explains each. */
   public enum Kind {
     HALTED(Rank.HALT),
+    VERSION_TOO_OLD(Rank.CAUSE),
     CANNOT_OPEN(Rank.CAUSE),
     STORED_TWICE(Rank.CAUSE),
     LINK_BROKEN(Rank.CAUSE),

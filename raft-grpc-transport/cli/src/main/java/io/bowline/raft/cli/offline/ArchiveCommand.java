@@ -161,7 +161,7 @@ public final class ArchiveCommand {
               spec,
               "no backup within "
                   + timeout.toSeconds()
-                  + " s, but the request stays. Check the archiver's output, and that it is newer than preview 6");
+                  + " s, but the request stays. Check the archiver's output");
           return PROBLEMS;
         }
         Thread.sleep(REQUEST_POLL_MILLIS);

@@ -182,7 +182,7 @@ final class StateComparison {
       return outcome.hasStateHash();
     }
 
-    /** Released servers give every refusal of a hash the same reason, so only the text differs. */
+    /** A server gives every refusal of a hash the same reason, so only the text differs. */
     boolean wasBusy() {
       return outcome.getMessage().contains("state hashes in progress");
     }

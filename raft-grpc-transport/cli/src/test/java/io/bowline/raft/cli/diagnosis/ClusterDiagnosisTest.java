@@ -81,6 +81,24 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void hostOlderThanPreview15IsAFindingWithARemedy() {
+    for (String old : List.of("", "0.1.0-SNAPSHOT", "preview 7", "0.1.0-SNAPSHOT (preview 14)")) {
+      assertThat(diagnose(0, host -> host.setVersion(old)).findings())
+          .as(old)
+          .singleElement()
+          .satisfies(
+              finding -> {
+                assertThat(finding.code()).isEqualTo("version_too_old");
+                assertThat(finding.text())
+                    .contains("older than preview 15 on n1,", "to preview 15 first", "stop all");
+              });
+    }
+    for (String recent : List.of("0.1.0-SNAPSHOT (preview 15)", "preview 100", "2.0")) {
+      assertOnlyNote("the versions differ", host -> host.setVersion(recent));
+    }
+  }
+
+  @Test
   void levelThatEveryMemberSupportsIsANoteUntilItIsRaised() {
     SurveyFixture cluster = SurveyFixture.threeVoters();
     cluster.replica("n1").getSettingsBuilder().setApplicationLevel(1);
@@ -166,11 +184,10 @@ class ClusterDiagnosisTest {
     List<Survey.Answer> answers = new ArrayList<>();
     for (String id : List.of("n1", "n2", "n3")) {
       HostView.Builder host = host(id);
-      GroupView.Builder group =
-          host.getGroupsBuilder(0).setTrouble("the node has halted: apply failed");
-      if (group.hasMayFail()) {
-        group.setMayFail(-1).getMembersBuilder(1).getReplicationBuilder().setAlive(false);
-      }
+      host.getGroupsBuilder(0)
+          .setRole("HALTED")
+          .clearMayFail()
+          .setTrouble("the node has halted: apply failed");
       answers.add(new Survey.Answer(id + ":1", host.build(), "", 0));
     }
 
@@ -185,7 +202,7 @@ class ClusterDiagnosisTest {
   void doesNotAdviseRestartingAFencedNode() {
     String reason = "it is a restored copy; see docs/operations/copies.md";
     HostView.Builder host = host("n1");
-    host.getGroupsBuilder(0).setTrouble("the node has halted: " + reason);
+    host.getGroupsBuilder(0).setRole("HALTED").setTrouble("the node has halted: " + reason);
     Survey survey = new Survey(List.of(new Survey.Answer("n1:1", host.build(), "", 0)));
 
     assertThat(ClusterDiagnosis.of(survey).findings())

@@ -95,7 +95,7 @@ class GroupConditionTest {
     Survey survey = new Survey(answers);
 
     assertThat(new GroupCondition(survey, survey.groups().get("g")).describeNoLeader().text())
-        .contains("no majority", "n2 at", "which runs without this replica")
+        .contains("is orphaned", "n2 at", "which runs without this replica")
         .doesNotContain("n4");
   }
 }

@@ -91,10 +91,6 @@ class PlacementDiagnosisTest {
 
     cluster.silent.add("n2");
     assertThat(row().state()).isEqualTo("leaderless");
-
-    cluster.silent.clear();
-    cluster.host("n2").clearInventory();
-    assertThat(row().state()).isEqualTo("leaderless");
   }
 
   @Test
@@ -113,7 +109,11 @@ class PlacementDiagnosisTest {
   void removedReplicaIsNotPromisedAReplacement() {
     cluster.replica("n1").getAutopilotBuilder();
     cluster.replica("n3").getAutopilotBuilder();
-    cluster.replica("n3").setIncarnation("old").setTrouble("the node was removed from its group");
+    cluster
+        .replica("n3")
+        .setIncarnation("old")
+        .setTroubleCode("removed")
+        .setTrouble("the node was removed from its group");
 
     assertThat(findings()).contains("cannot rejoin").doesNotContain("Autopilot replaces");
   }

@@ -30,15 +30,6 @@ class StatusCodesTest {
   }
 
   @Test
-  void recognisesTheTextsOfOlderServers() {
-    assertThat(StatusCodes.isHalted(view("", "it has halted: bug"))).isTrue();
-    assertThat(StatusCodes.isHalted(view("", "no leader is known"))).isFalse();
-    assertThat(StatusCodes.isRemoved(view("", "the node was removed from its group"))).isTrue();
-    GroupView unready = view("", "or a placed group misses its replica on this host");
-    assertThat(StatusCodes.onlyHostIsUnready(unready)).isTrue();
-  }
-
-  @Test
   void manualListsExactlyTheCodesOfDoctor() throws IOException {
     List<Finding> all =
         Stream.of(Finding.Kind.values()).map(kind -> new Finding(kind, "")).toList();

@@ -68,7 +68,7 @@ final class StatusCodec {
     return view.build();
   }
 
-  /** Older CLIs match the start and the end of these texts. */
+  /** The CLI removes the start of a halt's text, to group the nodes by the reason. */
   private static void addTrouble(GroupView.Builder view, NodeStatus status) {
     if (status.haltedBecause() != null) {
       view.setTroubleCode("ended").setTrouble("the node has halted: " + status.haltedBecause());

@@ -78,7 +78,7 @@ final class LaneDemultiplexer {
     readNext();
   }
 
-  /** Tells all lanes that a message is arriving. Older clients ignore a credit of 0. */
+  /** Tells all lanes that a message is arriving, with a credit of 0. */
   private void reportProgress() {
     if (unsentControls == 0) {
       sendControl(0, LaneControl.newBuilder().setCredit(0));

@@ -70,7 +70,7 @@ final class PacketEnvelope {
         + bodyLength;
   }
 
-  /** Writes everything before the body. Older releases rely on this order of the fields. */
+  /** Writes everything before the body. The order of the fields is part of the wire format. */
   static void write(CodedOutputStream out, int group, long term, int field, int bodyLength)
       throws IOException {
     if (group != 0) {

@@ -89,9 +89,7 @@ record BugDetectionResult(
   /** Parses the output of {@link #line}. */
   static BugDetectionResult parse(String line) {
     String[] parts = line.split("\t", -1);
-    if (parts.length == 7) { // An earlier release wrote this line, and its seeds made other runs.
-      return new BugDetectionResult(parts[0], "", "", List.of(), List.of(), true, "", 0, false);
-    } else if (parts.length != 9) {
+    if (parts.length != 9) {
       throw new IllegalArgumentException(
           "the line '" + line + "' is not a valid result of the hunt command");
     }
