@@ -1,11 +1,13 @@
 package io.bowline.raft.rocksdb.engine;
 
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,26 +18,44 @@ import org.jspecify.annotations.Nullable;
  * its map, and add newer versions that it skips. Adding a batch therefore copies no earlier rows.
  */
 public final class HeldRows {
-  static final HeldRows NONE = new HeldRows(Collections.emptyNavigableMap(), 0);
+  static final HeldRows NONE = new HeldRows(Collections.emptyNavigableMap(), new AtomicLong(), 0);
 
   /** A row as the batch with this number has left it. */
   private record Version(long batch, Optional<byte[]> value, @Nullable Version older) {}
 
   private final NavigableMap<byte[], Version> newestVersions;
+
+  /** The heap that the shared map takes, including the versions that this instance skips. */
+  private final AtomicLong mapBytes;
+
   private final long batches;
 
-  private HeldRows(NavigableMap<byte[], Version> newestVersions, long batches) {
+  private HeldRows(
+      NavigableMap<byte[], Version> newestVersions, AtomicLong mapBytes, long batches) {
     this.newestVersions = newestVersions;
+    this.mapBytes = mapBytes;
     this.batches = batches;
   }
 
   /** Returns these rows with one more batch. Apart from {@link #NONE}, each has one successor. */
-  HeldRows plus(Map<byte[], Optional<byte[]>> changes) {
+  HeldRows plus(Map<byte[], Optional<byte[]>> changes, long bytes) {
     NavigableMap<byte[], Version> shared =
         batches == 0 ? new ConcurrentSkipListMap<>(Arrays::compareUnsigned) : newestVersions;
     changes.forEach(
         (key, value) -> shared.compute(key, (same, old) -> new Version(batches + 1, value, old)));
-    return new HeldRows(shared, batches + 1);
+    AtomicLong sharedBytes = batches == 0 ? new AtomicLong() : mapBytes;
+    sharedBytes.addAndGet(bytes);
+    return new HeldRows(shared, sharedBytes, batches + 1);
+  }
+
+  /** Returns the heap that the other instances keep in addition to this one. */
+  long extraBytesOf(Collection<HeldRows> others) {
+    return others.stream()
+        .map(other -> other.mapBytes)
+        .filter(bytes -> bytes != mapBytes)
+        .distinct()
+        .mapToLong(AtomicLong::get)
+        .sum();
   }
 
   /** Returns the key's change, or null if it has none. */

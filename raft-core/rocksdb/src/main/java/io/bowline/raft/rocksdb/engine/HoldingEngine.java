@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,7 @@ public final class HoldingEngine {
     final long lastIndex;
     final NavigableMap<byte[], Optional<byte[]>> changes;
     final List<StateRecord> records;
+    final long bytes;
     volatile boolean isWritten;
 
     Batch(
@@ -40,6 +42,7 @@ public final class HoldingEngine {
       this.lastIndex = lastIndex;
       this.changes = changes;
       this.records = records;
+      this.bytes = bytes(changes, records);
     }
   }
 
@@ -50,6 +53,9 @@ public final class HoldingEngine {
 
   /** The changes of {@link #held}. A batch leaves them only after the engine has it. */
   private volatile HeldRows rows = HeldRows.NONE;
+
+  /** The rows of each open view, which keeps them on the heap after their release. */
+  private final Map<Object, HeldRows> viewedRows = new ConcurrentHashMap<>();
 
   private long heldBytes;
   private long storedIndex = Long.MAX_VALUE;
@@ -73,7 +79,15 @@ public final class HoldingEngine {
       HeldRows before = rows;
       View view = engine.openView();
       if (before == rows) {
-        return new Overlay(view, before, view::close);
+        Object key = new Object();
+        viewedRows.put(key, before);
+        return new Overlay(
+            view,
+            before,
+            () -> {
+              viewedRows.remove(key);
+              view.close();
+            });
       }
       view.close(); // the engine may have a batch that is newer than those rows
     }
@@ -96,8 +110,8 @@ public final class HoldingEngine {
       changes.replaceAll((key, value) -> value.map(byte[]::clone));
       Batch batch = new Batch(lastIndex.getAsLong(), changes, records);
       held.add(batch);
-      heldBytes += bytes(batch);
-      rows = rows.plus(changes);
+      heldBytes += batch.bytes;
+      rows = rows.plus(changes, batch.bytes);
     }
   }
 
@@ -107,7 +121,8 @@ public final class HoldingEngine {
     if (!held.isEmpty() && held.getFirst().lastIndex <= index) {
       release(held.stream().takeWhile(batch -> batch.lastIndex <= index).toList());
     }
-    return heldBytes;
+    // Otherwise, long scans could keep one budget of released rows from each stall.
+    return held.isEmpty() ? 0 : heldBytes + rows.extraBytesOf(viewedRows.values());
   }
 
   /** Writes the oldest batches as one transaction. If that fails, they stay held. */
@@ -121,14 +136,14 @@ public final class HoldingEngine {
     engine.write(changes, records);
     for (Batch batch : due) {
       batch.isWritten = true;
-      heldBytes -= bytes(batch);
+      heldBytes -= batch.bytes;
       held.removeFirst();
     }
     // Open views still read the old rows. The log stores all that it has queued with one fsync, so
     // a batch is rarely copied more than once.
     HeldRows remaining = HeldRows.NONE;
     for (Batch batch : held) {
-      remaining = remaining.plus(batch.changes);
+      remaining = remaining.plus(batch.changes, batch.bytes);
     }
     rows = remaining;
   }
@@ -157,12 +172,12 @@ public final class HoldingEngine {
     };
   }
 
-  private static long bytes(Batch batch) {
+  private static long bytes(Map<byte[], Optional<byte[]>> changes, List<StateRecord> records) {
     long bytes = BATCH_OVERHEAD_BYTES;
-    for (Map.Entry<byte[], Optional<byte[]>> change : batch.changes.entrySet()) {
+    for (Map.Entry<byte[], Optional<byte[]>> change : changes.entrySet()) {
       bytes += rowBytes(change.getKey(), change.getValue().orElse(null));
     }
-    for (StateRecord record : batch.records) {
+    for (StateRecord record : records) {
       bytes += rowBytes(record.key(), record.value());
     }
     return bytes;
