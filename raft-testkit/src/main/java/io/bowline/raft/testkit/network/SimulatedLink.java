@@ -23,6 +23,9 @@ final class SimulatedLink implements GroupLink {
   private final List<Peer> everAdmitted = new ArrayList<>(1);
   private boolean opened;
 
+  /** The opening of the local group that has last admitted a peer. */
+  private long opening;
+
   SimulatedLink(SimulatedConnection connection, GroupId group, boolean dialled) {
     this.connection = connection;
     this.group = group;
@@ -80,6 +83,7 @@ final class SimulatedLink implements GroupLink {
   public void admit(Peer peer) {
     if (!connection.isBroken() && !localTransport().isClosed()) {
       admitted = peer;
+      opening = localTransport().openingOf(group);
       if (!hasAdmitted(peer)) {
         everAdmitted.add(peer);
       }
@@ -101,10 +105,11 @@ final class SimulatedLink implements GroupLink {
   /**
    * Returns whether a handshake with this replica ever succeeded, in which case its delayed
    * messages can still be delivered. A real transport never attributes a message to a replica that
-   * it has not admitted, such as one of an earlier group with the same name.
+   * it has not admitted, such as one of an earlier group with the same name. A broken connection
+   * still delivers copies, but is not told when a group closes.
    */
   boolean hasAdmitted(Peer peer) {
-    return everAdmitted.contains(peer);
+    return everAdmitted.contains(peer) && opening == localTransport().openingOf(group);
   }
 
   /**

@@ -16,7 +16,6 @@ import io.bowline.raft.transport.TransportHandler;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,7 +31,10 @@ final class SimulatedTransport implements Transport {
   private final SimulatedNetwork network;
   private final Life life;
   private final String address;
-  private final Set<GroupId> groups = new LinkedHashSet<>();
+
+  /** The open groups. Each value numbers the call that opened the group, from 1. */
+  private final Map<GroupId, Long> groups = new LinkedHashMap<>();
+
   private final AddressBook peers = new AddressBook();
   private final Map<NodeId, PeerDialer> dialers = new LinkedHashMap<>();
   private final List<SimulatedConnection> accepted = new ArrayList<>();
@@ -41,6 +43,7 @@ final class SimulatedTransport implements Transport {
   private @Nullable TransportHandler handler;
   private boolean closed;
   private long dials;
+  private long openings;
 
   SimulatedTransport(SimulatedNetwork network, Life life, String address) {
     this.network = network;
@@ -89,12 +92,17 @@ final class SimulatedTransport implements Transport {
   }
 
   boolean serves(GroupId group) {
-    return !isClosed() && groups.contains(group);
+    return !isClosed() && groups.containsKey(group);
+  }
+
+  /** Returns a number that changes when the group is closed or opened again. */
+  long openingOf(GroupId group) {
+    return groups.getOrDefault(group, 0L);
   }
 
   @Override
   public void openGroup(GroupId group) {
-    groups.add(group);
+    groups.putIfAbsent(group, ++openings);
     for (PeerDialer link : List.copyOf(dialers.values())) {
       link.open(group);
     }
@@ -138,7 +146,7 @@ final class SimulatedTransport implements Transport {
   }
 
   List<GroupId> groups() {
-    return List.copyOf(groups);
+    return List.copyOf(groups.keySet());
   }
 
   AddressBook addressBook() {

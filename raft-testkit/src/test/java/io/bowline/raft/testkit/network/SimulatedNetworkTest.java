@@ -289,6 +289,28 @@ class SimulatedNetworkTest {
   }
 
   @Test
+  void reopenedGroupReceivesNoCopyFromABrokenConnection() throws IOException {
+    network.settings(new NetworkSettings(false, 0, 5_000_000, 1 << 20));
+    Host a = new Host(0, 1);
+    Host b = new Host(1, 1);
+    simulation.run(Duration.ofSeconds(5));
+    network.rates().stale = 1;
+    for (int term = 1; term <= 20; term++) {
+      a.send(heartbeat(0, term));
+    }
+    network.breakBetween(0, 1);
+    simulation.run(Duration.ofSeconds(30));
+    List<String> before = receivedMessages(b);
+    assertThat(before).as("messages and some of their copies").hasSizeBetween(21, 39);
+
+    b.transport.closeGroup(GROUP);
+    b.transport.openGroup(GROUP);
+    simulation.run(Duration.ofSeconds(31));
+
+    assertThat(receivedMessages(b)).isEqualTo(before);
+  }
+
+  @Test
   void sendFailsWhileQueueIsFull() throws IOException {
     network.settings(new NetworkSettings(true, 0, 1_000_000, 1_000));
     Host a = new Host(0, 1);
