@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
 final class HostReadiness {
   private static final long START_NANOS = 10_000_000_000L;
 
-  /** Applies once every known host has all its replicas serving, so that all have leaders. */
+  /**
+   * Applies once every known host has had all its replicas serving, unless this host started empty.
+   * Only a leader can tell such a host what it has lost, and the groups that it led may still be
+   * electing.
+   */
   private static final long QUICK_START_NANOS = 3_000_000_000L;
 
   private final Autopilot host;
@@ -77,7 +81,8 @@ final class HostReadiness {
       boolean isOpen = isHealthy && missing.haveAllServed();
       long now = host.now();
       lastUnhealthyNanos = isHealthy ? lastUnhealthyNanos : now;
-      lastIncompleteNanos = isOpen && haveOthersOpened() ? lastIncompleteNanos : now;
+      boolean hasData = host.roots().stream().noneMatch(root -> root.startedEmpty);
+      lastIncompleteNanos = isOpen && hasData && haveOthersOpened() ? lastIncompleteNanos : now;
       hasStarted =
           now - lastUnhealthyNanos >= START_NANOS || now - lastIncompleteNanos >= QUICK_START_NANOS;
       if (!hasStarted) {
