@@ -318,8 +318,9 @@ public final class GroupBuilder<C, R> {
    * Resumes the replica if the storage holds one, and otherwise bootstraps it.
    *
    * <p>Use this method for the first start only, and {@link #resume} whenever the data must exist.
-   * This method cannot tell lost data from a first start. A node that lost its disk returns with a
-   * new incarnation (storage ID), so the other members do not count it toward the quorum. If all
+   * The parent of {@link #directory} must exist, which catches a wrong path. But this method cannot
+   * tell an emptied volume from a first start. A node that lost its disk returns with a new
+   * incarnation (storage ID), so the other members do not count it toward the quorum. If all
    * members lose their disks, they silently form a new, empty group.
    *
    * <p>If this node is the only initial member, it waits two election timeouts before it
@@ -331,7 +332,8 @@ public final class GroupBuilder<C, R> {
    * @return the running node
    * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every
    *     problem
-   * @throws RaftException in the same cases as {@link #bootstrap} and {@link #resume}
+   * @throws RaftException with {@link RaftException.Reason#NO_DIRECTORY} if the parent is missing,
+   *     and in the same cases as {@link #bootstrap} and {@link #resume}
    */
   public RaftNode<C, R> bootstrapOrResume(Membership initial) throws RaftException {
     return new NodeOpener<>(this).bootstrapOrResume(initial);

@@ -2,25 +2,24 @@ package io.bowline.raft;
 
 import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
-import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the warning about a state machine that has served an earlier node. */
+/** Tests the refusal of a state machine that has served an earlier node. */
 class ReusedStateMachineTest {
   private static final NodeId SELF = NodeId.of("n1");
 
   @TempDir Path directory;
-  private final LogCapture log = new LogCapture();
 
   /** A record, so that all instances are equal. */
   private record Echo() implements StateMachine<Long, Long> {
@@ -37,20 +36,14 @@ class ReusedStateMachineTest {
     }
   }
 
-  @AfterEach
-  void close() {
-    log.close();
-  }
-
   @Test
-  void warnsOnceIfAnotherHostOpensTheSameObject() throws RaftException {
+  void refusesAnObjectThatHasServedANode() throws RaftException {
     Echo machine = new Echo();
     openAndClose(machine);
-    assertThat(warnings()).isEmpty();
 
-    openAndClose(machine);
-
-    assertThat(warnings()).singleElement().asString().startsWith("WARN").contains("a new state");
+    assertThatThrownBy(() -> openAndClose(machine))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("with a new state machine");
   }
 
   @Test
@@ -61,11 +54,10 @@ class ReusedStateMachineTest {
     openAndClose(second);
 
     assertThat(second).isEqualTo(first);
-    assertThat(warnings()).isEmpty();
   }
 
   @Test
-  void keepsNoStateMachineAlive() {
+  void keepsNoStateMachineAlive() throws RaftException {
     WeakReference<Object> recorded = recordNewObject();
 
     await()
@@ -76,14 +68,10 @@ class ReusedStateMachineTest {
             });
   }
 
-  private static WeakReference<Object> recordNewObject() {
+  private WeakReference<Object> recordNewObject() throws RaftException {
     Echo machine = new Echo();
-    assertThat(UsedStateMachines.add(machine)).isTrue();
+    openAndClose(machine);
     return new WeakReference<>(machine);
-  }
-
-  private List<String> warnings() {
-    return log.lines("has served an earlier node");
   }
 
   private void openAndClose(Echo machine) throws RaftException {

@@ -35,6 +35,16 @@ public interface ClientTransport extends AutoCloseable {
     return null;
   }
 
+  /**
+   * Returns whether a client must name its cluster, because nothing else, such as a certificate,
+   * keeps it from writing to another cluster at an outdated address. The default is false.
+   *
+   * @return true to make {@link RaftClientBuilder#cluster} required
+   */
+  default boolean requiresCluster() {
+    return false;
+  }
+
   /** Closes all connections. */
   @Override
   void close();

@@ -81,9 +81,9 @@ public final class RaftClientBuilder<C, R> {
 
   /**
    * Sets the cluster that the nodes must belong to. The client avoids a node of any other, and its
-   * calls end as {@code NotCommitted} if it finds only such nodes. Without this setting or TLS, the
-   * client uses the first group of its name that answers. The check adds a round trip to the
-   * client's first call. The gRPC transport makes the check, but a custom one may ignore {@link
+   * calls end as {@code NotCommitted} if it finds only such nodes. Required over gRPC without TLS;
+   * a certificate names its cluster itself. The check adds a round trip to the client's first call.
+   * The gRPC transport makes the check, but a custom one may ignore {@link
    * ClientTransport.Listener#expectedCluster}.
    *
    * @param value the ID that the hosts were given
@@ -99,8 +99,8 @@ public final class RaftClientBuilder<C, R> {
    * {@code RaftNode.clientBuilder} calls this method, so applications rarely need it.
    *
    * <p>If the builder is also given another {@link #group} or {@link #cluster}, it expects no
-   * bootstrap ID. If it is given another group and other {@link #addresses}, it does not expect the
-   * replica's cluster either.
+   * bootstrap ID. If it is given another group and other {@link #addresses}, it expects the
+   * replica's cluster only if the transport {@linkplain ClientTransport#requiresCluster needs one}.
    *
    * @param clusterId the replica's cluster
    * @param groupId the replica's group
@@ -396,6 +396,13 @@ public final class RaftClientBuilder<C, R> {
       problems.given("replies", replies, "set the codec for replies");
     }
     problems.given("transport", transport, "set a ClientTransport");
+    if (transport != null && transport.requiresCluster()) {
+      problems.given(
+          "cluster",
+          expectedCluster(),
+          "without TLS, set the cluster ID that the hosts were given, so that an outdated address"
+              + " cannot lead to another cluster");
+    }
     problems.unless(
         addresses != null
             && !addresses.isEmpty()
@@ -434,16 +441,21 @@ public final class RaftClientBuilder<C, R> {
     }
   }
 
+  private @Nullable ClusterId expectedCluster() {
+    if (cluster != null || replica == null) {
+      return cluster;
+    }
+    boolean isNearby = replica.group().equals(group) || replica.addresses().equals(addresses);
+    return isNearby || requireNonNull(transport).requiresCluster() ? replica.cluster() : null;
+  }
+
   private ClientLimits limits() {
-    ClusterId expectedCluster = cluster;
+    ClusterId expectedCluster = expectedCluster();
     Supplier<@Nullable FoundingId> bootstrapId = () -> null;
-    if (replica != null && (cluster == null || cluster.equals(replica.cluster()))) {
-      if (replica.group().equals(group)) {
-        expectedCluster = replica.cluster();
-        bootstrapId = replica.bootstrapId();
-      } else if (replica.addresses().equals(addresses)) {
-        expectedCluster = replica.cluster();
-      }
+    if (replica != null
+        && replica.cluster().equals(expectedCluster)
+        && replica.group().equals(group)) {
+      bootstrapId = replica.bootstrapId();
     }
     return new ClientLimits(
         requireNonNull(group),

@@ -385,7 +385,7 @@ public final class CrashDisk implements Disk {
 
   @Override
   public synchronized boolean exists(Path file) {
-    return cached.containsKey(file) || directories.contains(file);
+    return cached.containsKey(file) || directories.contains(file) || file.equals(file.getRoot());
   }
 
   @Override

@@ -85,6 +85,7 @@ class AddedNodeTest {
     try (GrpcClientTransport transport = NoDialTimeout.clients();
         RaftClient<String, Long> client =
             RaftClient.builder()
+                .cluster(ClusterId.of("test"))
                 .group(GroupId.of("g"))
                 .commands(Codec.utf8())
                 .replies(Codec.int64())

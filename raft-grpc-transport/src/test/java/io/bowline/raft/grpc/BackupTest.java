@@ -86,6 +86,7 @@ class BackupTest {
 
   private RaftClient<String, Long> client(String address) {
     return RaftClient.builder()
+        .cluster(ClusterId.of("test"))
         .group(GROUP)
         .commands(Codec.utf8())
         .replies(Codec.int64())

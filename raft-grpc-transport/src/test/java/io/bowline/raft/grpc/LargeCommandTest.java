@@ -129,6 +129,7 @@ class LargeCommandTest {
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
         RaftClient<String, Long> client =
             RaftClient.builder()
+                .cluster(ClusterId.of("test"))
                 .group(GROUP)
                 .commands(Codec.utf8())
                 .replies(Codec.int64())

@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftException;
@@ -10,6 +11,7 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
@@ -106,12 +108,32 @@ class OtherClusterTest {
     leader(staging, "remote");
 
     assertThat(write(node.clientBuilder().group(GroupId.of("sibling")), own).hasReply()).isTrue();
-    assertThat(write(node.clientBuilder().group(GroupId.of("remote")), staging).hasReply())
-        .isTrue();
+    RaftClientBuilder<String, Long> remote = node.clientBuilder().group(GroupId.of("remote"));
+    assertThat(write(remote, staging).toString()).contains("NotCommitted", "not production");
+    assertThat(write(remote.cluster(ClusterId.of("staging")), staging).hasReply()).isTrue();
     assertThat(write(node.clientBuilder().cluster(ClusterId.of("staging")), staging).hasReply())
         .isTrue();
     assertThat(write(node.clientBuilder().cluster(ClusterId.of("test")), own, staging).toString())
         .contains("NotCommitted", ", not test");
+  }
+
+  @Test
+  void plaintextClientMustNameItsCluster() throws Exception {
+    RaftHost staging = host("staging");
+    leader(staging, "g");
+    try (GrpcClientTransport transport = GrpcClientTransport.plaintext()) {
+      RaftClientBuilder<String, Long> builder =
+          RaftClient.builder()
+              .group(GroupId.of("g"))
+              .commands(Codec.utf8())
+              .replies(Codec.int64())
+              .transport(transport);
+
+      assertThatThrownBy(() -> write(builder, staging))
+          .isInstanceOf(ConfigException.class)
+          .hasMessageContaining("cluster=null");
+      assertThat(write(builder.cluster(ClusterId.of("staging")), staging).orElseThrow()).isOne();
+    }
   }
 
   @Test

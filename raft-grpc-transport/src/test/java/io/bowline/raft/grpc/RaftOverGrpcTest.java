@@ -78,6 +78,7 @@ class RaftOverGrpcTest {
 
   private RaftClientBuilder<String, Long> builder() {
     return RaftClient.builder()
+        .cluster(ClusterId.of("test"))
         .group(GROUP)
         .commands(Codec.utf8())
         .replies(Codec.int64())

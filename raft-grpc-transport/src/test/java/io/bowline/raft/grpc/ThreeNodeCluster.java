@@ -127,6 +127,7 @@ final class ThreeNodeCluster implements AutoCloseable {
 
   RaftClientBuilder<String, Long> client() {
     return RaftClient.builder()
+        .cluster(ClusterId.of("test"))
         .group(GROUP)
         .commands(Codec.utf8())
         .replies(Codec.int64())

@@ -142,6 +142,7 @@ class UnreadRepliesTest {
     try (GrpcClientTransport clients = GrpcClientTransport.plaintext();
         RaftClient<String, String> client =
             RaftClient.builder()
+                .cluster(ClusterId.of("test"))
                 .group(GROUP)
                 .commands(Codec.utf8())
                 .replies(Codec.utf8())

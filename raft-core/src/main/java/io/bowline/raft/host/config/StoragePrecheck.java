@@ -60,12 +60,30 @@ public record StoragePrecheck(
     }
   }
 
-  /** The same check for a host directory, which the runbook's path for a service would nest. */
+  /** Throws if a new host directory would hide the log of either layout, one level off. */
   public static void requireHostNotMisplaced(Disk disk, Path directory) throws HostException {
-    Path other = ServiceDirectory.log(directory);
     try {
-      if (!SharedLog.exists(disk, directory) && SharedLogInspection.isHostDirectory(disk, other)) {
-        throw misplaced(other, "a host directory", directory.toString());
+      if (SharedLog.exists(disk, directory)) {
+        return;
+      }
+      requireNoHostDirectoryNear(disk, directory);
+      for (Path other : ServiceDirectory.oneLevelOff(directory)) {
+        if (new SegmentedStorage(disk, other, StorageOptions.defaults(), Runnable::run).exists()) {
+          throw misplaced(other, "the directory of one group", directory.toString());
+        }
+      }
+    } catch (StorageException e) {
+      throw HostException.of(e);
+    }
+  }
+
+  /** Throws if a new log in the given directory would hide a host directory, one level off. */
+  public static void requireNoHostDirectoryNear(Disk disk, Path directory) throws HostException {
+    try {
+      for (Path other : ServiceDirectory.oneLevelOff(directory)) {
+        if (SharedLogInspection.isHostDirectory(disk, other)) {
+          throw misplaced(other, "a host directory", directory.toString());
+        }
       }
     } catch (IOException e) {
       throw HostException.of(e);

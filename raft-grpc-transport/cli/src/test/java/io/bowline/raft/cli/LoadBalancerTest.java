@@ -94,6 +94,7 @@ class LoadBalancerTest {
         Stream.generate(
                 () ->
                     RaftClient.builder()
+                        .cluster(ClusterId.of("shop"))
                         .group(GROUP)
                         .commands(Codec.utf8())
                         .replies(Codec.int64())

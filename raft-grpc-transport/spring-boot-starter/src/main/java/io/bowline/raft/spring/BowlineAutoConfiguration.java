@@ -83,8 +83,9 @@ public final class BowlineAutoConfiguration {
   @Bean
   static BeanPostProcessor bowlineVolumeCheck(Environment environment) {
     Path parent = Path.of(environment.getProperty("bowline.directory", "").strip()).getParent();
-    boolean isAuto = environment.getProperty("bowline.start", "").strip().equalsIgnoreCase("auto");
-    if (isAuto && parent != null && !Files.exists(parent) && !TrainingRun.isActive()) {
+    String start = environment.getProperty("bowline.start", "").strip();
+    boolean mayStartEmpty = start.matches("(?i)auto|bootstrap.?or.?resume");
+    if (mayStartEmpty && parent != null && !Files.exists(parent) && !TrainingRun.isActive()) {
       throw new IllegalStateException(
           parent + ", the parent of bowline.directory, does not exist: mount or create it");
     }

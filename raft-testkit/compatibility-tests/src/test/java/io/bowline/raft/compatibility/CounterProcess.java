@@ -254,6 +254,7 @@ final class CounterProcess {
                 : GrpcClientTransport.plaintext();
         RaftClient<Increment, Reply> client =
             RaftClient.builder()
+                .cluster(ClusterId.of(CLUSTER))
                 .group(GROUP)
                 .commands(counters.codec(Increment.class))
                 .replies(counters.codec(Reply.class))

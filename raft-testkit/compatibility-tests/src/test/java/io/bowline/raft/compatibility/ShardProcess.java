@@ -4,6 +4,7 @@ import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
@@ -75,6 +76,7 @@ final class ShardProcess {
       for (String shard : SHARDS) {
         clients.add(
             RaftClient.builder()
+                .cluster(ClusterId.of("shards"))
                 .group(GroupId.of(shard))
                 .commands(Command.codec(types))
                 .replies(Reply.codec(types))

@@ -4,7 +4,6 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -81,9 +80,6 @@ public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
 
   private void put(Cluster cluster, int slot) {
     SimulatedNode machine = cluster.node(slot);
-    if (cluster.hosts().autopilot()) {
-      disk.createDirectories(Names.VOLUME);
-    }
     machine.disk().replaceWith(disk);
     cluster.service().discardState(slot);
     machine.checks().durable().replaced(log, vote);

@@ -145,7 +145,6 @@ final class SimulatedHost {
             .cacheBytes(random.nextBoolean() ? 0 : 1 << 20)
             .balanceLeaders();
     if (cluster.placement != null) {
-      disk.createDirectories(Names.VOLUME);
       builder.autopilot(cluster.placement.config(slot));
     }
     try {

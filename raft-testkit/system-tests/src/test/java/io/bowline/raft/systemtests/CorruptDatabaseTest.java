@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Outcome;
 import java.io.File;
 import java.io.IOException;
@@ -60,6 +61,7 @@ class CorruptDatabaseTest {
 
   private RaftClient<?, ?> openClient(Duration timeout) {
     return RaftClient.builder()
+        .cluster(ClusterId.of("database"))
         .group(DatabaseHost.GROUP)
         .addresses(cluster.nodes.addresses())
         .timeout(timeout)

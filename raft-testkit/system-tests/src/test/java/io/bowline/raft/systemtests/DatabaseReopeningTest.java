@@ -184,6 +184,7 @@ class DatabaseReopeningTest {
     }
     client =
         RaftClient.builder()
+            .cluster(ClusterId.of("reopening"))
             .group(GROUP)
             .commands(Codec.utf8())
             .replies(Codec.int64())

@@ -54,6 +54,7 @@ final class IncrementWorkload implements AutoCloseable {
 
   static RaftClientBuilder<Command, List<Count>> clientBuilder(List<String> addresses) {
     return RaftClient.builder()
+        .cluster(ClientCommands.CLUSTER)
         .group(CounterMain.GROUP)
         .commands(Counters.COMMANDS)
         .replies(Counters.COUNTS)

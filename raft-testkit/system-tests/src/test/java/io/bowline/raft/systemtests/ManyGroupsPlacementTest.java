@@ -209,6 +209,7 @@ class ManyGroupsPlacementTest {
 
   private RaftClient<String, Long> openClient(GroupId group) {
     return RaftClient.builder()
+        .cluster(ClusterId.of("placement"))
         .group(group)
         .commands(Codec.utf8())
         .replies(Codec.int64())

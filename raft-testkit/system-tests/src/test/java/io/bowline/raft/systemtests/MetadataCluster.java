@@ -15,6 +15,7 @@ import io.bowline.raft.examples.recipes.MetadataApi.Result;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.host.autopilot.HostList;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import java.io.File;
@@ -263,6 +264,7 @@ final class MetadataCluster implements AutoCloseable {
 
   RaftClientBuilder<Command, Result> clientBuilder(String group) {
     return RaftClient.builder()
+        .cluster(ClusterId.of(MetadataHost.CLUSTER))
         .group(GroupId.of(group))
         .commands(MetadataApi.COMMANDS)
         .replies(MetadataApi.RESULTS)

@@ -7,6 +7,7 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.systemtests.ReleaseHost.Release;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,6 +48,7 @@ class MistakenReleaseTest {
     transport = GrpcClientTransport.builder().plaintext().build();
     client =
         RaftClient.builder()
+            .cluster(ClusterId.of("shop"))
             .group(ReleaseHost.GROUP)
             .addresses(nodes.addresses())
             .timeout(TIMEOUT)

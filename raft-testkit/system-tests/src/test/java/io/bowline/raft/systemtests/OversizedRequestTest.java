@@ -144,6 +144,7 @@ class OversizedRequestTest {
         var transport = GrpcClientTransport.builder().plaintext().build();
         var client =
             RaftClient.builder()
+                .cluster(ClusterId.of("test"))
                 .transport(transport)
                 .group(GROUP)
                 .addresses(nodes.addresses())

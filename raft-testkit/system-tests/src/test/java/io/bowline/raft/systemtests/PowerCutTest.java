@@ -10,6 +10,7 @@ import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.ClusterId;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -87,6 +88,7 @@ class PowerCutTest {
     cluster.startAll();
     client =
         RaftClient.builder()
+            .cluster(ClusterId.of("power"))
             .group(PowerCutHost.GROUP)
             .addresses(cluster.addresses())
             .timeout(TIMEOUT)

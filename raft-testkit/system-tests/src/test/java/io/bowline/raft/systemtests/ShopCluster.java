@@ -172,6 +172,7 @@ final class ShopCluster implements AutoCloseable {
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
         RaftClient<?, ?> client =
             RaftClient.builder()
+                .cluster(ClusterId.of("shop"))
                 .group(GroupId.of(group))
                 .addresses(addresses())
                 .timeout(TIMEOUT)

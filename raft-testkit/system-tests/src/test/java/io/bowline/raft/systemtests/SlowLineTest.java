@@ -116,6 +116,7 @@ class SlowLineTest {
   /** Opens a client with a long attempt timeout, because a retry would double the traffic. */
   private RaftClient<Command, List<Count>> client() {
     return RaftClient.builder()
+        .cluster(ClientCommands.CLUSTER)
         .group(ClientCommands.GROUP)
         .commands(Counters.COMMANDS)
         .replies(Counters.COUNTS)

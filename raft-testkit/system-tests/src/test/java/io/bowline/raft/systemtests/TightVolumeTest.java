@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.ClusterId;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -107,6 +108,7 @@ class TightVolumeTest {
     }
     client =
         RaftClient.builder()
+            .cluster(ClusterId.of("database"))
             .group(DatabaseHost.GROUP)
             .addresses(cluster.nodes.addresses())
             .timeout(WRITE_TIMEOUT)

@@ -11,6 +11,7 @@ import io.bowline.raft.examples.fixtures.OpenSslCa;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.NodeProcess;
 import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.storage.archive.Archive;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -174,6 +175,7 @@ class UndoCommandTest {
             .build();
     RaftClient<?, ?> client =
         RaftClient.builder()
+            .cluster(ClusterId.of("shop"))
             .group(GROUP)
             .addresses(cluster.nodes.addresses())
             .timeout(TIMEOUT)

@@ -9,6 +9,7 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.LocalCluster;
 import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
@@ -149,6 +150,7 @@ class RejectingServiceTest {
       String address = node.status().get().membership().members().get(0).address();
       try (var client =
           RaftClient.builder()
+              .cluster(ClusterId.of("local"))
               .typed()
               .group(node.group())
               .addresses(List.of(address))

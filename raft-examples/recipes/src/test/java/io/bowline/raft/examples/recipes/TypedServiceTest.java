@@ -100,6 +100,7 @@ class TypedServiceTest {
         var transport = GrpcClientTransport.plaintext();
         var client =
             RaftClient.builder()
+                .cluster(ClusterId.of("local"))
                 .group(cluster.node(cluster.leader()).group())
                 .addresses(List.of(cluster.address(cluster.leader())))
                 .transport(transport)
@@ -235,7 +236,8 @@ class TypedServiceTest {
       createReplica(host, other, directory.resolve("a/raft"));
       createReplica(host, GROUP, directory.resolve("a"));
       createReplica(host, GROUP, directory.resolve("b"));
-      createReplica(host, GROUP, directory.resolve("b/raft"));
+      createReplica(host, GROUP, directory.resolve("c"));
+      Files.move(directory.resolve("c"), directory.resolve("b/raft"));
 
       plainGroup(host, GROUP, directory.resolve("b")).resume();
 
@@ -260,7 +262,7 @@ class TypedServiceTest {
   @Test
   void hostDirectoryStartsNothingEmptyBesideDataInTheWrongDirectory() throws Exception {
     Path home = directory.resolve("counts");
-    Path path = directory.resolve("shared");
+    Path path = Files.createDirectory(directory.resolve("shared"));
     GroupFactory factory = (owner, id) -> owner.group(id, SERVICE).directory(home);
     try (RaftHost host = openHost()) {
       createReplica(host, GROUP, home.resolve("raft"));

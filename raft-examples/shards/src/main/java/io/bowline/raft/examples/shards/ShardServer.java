@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * their leaders are balanced across the hosts.
  */
 final class ShardServer implements AutoCloseable {
+  static final ClusterId CLUSTER = ClusterId.of("shards");
+
   /** Log bytes between snapshots. Each shard retains up to twice this much log. */
   private static final long SNAPSHOT_EVERY_BYTES = 8 << 20;
 
@@ -56,7 +58,7 @@ final class ShardServer implements AutoCloseable {
     }
     host =
         builder
-            .cluster(ClusterId.of("shards"))
+            .cluster(CLUSTER)
             .node(NodeId.of(id))
             .transport(transport)
             .metrics(new MicrometerMetrics(metrics))

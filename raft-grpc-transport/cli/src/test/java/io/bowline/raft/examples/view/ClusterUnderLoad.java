@@ -67,6 +67,7 @@ final class ClusterUnderLoad implements AutoCloseable {
     }
     client =
         RaftClient.builder()
+            .cluster(ClusterId.of("shop"))
             .group(GroupId.of(GROUPS.get(0)))
             .commands(Codec.utf8())
             .replies(Codec.int64())

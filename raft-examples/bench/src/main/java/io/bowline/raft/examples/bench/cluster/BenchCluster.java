@@ -13,6 +13,7 @@ import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.lab.ScratchDirectory;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.Tls;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -132,6 +133,7 @@ public final class BenchCluster implements AutoCloseable {
   /** Returns a client builder that still needs a transport. */
   public RaftClientBuilder<byte[], Long> clientBuilder() {
     return RaftClient.builder()
+        .cluster(ClusterId.of(BenchNode.CLUSTER))
         .group(BenchNode.GROUP)
         .commands(CommandCounter.OPAQUE)
         .replies(Codec.int64())

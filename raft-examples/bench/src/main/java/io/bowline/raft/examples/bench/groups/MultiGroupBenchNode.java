@@ -20,6 +20,7 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.storage.StorageOptions;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -65,7 +66,8 @@ final class MultiGroupBenchNode {
       Map<GroupId, Membership> groups = new TreeMap<>();
       IntStream.range(0, (int) options.number("groups"))
           .forEach(number -> groups.put(group(number), arguments.membership()));
-      node.open(arguments.data(), groups, options.flag("shared"), options.flag("resume"));
+      Path data = Files.createDirectories(arguments.data());
+      node.open(data, groups, options.flag("shared"), options.flag("resume"));
       ParentLink.serve(node::handleCommand);
     }
   }

@@ -1,6 +1,7 @@
 package io.bowline.raft.examples.bench.groups;
 
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.examples.bench.cluster.BenchNode;
 import io.bowline.raft.examples.bench.cluster.CommandCounter;
 import io.bowline.raft.examples.bench.load.ClosedLoop;
 import io.bowline.raft.examples.bench.measure.JitWarmup;
@@ -12,6 +13,7 @@ import io.bowline.raft.examples.lab.NodeArguments;
 import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.lab.ScratchDirectory;
 import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
@@ -133,6 +135,7 @@ final class MultiGroupCluster implements AutoCloseable {
         group,
         any ->
             RaftClient.builder()
+                .cluster(ClusterId.of(BenchNode.CLUSTER))
                 .group(MultiGroupBenchNode.group(group))
                 .commands(CommandCounter.OPAQUE)
                 .replies(Codec.int64())

@@ -90,7 +90,7 @@ public final class RecoveryBenchmark extends Benchmark {
       throw new CommandLine.ParameterException(
           spec.commandLine(), "--rounds=" + rounds + ": must be at least 1");
     }
-    ScratchDirectory.clear(directory);
+    ScratchDirectory.clear(Files.createDirectories(directory));
     // Run the log scan once now, so that it allocates its read buffers. Dropping the OS page cache
     // later fragments free memory, which would make new buffers slower.
     scanSeconds();

@@ -70,6 +70,7 @@ public final class BowlineBank implements Adapter {
     return new Caller(
         accounts,
         RaftClient.builder()
+            .cluster(BowlineCounter.CLUSTER)
             .group(GROUP)
             .addresses(endpoints.addresses())
             .transport(BowlineCounter.clientTransport(certificates).build())

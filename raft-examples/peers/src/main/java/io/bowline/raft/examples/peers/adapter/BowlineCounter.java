@@ -140,6 +140,7 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
     for (int number = 0; number < groups; number++) {
       clients.add(
           RaftClient.builder()
+              .cluster(CLUSTER)
               .group(group(number))
               .commands(CommandCounter.OPAQUE)
               .replies(Codec.int64())

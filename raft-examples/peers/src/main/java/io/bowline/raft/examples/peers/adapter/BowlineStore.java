@@ -63,6 +63,7 @@ public record BowlineStore(KeySpace keys) implements Adapter {
     return new Caller(
         keys,
         RaftClient.builder()
+            .cluster(BowlineCounter.CLUSTER)
             .group(GROUP)
             .commands(MetadataApi.COMMANDS)
             .replies(MetadataApi.RESULTS)
