@@ -24,7 +24,7 @@ import java.time.ZonedDateTime;
 import java.util.Map;
 import java.util.Optional;
 
-/** A command that stores {@code java.time} values as keys and JSON. It uses the API of 8074054a. */
+/** A command that stores {@code java.time} values as keys and JSON. */
 final class Appointments {
   /** Has a field of each {@code java.time} type that {@link JacksonCodec#stable} supports. */
   record Appointment(

@@ -91,28 +91,35 @@ class DocSamplesTest {
       }
       """;
 
-  private static final List<String> sources = new ArrayList<>();
+  private static List<String> sources;
 
   @TempDir Path directory;
 
   @BeforeAll
   static void readSources() throws IOException {
+    sources = sourcesOf(ROOT);
+  }
+
+  /** Returns each source file of a source tree, without whitespace. */
+  static List<String> sourcesOf(Path root) throws IOException {
+    List<String> sources = new ArrayList<>();
     for (String module : MODULES) {
-      addSources(ROOT.resolve(module));
+      addSources(root.resolve(module), sources);
     }
+    return sources;
   }
 
   /**
    * Collects the source files under the path. Skips build output, which other modules may be
    * changing.
    */
-  private static void addSources(Path path) throws IOException {
+  static void addSources(Path path, List<String> sources) throws IOException {
     if (path.toString().endsWith(".java")) {
       sources.add(withoutWhitespace(Files.readString(path)));
     } else if (Files.isDirectory(path) && !path.endsWith("target") && !path.endsWith("resources")) {
       try (Stream<Path> children = Files.list(path)) {
         for (Path child : children.toList()) {
-          addSources(child);
+          addSources(child, sources);
         }
       }
     }
@@ -135,8 +142,7 @@ class DocSamplesTest {
   void everySampleQuotesSourceOrCompiles(Path page) throws IOException {
     StringBuilder errors = new StringBuilder();
     for (String sample : samples(page)) {
-      String quote = withoutWhitespace(sample);
-      if (sources.stream().noneMatch(source -> source.contains(quote))) {
+      if (!isQuoteOf(sources, sample)) {
         errors.append(compilerErrors(sample));
       }
     }
@@ -177,8 +183,13 @@ class DocSamplesTest {
     assertThat(compilerErrors("client.noSuchMethod();")).contains("noSuchMethod");
   }
 
-  private static List<String> samples(Path page) throws IOException {
+  static List<String> samples(Path page) throws IOException {
     return BLOCK.matcher(Files.readString(page)).results().map(block -> block.group(1)).toList();
+  }
+
+  static boolean isQuoteOf(List<String> sources, String sample) {
+    String quote = withoutWhitespace(sample);
+    return sources.stream().anyMatch(source -> source.contains(quote));
   }
 
   private static String withoutWhitespace(String text) {
@@ -186,28 +197,27 @@ class DocSamplesTest {
   }
 
   private String compilerErrors(String sample) throws IOException {
+    return compile(
+        List.of(TUTORIAL_SERVICE, writeInTemplate(sample, directory)),
+        System.getProperty("java.class.path"),
+        directory);
+  }
+
+  static Path writeInTemplate(String sample, Path directory) throws IOException {
     String imports = sample.lines().filter(line -> line.startsWith("import ")).collect(joining());
     String body = sample.replaceAll("(?m)^import .*", "");
-    Path file =
-        Files.writeString(directory.resolve("Sample.java"), TEMPLATE.formatted(imports, body));
-    String classPath = System.getProperty("java.class.path");
+    return Files.writeString(directory.resolve("Sample.java"), TEMPLATE.formatted(imports, body));
+  }
+
+  /** Returns the compiler's output if it fails, or else an empty string. */
+  static String compile(List<Path> files, String classPath, Path classes) {
+    List<String> arguments = new ArrayList<>(List.of("-proc:none", "-encoding", "UTF-8"));
+    arguments.addAll(List.of("-cp", classPath, "-d", classes.toString()));
+    files.forEach(file -> arguments.add(file.toString()));
     StringWriter output = new StringWriter();
     PrintWriter writer = new PrintWriter(output);
-    int status =
-        ToolProvider.findFirst("javac")
-            .orElseThrow()
-            .run(
-                writer,
-                writer,
-                "-proc:none",
-                "-encoding",
-                "UTF-8",
-                "-cp",
-                classPath,
-                "-d",
-                directory.toString(),
-                TUTORIAL_SERVICE.toString(),
-                file.toString());
+    ToolProvider javac = ToolProvider.findFirst("javac").orElseThrow();
+    int status = javac.run(writer, writer, arguments.toArray(String[]::new));
     return status == 0 ? "" : "javac failed:\n" + output;
   }
 }

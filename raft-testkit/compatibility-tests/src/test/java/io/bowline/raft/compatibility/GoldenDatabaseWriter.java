@@ -23,7 +23,10 @@ final class GoldenDatabaseWriter {
 
   private GoldenDatabaseWriter() {}
 
-  /** Takes the output directory as its only argument. */
+  /**
+   * Takes the output directory. With {@code --kill} after it, the process kills itself while n0 and
+   * n1 run.
+   */
   public static void main(String[] args) throws Exception {
     Path output = Files.createDirectories(Path.of(args[0]));
     try (GoldenDatabaseGroup group = new GoldenDatabaseGroup(output)) {
@@ -44,6 +47,11 @@ final class GoldenDatabaseWriter {
       group.submit(session, ++sequence, "later 5 y");
       group.submit(session, ++sequence, "later 5 x");
       await().atMost(TIMEOUT).until(() -> (group.notes("n0") + group.notes("n1")).equals("abcabc"));
+      if (args.length > 1 && args[1].equals("--kill")) {
+        String pid = Long.toString(ProcessHandle.current().pid());
+        new ProcessBuilder("kill", "-9", pid).start().waitFor();
+        throw new IllegalStateException("kill -9 did not end the process");
+      }
     }
     for (String id : MEMBERS) {
       assertThat(SnapshotInspector.look(output.resolve(id), true))

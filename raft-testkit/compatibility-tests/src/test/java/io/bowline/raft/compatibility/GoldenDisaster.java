@@ -148,7 +148,7 @@ final class GoldenDisaster implements AutoCloseable {
             .transport(GoldenDatabaseGroup.transport(id, ports, handler -> {}))
             .open();
     Path own = directory.resolve(id);
-    GroupBuilder<Command, Reply> group = host.group(GROUP, ShardHost.SERVICE);
+    GroupBuilder<Command, Reply> group = host.group(GROUP, GoldenShards.SERVICE);
     if (layout == Layout.HOST) {
       group
           .directory(Files.createDirectories(own.resolve("db")).resolve(GROUP.value()))

@@ -9,6 +9,7 @@ import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.model.CommandType;
+import io.bowline.raft.rocksdb.RocksService;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,9 @@ final class GoldenShards implements AutoCloseable {
 
   /** The group whose log holds all of its commands. */
   static final String LOGGED = "logged";
+
+  /** A deployed service must not gain the safeguards, and the first golden data predates them. */
+  static final RocksService SERVICE = ShardHost.addTo(RocksService.withoutSafeguards());
 
   private final List<ShardHost> hosts = new ArrayList<>();
 
@@ -59,7 +63,7 @@ final class GoldenShards implements AutoCloseable {
               directory.resolve(id),
               GoldenDatabaseGroup.transport(id, ports, handler -> {}),
               AutopilotConfig.of("n0=n0:1,n1=n1:1,n2=n2:1"),
-              ShardHost.SERVICE));
+              SERVICE));
     }
   }
 

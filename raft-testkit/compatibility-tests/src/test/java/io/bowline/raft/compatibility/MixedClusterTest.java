@@ -31,12 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Upgrades a three-node cluster from a release to this build and rolls it back, one node at a time.
- * A client of each version writes and reads throughout.
+ * Upgrades a three-node cluster from the last release to this build and rolls it back, one node at
+ * a time. A client of each version writes and reads throughout.
  */
 @Tag("slow")
 class MixedClusterTest {
@@ -71,8 +69,8 @@ class MixedClusterTest {
     for (int number = 0; number < INITIAL_NODES + SPARE_NODES; number++) {
       ca.issue("node/n" + number);
     }
-    startCluster("459a0d35", Setup.FULL);
-    assertThat(ask(clients.get(Version.CURRENT), "await")).contains("without watches: upgrade it");
+    startCluster(Setup.FULL);
+    assertThat(ask(clients.get(Version.CURRENT), "await")).startsWith("Committed");
 
     restart(0, Version.CURRENT);
     // Each version sends a snapshot to the other, and changes the membership of a mixed cluster.
@@ -87,42 +85,8 @@ class MixedClusterTest {
   }
 
   @Test
-  @Tag("long")
-  void upgradeFromAnOlderReleaseAndRollbackKeepReplicasEqual() throws Exception {
-    startCluster("988f9c4d", Setup.BASIC);
-
-    rollTo(Version.CURRENT);
-    rollTo(Version.RELEASED);
-
-    assertEveryWriteAppliedOnce();
-  }
-
-  @Test
   void upgradeOfADatabaseWithTimersAndRollbackKeepReplicasEqual() throws Exception {
-    upgradeDatabaseAndRollBack(ReleasedBuild.LATEST);
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "88447292",
-        "9c87c000",
-        "3b50ae62",
-        "712cc152",
-        "4eb4bbc8",
-        "848ca5ec",
-        "8074054a",
-        "bf041975",
-        "fd01f100",
-        "33adec5a"
-      })
-  @Tag("long")
-  void upgradeOfAnOlderDatabaseAndRollbackKeepReplicasEqual(String commit) throws Exception {
-    upgradeDatabaseAndRollBack(commit);
-  }
-
-  private void upgradeDatabaseAndRollBack(String commit) throws Exception {
-    startCluster(commit, Setup.DATABASE);
+    startCluster(Setup.DATABASE);
     assertThat(ask(clients.get(Version.RELEASED), "fill")).startsWith("Committed");
     assertThat(number(nodes.get(0), "level")).isEqualTo(3);
 
@@ -143,7 +107,7 @@ class MixedClusterTest {
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
   void clusterAdoptsAutopilotAndRollsBackAfterItsChanges() throws Exception {
     isRelaxed = true;
-    startCluster("33adec5a", Setup.DATABASE);
+    startCluster(Setup.DATABASE);
     hostsFile = directory.resolve("hosts");
     listFirst(3);
     rollTo(Version.CURRENT);
@@ -200,8 +164,8 @@ class MixedClusterTest {
     awaitProgress();
   }
 
-  private void startCluster(String commit, Setup features) throws Exception {
-    processes = new MixedProcesses(commit, directory);
+  private void startCluster(Setup features) throws Exception {
+    processes = new MixedProcesses(directory);
     setup = features;
     addresses =
         Ports.free(INITIAL_NODES + SPARE_NODES).stream()

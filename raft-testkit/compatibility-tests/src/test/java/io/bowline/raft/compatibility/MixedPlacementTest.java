@@ -29,15 +29,14 @@ import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Upgrades a released cluster with placed groups to this build and rolls it back, one host at a
- * time. A client of each version writes to the groups throughout.
+ * Upgrades a cluster with placed groups from the last release to this build and rolls it back, one
+ * host at a time. A client of each version writes to the groups throughout.
  */
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
@@ -63,22 +62,9 @@ class MixedPlacementTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        ReleasedBuild.LATEST,
-        "88447292",
-        "9c87c000",
-        "3b50ae62",
-        "712cc152",
-        "4eb4bbc8",
-        "848ca5ec",
-        "8074054a",
-        "bf041975"
-      })
-  void operatorUpgradesAndRollsBackWithEitherCliWhileAnArchiverRuns(String commit)
-      throws Exception {
-    processes = new MixedProcesses(commit, directory);
+  @Test
+  void operatorUpgradesAndRollsBackWithEitherCliWhileAnArchiverRuns() throws Exception {
+    processes = new MixedProcesses(directory);
     hasOrders = true;
     for (Version version : Version.values()) {
       clis.put(version, processes.start(version, "cli-" + version, CliProcess.class.getName()));
@@ -107,22 +93,9 @@ class MixedPlacementTest {
     assertBothClisRestoreEveryOrder();
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        ReleasedBuild.LATEST,
-        "88447292",
-        "9c87c000",
-        "3b50ae62",
-        "712cc152",
-        "4eb4bbc8",
-        "848ca5ec",
-        "8074054a",
-        "bf041975",
-        "fd01f100"
-      })
-  void mixedHostsPlaceGroupsAndReplaceLostDisksAndThenRollBack(String commit) throws Exception {
-    processes = new MixedProcesses(commit, directory);
+  @Test
+  void mixedHostsPlaceGroupsAndReplaceLostDisksAndThenRollBack() throws Exception {
+    processes = new MixedProcesses(directory);
     startReleasedCluster();
 
     restart(0, CURRENT);

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs test classes as processes, on a release or on this build, and kills them when closed. A
- * process must answer its requests with {@link CounterProcess#serve}.
+ * Runs test classes as processes, on the last release or on this build, and kills them when closed.
+ * A process must answer its requests with {@link CounterProcess#serve}.
  */
 final class MixedProcesses implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -22,14 +22,12 @@ final class MixedProcesses implements AutoCloseable {
     CURRENT
   }
 
-  private final ReleasedBuild release;
   private final String releasedClassPath;
   private final Path logs;
   private final List<NodeProcess> started = new ArrayList<>();
 
-  MixedProcesses(String commit, Path logs) throws IOException, InterruptedException {
-    this.release = new ReleasedBuild(commit);
-    this.releasedClassPath = release.classPath();
+  MixedProcesses(Path logs) throws IOException, InterruptedException {
+    this.releasedClassPath = ReleasedBuild.classPath();
     this.logs = logs;
   }
 
@@ -41,7 +39,7 @@ final class MixedProcesses implements AutoCloseable {
     NodeProcess process = NodeProcess.start(command, logs.resolve(name + ".log"));
     started.add(process);
     Path library = Path.of(URI.create(ask(process, "library")));
-    assertThat(release.contains(library))
+    assertThat(ReleasedBuild.contains(library))
         .as("%s is the released build", library)
         .isEqualTo(released);
     return process;

@@ -56,7 +56,7 @@ final class OrderNode implements AutoCloseable {
     grpc.serveAdmin(host);
     boolean exists = Files.exists(directory);
     var group =
-        host.group(GROUP_ID, Appointments.addTo(Orders.addTo(ShardHost.SERVICE)))
+        host.group(GROUP_ID, Appointments.addTo(Orders.addTo(GoldenShards.SERVICE)))
             .directory(directory)
             .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10));
     node =

@@ -13,14 +13,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A command that stores JSON under rising keys, or rejects it. It uses the API of bf041975. */
+/** A command that stores JSON under rising keys, or rejects it. */
 final class Orders {
   static final String REASON = "the price is negative";
 
   record Order(double price, Set<String> items, String note) {}
 
   private static final Codec<Order> JSON = JacksonCodec.stable(Order.class);
-  private static final Table<Long, Order> ORDERS = Table.of("orders", KeyCodec.int64(), JSON);
+  static final Table<Long, Order> ORDERS = Table.of("orders", KeyCodec.int64(), JSON);
 
   /** Returns the number of stored orders. */
   static final CommandType<Order, Long> PLACE = CommandType.of("place", JSON, Codec.int64());

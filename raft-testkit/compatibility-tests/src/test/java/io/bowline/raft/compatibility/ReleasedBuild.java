@@ -17,62 +17,33 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Compiles a release from git history into {@code target}. The result is never installed, because
- * it has the same Maven version as the current build. All tests share it until {@code mvn clean}.
+ * Compiles the last release from git history into {@code target}. The result is never installed,
+ * because it has the same Maven version as the current build. All tests share it until {@code mvn
+ * clean}.
  */
 final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
 
-  /** The only release that the slow tier builds. Tests of older ones are in the long tier. */
-  static final String LATEST = "d79d6d01";
+  /** The commit of the last release, preview 15. */
+  private static final String COMMIT = "e1caec45";
 
-  /** The libraries that users depend on. A release need not have all of them. */
   private static final List<String> MODULES =
-      List.of(
-          "raft-core",
-          "raft-core/rocksdb",
-          "raft-grpc-transport",
-          "raft-grpc-transport/spring-boot-starter");
+      List.of("raft-core", "raft-core/rocksdb", "raft-grpc-transport", "raft-grpc-transport/cli");
 
-  private static final String CLI_MODULE = "raft-grpc-transport/cli";
+  private static final Path DIRECTORY = Path.of("target", "release-" + COMMIT).toAbsolutePath();
 
-  /** The releases whose CLI the tests run. They are the ones that have an archiver. */
-  private static final List<String> WITH_CLI =
-      List.of(
-          LATEST,
-          "88447292",
-          "9c87c000",
-          "3b50ae62",
-          "712cc152",
-          "4eb4bbc8",
-          "848ca5ec",
-          "8074054a",
-          "bf041975");
+  private ReleasedBuild() {}
 
-  private final String commit;
-  private final Path directory;
-  private final BuildCommands commands;
-
-  ReleasedBuild(String commit) {
-    this.commit = commit;
-    this.directory = Path.of("target", "release-" + commit).toAbsolutePath();
-    this.commands = new BuildCommands(directory.resolve("build.log"));
+  static boolean contains(Path file) {
+    return file.startsWith(DIRECTORY);
   }
 
-  boolean contains(Path file) {
-    return file.startsWith(directory);
-  }
-
-  /**
-   * Returns the test class path with the release's libraries in place of all current Bowline code.
-   * From preview 6 on, it also has the CLI. Skips the calling test if the release's commit is not
-   * in the local git history.
-   */
-  String classPath() throws IOException, InterruptedException {
+  /** Returns the test class path with the release's libraries and CLI in place of this build. */
+  static String classPath() throws IOException, InterruptedException {
     buildOnce();
     Stream<Path> own =
         Stream.concat(
-            modules().stream().map(module -> directory.resolve(module).resolve("target/classes")),
+            MODULES.stream().map(module -> DIRECTORY.resolve(module).resolve("target/classes")),
             Stream.of(Path.of("target/test-classes").toAbsolutePath()));
     Stream<Path> thirdParty =
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
@@ -81,32 +52,26 @@ final class ReleasedBuild {
     return Stream.concat(own, thirdParty).map(Path::toString).collect(joining(File.pathSeparator));
   }
 
-  private List<String> modules() {
-    Stream<String> cli = WITH_CLI.contains(commit) ? Stream.of(CLI_MODULE) : Stream.empty();
-    return Stream.concat(MODULES.stream(), cli)
-        .filter(module -> Files.exists(directory.resolve(module).resolve("pom.xml")))
-        .toList();
-  }
-
-  private void buildOnce() throws IOException, InterruptedException {
-    // Tests in two JVMs may need the same release at once. Closing the channel releases the lock.
-    Path lock = Files.createDirectories(directory).resolve("build.lock");
+  private static void buildOnce() throws IOException, InterruptedException {
+    // Tests in two JVMs may need the release at once. Closing the channel releases the lock.
+    Path lock = Files.createDirectories(DIRECTORY).resolve("build.lock");
     try (FileChannel channel = FileChannel.open(lock, CREATE, WRITE)) {
       channel.lock();
-      Path completed = directory.resolve("compiled");
+      Path completed = DIRECTORY.resolve("compiled");
       if (!Files.exists(completed)) {
-        assumeTrue(
-            commands.hasCommit(commit), "needs git and a clone that contains commit " + commit);
-        extract();
+        extractSources(DIRECTORY);
         compile();
         Files.createFile(completed);
       }
     }
   }
 
-  private void extract() throws IOException, InterruptedException {
+  /** Writes the release's source tree, or skips the calling test if git does not have it. */
+  static void extractSources(Path directory) throws IOException, InterruptedException {
+    BuildCommands commands = new BuildCommands(directory.resolve("git.log"));
+    assumeTrue(commands.hasCommit(COMMIT), "needs git and a clone that contains commit " + COMMIT);
     Path archive = directory.resolve("sources.zip");
-    commands.runOrFail(PROJECT_ROOT, List.of("git", "archive", "-o", archive.toString(), commit));
+    commands.runOrFail(PROJECT_ROOT, List.of("git", "archive", "-o", archive.toString(), COMMIT));
     unzip(archive, directory);
   }
 
@@ -124,14 +89,10 @@ final class ReleasedBuild {
     }
   }
 
-  private void compile() throws IOException, InterruptedException {
-    // Remove Error Prone by editing the POM of 988f9c4d, which has no property that turns it off.
-    Path pom = directory.resolve("pom.xml");
-    Files.writeString(
-        pom, Files.readString(pom).replaceAll("<arg>-Xplugin:ErrorProne.*</arg>", ""));
+  private static void compile() throws IOException, InterruptedException {
     // Without these test dependencies, Maven does not compile the release's testkit and examples.
-    for (String module : modules()) {
-      Path modulePom = directory.resolve(module).resolve("pom.xml");
+    for (String module : MODULES) {
+      Path modulePom = DIRECTORY.resolve(module).resolve("pom.xml");
       Files.writeString(
           modulePom,
           Files.readString(modulePom)
@@ -140,12 +101,12 @@ final class ReleasedBuild {
 
     List<String> command = new ArrayList<>();
     command.add(BuildCommands.maven());
-    command.addAll(List.of("-B", "-q", "-pl", String.join(",", modules()), "-am", "compile"));
+    command.addAll(List.of("-B", "-q", "-pl", String.join(",", MODULES), "-am", "compile"));
     command.addAll(List.of("-Dspotless.check.skip", "-Denforcer.skip"));
     String repository = System.getProperty("maven.repo.local");
     if (repository != null) {
       command.add("-Dmaven.repo.local=" + repository);
     }
-    commands.runOrFail(directory, command);
+    new BuildCommands(DIRECTORY.resolve("build.log")).runOrFail(DIRECTORY, command);
   }
 }

@@ -25,8 +25,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The counters of {@link MixedClusterTest} in RocksDB, with timers and a watch. The class needs
- * 33adec5a or later.
+ * The counters of {@link MixedClusterTest} in RocksDB, with timers and a watch.
  *
  * <p>Each increment sets, renews or cancels the timers of its tags. The state records which timers
  * fired at which index and in which order, so replicas differ if two versions disagree on that.

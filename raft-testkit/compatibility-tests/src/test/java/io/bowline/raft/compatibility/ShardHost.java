@@ -44,8 +44,7 @@ import java.util.stream.Stream;
 
 /**
  * A host under autopilot, whose root group and placed groups run a {@link RocksService} with typed
- * commands and timers. It uses only the API of fd01f100, so the same class file runs on that
- * release and on this build.
+ * commands and timers. The same class file runs on the last release and on this build.
  */
 final class ShardHost implements AutoCloseable {
   static final int VOTERS = 3;
@@ -70,13 +69,7 @@ final class ShardHost implements AutoCloseable {
   private static final Table<String, Long> COUNTS =
       Table.of("counts", KeyCodec.utf8(), Codec.int64());
   private static final TimerTable<Long> TIMERS = TimerTable.of("timers", KeyCodec.int64());
-  static final RocksService SERVICE =
-      RocksService.withoutSafeguards()
-          .command(ADD, (key, tx) -> tx.merge(COUNTS, key, 1L, Long::sum))
-          .command(REMIND, ShardHost::remind)
-          .timers(TIMERS, ShardHost::fire)
-          .lookup(COUNT, (view, key) -> view.get(COUNTS, key).orElse(0L))
-          .config(RocksConfig.defaults().withMemoryBytes(4 << 20));
+  static final RocksService SERVICE = addTo(RocksService.of(COUNTS, Orders.ORDERS));
 
   private final RaftHost host;
 
@@ -131,6 +124,15 @@ final class ShardHost implements AutoCloseable {
         }
       }
     }
+  }
+
+  static RocksService addTo(RocksService service) {
+    return service
+        .command(ADD, (key, tx) -> tx.merge(COUNTS, key, 1L, Long::sum))
+        .command(REMIND, ShardHost::remind)
+        .timers(TIMERS, ShardHost::fire)
+        .lookup(COUNT, (view, key) -> view.get(COUNTS, key).orElse(0L))
+        .config(RocksConfig.defaults().withMemoryBytes(4 << 20));
   }
 
   private static Long remind(Long millis, RocksTransaction tx) {
