@@ -329,7 +329,9 @@ public abstract class MembershipChangeCommands {
           boolean skipsComparison,
       @Mixin ChangeOptions options)
       throws InterruptedException {
-    if (!skipsComparison) {
+    if (skipsComparison) {
+      options.force = true; // Otherwise the leader refuses a difference that it knows.
+    } else {
       try (GrpcAdmin admin = remote.connect()) {
         Optional<AdminOutcome> refusal = new RaiseCheck(remote, admin).refusal(level, timeout);
         if (refusal.isPresent()) {

@@ -13,14 +13,14 @@ import io.bowline.raft.grpc.proto.MemberView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Compares a group's replicas before its application level is raised, because the raise rules out
  * the rollback that a divergence or a table mismatch needs.
  *
- * <p>Only a proven difference counts. A replica that cannot be compared is named, and the raise
- * goes on. The check waits for an election, a restarting member and another caller's comparison,
- * because the raise would otherwise succeed unchecked.
+ * <p>Every member must be compared, unless the state machine is not comparable. The check waits for
+ * an election, a restarting member and another caller's comparison.
  */
 final class RaiseCheck {
   private static final long RETRY_DELAY_MILLIS = 1_000;
@@ -78,7 +78,7 @@ final class RaiseCheck {
         }
         StateComparison.Result result =
             new StateComparison(admin, group, remote::printProgress).run();
-        Optional<AdminOutcome> diverged = report(result, missing);
+        Optional<AdminOutcome> diverged = report(result);
         if (diverged.isPresent()) {
           return diverged;
         } else if (result.wasBusy()) {
@@ -89,7 +89,7 @@ final class RaiseCheck {
           mismatch = tableMismatch(after);
           Optional<AdminOutcome> lost = lostMember(group, after);
           if (mismatch.isPresent() || lost.isEmpty()) {
-            return mismatch;
+            return mismatch.or(() -> omission(group, result, missing));
           }
           obstacle = lost.get();
         } else {
@@ -101,6 +101,23 @@ final class RaiseCheck {
       }
       pause("waiting to compare the replicas (" + obstacle.getReason() + ")");
     }
+  }
+
+  /** Returns a refusal if a member was not compared, although a comparison is possible. */
+  private static Optional<AdminOutcome> omission(
+      GroupCondition group, StateComparison.Result result, List<MemberView> missing) {
+    if (!result.isComparable() || group.best().getMembersCount() == 1) {
+      return Optional.empty();
+    }
+    return Stream.concat(
+            missing.stream()
+                .map(
+                    member ->
+                        member.getId()
+                            + " was not compared, because this command did not reach it"),
+            result.findings().stream().map(Finding::text))
+        .findFirst()
+        .map(why -> refused("NOT_COMPARED", why + NOT_RAISED));
   }
 
   /** Equal hashes do not rule this out: replicas can hold equal bytes that none decodes. */
@@ -166,14 +183,8 @@ final class RaiseCheck {
   }
 
   /** Prints what was and was not compared, and returns a refusal if the replicas differ. */
-  private Optional<AdminOutcome> report(StateComparison.Result result, List<MemberView> missing) {
+  private Optional<AdminOutcome> report(StateComparison.Result result) {
     result.notes().forEach(note -> remote.printProgress(note.text()));
-    for (MemberView member : missing) {
-      remote.printProgress(
-          "warning: "
-              + member.getId()
-              + " was not compared, because this command did not reach it");
-    }
     Optional<AdminOutcome> refusal = Optional.empty();
     for (Finding finding : result.findings()) {
       if (finding.kind() == Finding.Kind.DIVERGED) {

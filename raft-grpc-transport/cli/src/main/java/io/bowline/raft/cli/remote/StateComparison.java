@@ -4,6 +4,7 @@ import io.bowline.raft.cli.diagnosis.Divergence;
 import io.bowline.raft.cli.diagnosis.Finding;
 import io.bowline.raft.cli.diagnosis.Finding.Kind;
 import io.bowline.raft.cli.diagnosis.GroupCondition;
+import io.bowline.raft.cli.diagnosis.StatusCodes;
 import io.bowline.raft.cli.output.Table;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
@@ -41,8 +42,10 @@ final class StateComparison {
    * The findings for {@code doctor}, and the results that are no problem.
    *
    * @param wasBusy whether a replica was omitted because it was hashing for another caller
+   * @param isComparable false if no replica's state machine can hash its state
    */
-  record Result(List<Finding> findings, List<Finding> notes, boolean wasBusy) {}
+  record Result(
+      List<Finding> findings, List<Finding> notes, boolean wasBusy, boolean isComparable) {}
 
   private final GrpcAdmin admin;
   private final GroupCondition group;
@@ -58,7 +61,7 @@ final class StateComparison {
 
   Result run() throws InterruptedException {
     if (!group.hasLeader()) {
-      return new Result(List.of(notCompared(id, "it has no leader")), List.of(), false);
+      return new Result(List.of(notCompared(id, "it has no leader")), List.of(), false, true);
     }
     List<HashCall> calls =
         group.reports().stream().filter(group::isMember).map(HashCall::new).toList();
@@ -105,7 +108,9 @@ final class StateComparison {
     boolean wasBusy = calls.stream().anyMatch(HashCall::wasBusy);
     if (compared.size() < 2) {
       String why = omitted.isEmpty() ? "only its leader answers" : String.join("; ", omitted);
-      return new Result(List.of(notCompared(id, why)), List.of(), wasBusy);
+      boolean isComparable =
+          !calls.stream().allMatch(call -> StatusCodes.isNotComparable(call.outcome));
+      return new Result(List.of(notCompared(id, why)), List.of(), wasBusy, isComparable);
     }
     String evidence = "the state at index " + compared.get(0).outcome.getIndex();
     Divergence divergence = new Divergence(id);
@@ -124,7 +129,7 @@ final class StateComparison {
               Kind.STATES_EQUAL, "group " + id + ": " + evidence + " is equal on " + nodes));
     }
     omitted.forEach(why -> findings.add(notCompared(id, why)));
-    return new Result(findings, notes, wasBusy);
+    return new Result(findings, notes, wasBusy, true);
   }
 
   static Finding notCompared(String group, String why) {
