@@ -2,6 +2,8 @@ package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.Ballot;
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
@@ -14,14 +16,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A failure in {@code apply} alone proves nothing, because a new version of the application can
  * throw while it replays an acknowledged command. An entry is new to this replica only if it was
- * appended after the group opened, or if the preceding start left a marker that covers it.
+ * appended after the group opened, or if the preceding start left a marker that covers it. The
+ * former also needs a term that no earlier start may have led. A leader can apply entries that it
+ * never stores (durability.md rule O5), and its next start receives them again.
  *
  * <p>Invariant: a marker with the current boot ID is true. It is durably deleted before the state
  * machine receives an entry that it covers. Failing to write one only loses the proof.
- *
- * <p>There is one exception. A leader that stops without a marker, and without having stored the
- * entries that it applied, leaves no trace of them (durability.md rule O5). Its next start receives
- * them again, and takes them for new.
  *
  * <p>Thread-safe.
  */
@@ -32,8 +32,13 @@ final class UnappliedTracker {
   private final @Nullable SnapshotFiles files;
   private final GuardedLogger log;
 
-  /** No earlier start has applied this index or a higher one. */
+  /** No earlier start has applied an entry from this index and {@link #firstNewTerm} on. */
   private long firstNewIndex = NONE; // guarded by this
+
+  private long firstNewTerm; // guarded by this
+
+  /** A lower bound for the terms of the new entries that the state machine has not received. */
+  private volatile long reachedTerm;
 
   /** Applying this index makes the stored marker false. Written under the lock. */
   private volatile long markedIndex = NONE;
@@ -46,24 +51,30 @@ final class UnappliedTracker {
 
   /** Takes over the preceding start's marker, if any. Called before anything is applied. */
   synchronized void start() {
-    firstNewIndex = storage.log().last().index() + 1;
+    EntryId last = storage.log().last();
+    Ballot ballot = storage.ballot();
+    Identity identity = storage.identity();
+    firstNewIndex = last.index() + 1;
+    firstNewTerm = ballot.isFor(identity.node()) ? ballot.term() + 1 : ballot.term();
+    reachedTerm = last.term();
     UnappliedMarker found = files == null ? null : files.unappliedMarker();
     if (found == null) {
       return;
     }
     markedIndex = 0;
-    Identity identity = storage.identity();
     // The counter is unchanged if a group is reopened in a host directory that stayed open.
     if (identity.holds(found.boot()) && identity.startCounter() - found.boot().counter() <= 1) {
       // The marker can lie beyond the log's end, if a leader had applied the entries in between.
       firstNewIndex = found.fromIndex();
+      firstNewTerm = 0;
       mark(firstNewIndex);
     }
   }
 
-  /** Deletes the marker if applying up to {@code lastIndex} would make it false. */
-  void beforeApply(long lastIndex) throws StorageException {
-    if (lastIndex >= markedIndex && files != null) {
+  /** Deletes the marker if applying up to {@code last} would make it false. */
+  void beforeApply(EntryId last) throws StorageException {
+    reachedTerm = Math.max(reachedTerm, last.term());
+    if (last.index() >= markedIndex && files != null) {
       synchronized (this) {
         files.setUnappliedMarker(null);
         markedIndex = NONE;
@@ -71,14 +82,23 @@ final class UnappliedTracker {
     }
   }
 
+  /** Stores a marker for a command that the state machine failed to apply, if it is new. */
+  void recordFailed(EntryId command) {
+    record(command.index(), command.term(), command.index());
+  }
+
   /**
    * Stores a marker, if an entry up to {@code lastIndex} is provably unapplied. Blocks on the disk.
    *
-   * @param fromIndex this start has not applied this index or a higher one, and never will
+   * @param fromIndex this start has not passed this index to the state machine, and never will
    */
-  synchronized void record(long fromIndex, long lastIndex) {
+  void recordUncommitted(long fromIndex, long lastIndex) {
+    record(fromIndex, reachedTerm, lastIndex);
+  }
+
+  private synchronized void record(long fromIndex, long lowestTerm, long lastIndex) {
     long proven = Math.max(fromIndex, firstNewIndex);
-    if (proven <= lastIndex && proven != markedIndex) {
+    if (lowestTerm >= firstNewTerm && proven <= lastIndex && proven != markedIndex) {
       mark(proven);
     }
   }

@@ -423,6 +423,32 @@ class StopBeforeTest {
     assertOnlyDoubtIs(leader, best);
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void formerLeaderThatHaltsAtACommandThatItHadNotStoredProvesNothing(Layout layout)
+      throws IOException {
+    start(layout, 3, Counter::new);
+    Machine leader = cluster.leader(GROUP);
+    failingCommands.put(leader.slot, "none");
+    assertThat(proposePoisonAndKill(leader)).isInstanceOf(Outcome.Committed.class);
+
+    failingCommands.clear();
+    restartAll();
+
+    assertThat(status(leader).durableIndex()).isGreaterThanOrEqualTo(poison.index());
+    assertOnlyDoubtIs(leader, stopAndChoose());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void formerLeaderProvesNoLossInALaterTerm(Layout layout) throws IOException {
+    start(layout, 1, Counter::new);
+    restartAll();
+    proposePoison();
+
+    assertThat(recoverWithAllMembers(stopAndChoose())).contains("no loss");
+  }
+
   private void assertOnlyDoubtIs(Machine doubted, Machine recovered) throws IOException {
     assertThat(recoverWithAllMembers(recovered))
         .startsWith("MAY_LOSE_WRITES")
