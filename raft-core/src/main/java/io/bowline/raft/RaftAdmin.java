@@ -87,6 +87,10 @@ public final class RaftAdmin {
     return timeout == null ? Duration.ofMinutes(1) : timeout;
   }
 
+  private long timeoutNanos() {
+    return Math.min(TimeUnit.NANOSECONDS.convert(timeoutOrDefault()), TimeUnit.DAYS.toNanos(365));
+  }
+
   /**
    * Makes membership changes conditional, like a compare-and-set. A change runs only if no other
    * change has modified the membership since the given index. Otherwise its outcome is {@link Done}
@@ -198,10 +202,8 @@ public final class RaftAdmin {
    */
   public CompletableFuture<Outcome<StateHash>> hashState(long afterIndex, LongConsumer progress) {
     StackSpaceProbe.require();
-    long nanos =
-        Math.min(TimeUnit.NANOSECONDS.convert(timeoutOrDefault()), TimeUnit.DAYS.toNanos(365));
     return StateHashCall.start(
-        runtime, afterIndex, nanos, Objects.requireNonNull(progress, "progress"));
+        runtime, afterIndex, timeoutNanos(), Objects.requireNonNull(progress, "progress"));
   }
 
   /**
@@ -468,11 +470,21 @@ public final class RaftAdmin {
   }
 
   /**
+   * Confirms with a quorum that this node leads, and waits until it has applied every write that
+   * was acknowledged before this call. A {@link #backup} that starts afterwards has those writes.
+   *
+   * @return the applied index, or the refusal that a linearizable read would get
+   */
+  public CompletableFuture<Outcome<Long>> confirmReadIndex() {
+    return node.confirmReadIndex();
+  }
+
+  /**
    * Takes a snapshot on this node and writes it to a stream while the group keeps serving
-   * (docs/operations/recover.md). The backup contains everything that this node has applied. On the
-   * leader, that includes every write acknowledged before this call. The whole operation must
-   * finish within the timeout set by {@link #within}. Without one, it fails only after a minute in
-   * which it makes no progress.
+   * (docs/operations/recover.md). The backup contains everything that this node has applied. To be
+   * sure that it lacks no acknowledged write, call {@link #confirmReadIndex} first. The whole
+   * operation must finish within the timeout set by {@link #within}. Without one, it fails only
+   * after a minute in which it makes no progress.
    *
    * <p>A sink that writes to a node's own disk should fsync about every 32 MiB. One large fsync at
    * the end stalls the log, and can cause an election.
@@ -502,11 +514,7 @@ public final class RaftAdmin {
   private CompletableFuture<BackupOutcome> backup(OutputStream sink, byte @Nullable [] head) {
     StackSpaceProbe.require();
     CompletableFuture<BackupOutcome> result = new CompletableFuture<>();
-    OptionalLong nanos =
-        timeout == null
-            ? OptionalLong.empty()
-            : OptionalLong.of(
-                Math.min(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.DAYS.toNanos(365)));
+    OptionalLong nanos = timeout == null ? OptionalLong.empty() : OptionalLong.of(timeoutNanos());
     BackupJob.start(runtime, Objects.requireNonNull(sink, "sink"), head, nanos, result::complete);
     return result;
   }

@@ -460,6 +460,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
         type, first, next, refresh, (request, mode) -> await(type, request, refresh, mode));
   }
 
+  CompletableFuture<Outcome<Long>> confirmReadIndex() {
+    return startRead(runtime::lastApplied, ReadMode.linearizable(), deadline());
+  }
+
   private <A> CompletableFuture<Outcome<A>> startRead(
       Callable<A> query, ReadMode mode, long deadlineNanos) {
     Objects.requireNonNull(mode, "mode");

@@ -31,6 +31,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CommandsInScriptsTest {
   private static final String BUSY = "another snapshot is being written";
   private static final String BUSY_BACKUP = "no snapshot could be taken (IN_PROGRESS): " + BUSY;
+  private static final AdminReply FOLLOWER =
+      AdminReply.newBuilder()
+          .setStatus(
+              HostView.newBuilder().setNode("n2").addGroups(GroupView.newBuilder().setGroup("g")))
+          .build();
 
   @TempDir Path directory;
 
@@ -42,13 +47,36 @@ class CommandsInScriptsTest {
   }
 
   @Test
+  void backupFailsWithoutALeader() throws IOException {
+    try (ScriptedAdminNode node = refusingTwice(FOLLOWER, "NO_SNAPSHOT", BUSY_BACKUP)) {
+      CommandOutput output = CommandOutput.of(node.arguments(backup("--within", "2s")));
+
+      assertThat(output.exit()).isEqualTo(1);
+      assertThat(output.out() + output.err()).contains("give --only");
+    }
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void backupFailsIfTheLeaderCannotConfirmAReadIndex() throws IOException {
+    AdminReply deposed =
+        AdminReply.newBuilder().setOutcome(AdminRequestRunner.refused("NOT_LEADER", "")).build();
+    try (ScriptedAdminNode node =
+        new ScriptedAdminNode(
+            (request, replies) ->
+                reply(
+                    replies,
+                    request.hasStatus()
+                        ? STATUS
+                        : request.getBackupConfirmed() ? deposed : DONE))) {
+      assertThat(CommandOutput.of(node.arguments(backup("--within", "1s"))).exit()).isEqualTo(1);
+      assertThat(CommandOutput.of(node.arguments(backup("--only"))).exit()).isZero();
+    }
+  }
+
+  @Test
   void backupOfAFollowerWaitsForAnotherSnapshotAndWarnsOnce() throws IOException {
-    AdminReply follower =
-        AdminReply.newBuilder()
-            .setStatus(
-                HostView.newBuilder().setNode("n2").addGroups(GroupView.newBuilder().setGroup("g")))
-            .build();
-    try (ScriptedAdminNode node = refusingTwice(follower, "NO_SNAPSHOT", BUSY_BACKUP)) {
+    try (ScriptedAdminNode node = refusingTwice(FOLLOWER, "NO_SNAPSHOT", BUSY_BACKUP)) {
       CommandOutput output = CommandOutput.of(node.arguments(backup("--only")));
 
       assertThat(output.exit()).isZero();

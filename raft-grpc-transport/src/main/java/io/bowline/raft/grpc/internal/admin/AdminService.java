@@ -25,6 +25,7 @@ import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Outcome;
 import io.grpc.Metadata;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
@@ -256,7 +257,7 @@ public final class AdminService {
               yield call.thenApply(AdminCodec::toProto);
             }
             case SNAPSHOT -> admin.snapshot().thenApply(AdminCodec::toProto);
-            case BACKUP -> admin.backup(stream.backupOutput(0)).thenApply(AdminCodec::toProto);
+            case BACKUP -> request.getBackupConfirmed() ? confirmAndBackUp(admin) : backUp(admin);
             case RESUME_BACKUP ->
                 admin
                     .repeatBackup(
@@ -278,6 +279,25 @@ public final class AdminService {
                     "unknown admin request: use a client of the same version as " + "this node");
           };
       CompletableFuture<?> unused = outcome.thenAccept(stream::finish);
+    }
+
+    private CompletableFuture<AdminOutcome.Builder> backUp(RaftAdmin admin) {
+      return admin.backup(stream.backupOutput(0)).thenApply(AdminCodec::toProto);
+    }
+
+    private CompletableFuture<AdminOutcome.Builder> confirmAndBackUp(RaftAdmin admin) {
+      return admin
+          .confirmReadIndex()
+          .thenCompose(
+              read ->
+                  read instanceof Outcome.NotCommitted<Long> failed
+                      ? CompletableFuture.completedFuture(
+                          AdminCodec.refused(
+                              "NOT_LEADER",
+                              served.node()
+                                  + " cannot confirm that it has every acknowledged write: "
+                                  + failed.refusal()))
+                      : backUp(admin));
     }
 
     private CompletableFuture<MembershipOutcome> change(RaftAdmin plain, Wish requestedChange) {
