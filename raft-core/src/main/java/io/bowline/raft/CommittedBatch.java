@@ -31,6 +31,19 @@ public interface CommittedBatch<C, R> {
   long index();
 
   /**
+   * Returns the term of the current command's entry. It is the same on every replica and never
+   * decreases along the log. A restore or a recovery skips a million terms, but reuses the indexes
+   * and the counter values of lost writes. So derive a fencing token or a revision from the term if
+   * it must never repeat.
+   *
+   * @return at least 1; the default implementation, meant for tests, returns 1, so a wrapper must
+   *     forward the call
+   */
+  default long term() {
+    return 1;
+  }
+
+  /**
    * Returns the replicated time of the current command. It is the same on every replica and never
    * decreases along the log. It is not wall-clock time: it advances with the leader's monotonic
    * clock, also while the group is idle, and never faster. It stops while the group has no leader.

@@ -31,6 +31,11 @@ final class DecodingCommittedBatch<C, R> implements CommittedBatch<C, R> {
   }
 
   @Override
+  public long term() {
+    return cursor.term();
+  }
+
+  @Override
   public long timeNanos() {
     return cursor.timeNanos();
   }

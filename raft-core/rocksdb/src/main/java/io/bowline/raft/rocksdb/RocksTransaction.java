@@ -239,6 +239,12 @@ public final class RocksTransaction extends RocksView {
     return batch.index();
   }
 
+  /** Returns the {@linkplain CommittedBatch#term term} of the command's entry. */
+  public long term() {
+    requireUsable();
+    return batch.term();
+  }
+
   /** Returns the command's {@linkplain CommittedBatch#timeNanos replicated time}. */
   @Override
   public long timeNanos() {

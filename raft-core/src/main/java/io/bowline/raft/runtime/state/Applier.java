@@ -35,6 +35,9 @@ public interface Applier {
     /** This command's index. */
     long index();
 
+    /** The term of this command's entry. */
+    long term();
+
     /**
      * The timestamp of this command's log entry, in nanoseconds. It is equal on all replicas and
      * never decreases.

@@ -38,6 +38,7 @@ class KeyValueStore {
 
   RocksService service() {
     return RocksService.of(VALUES, Recipes.COUNTERS)
+        .applicationLevel(Recipes.SKIP_LEVEL)
         .command(CAS, this::compareAndSet)
         .lookup(GET, (view, since) -> view.get(VALUES, since.key()).orElse(ABSENT));
   }
@@ -52,7 +53,7 @@ class KeyValueStore {
       tx.delete(VALUES, in.key());
       return new Result(true, 0);
     }
-    long revision = Recipes.next(tx, "revision");
+    long revision = Recipes.nextUnique(tx, "revision");
     tx.put(VALUES, in.key(), new Value(revision, in.text()));
     return new Result(true, revision);
   }

@@ -38,6 +38,7 @@ class Ledger {
 
   RocksService service() {
     return RocksService.of(CENTS, Recipes.COUNTERS)
+        .applicationLevel(Recipes.SKIP_LEVEL)
         .command(TRANSFER, this::transfer)
         .lookup(BALANCE, (view, account) -> view.get(CENTS, account).orElse(0L))
         .scan(SUM, Ledger::sum);
@@ -51,7 +52,7 @@ class Ledger {
       return 0;
     }
     tx.merge(CENTS, in.to(), in.cents(), Long::sum);
-    return Recipes.next(tx, "booking");
+    return Recipes.nextUnique(tx, "booking");
   }
 
   static long sum(RocksView view, String prefix) {

@@ -50,7 +50,7 @@ class Locks {
   RocksService service() {
     return RocksService.of(HOLDS, Recipes.COUNTERS)
         .tables(WaitingList.ORDER, WaitingList.PLACES, WaitingList.HEADS)
-        .applicationLevel(WaitingList.HEADS_LEVEL)
+        .applicationLevel(Recipes.SKIP_LEVEL)
         .command(ACQUIRE, this::acquire)
         .command(RELEASE, this::release)
         .lookup(HOLDER, (view, claim) -> view.get(HOLDS, claim.lock()).orElse(FREE))
@@ -97,7 +97,7 @@ class Locks {
 
   /** All locks share one counter, so tokens keep rising although a free lock stores nothing. */
   long nextToken(RocksTransaction tx) {
-    return Recipes.next(tx, "token");
+    return Recipes.nextUnique(tx, "token");
   }
 
   public static void main(String[] args) {

@@ -53,6 +53,7 @@ final class MetadataDemo {
   private static GroupBuilder<Command, Result> describe(LocalCluster.Node node, Broker broker)
       throws IOException {
     return node.group(RocksStateMachine.open(node.directory(), new MetadataService(HISTORY_SIZE)))
+        .applicationLevel(Recipes.SKIP_LEVEL)
         .commands(MetadataApi.COMMANDS)
         .replies(MetadataApi.RESULTS)
         .admit((submitter, command) -> submitter.isMember() || !(command instanceof Published))

@@ -70,7 +70,7 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
 
   /**
    * Invariant: {@code forgotten <= published <= latest}. The history has the revisions after
-   * forgotten.
+   * forgotten, except those that a restore has skipped.
    */
   private static final Table<String, Long> MARKS =
       Table.of("marks", KeyCodec.utf8(), Codec.int64());
@@ -124,7 +124,7 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
 
   /** Sets or deletes a key, records the change and wakes its watchers. Returns the revision. */
   private long change(RocksTransaction tx, String key, @Nullable String value) {
-    long revision = mark(tx, LATEST) + 1;
+    long revision = Recipes.after(mark(tx, LATEST), tx);
     Version version = new Version(revision, key, value);
     if (value == null) {
       tx.delete(VALUES, key);
@@ -141,11 +141,14 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
   /** Discards the oldest changes, but never one that is not published yet. */
   private void trimHistory(RocksTransaction tx) {
     long last = Math.min(mark(tx, PUBLISHED), mark(tx, LATEST) - historySize);
-    long first = mark(tx, FORGOTTEN) + 1;
-    for (long revision = first; revision <= Math.min(last, first + MAX_DELETES); revision++) {
-      indexKeys(tx.get(HISTORY, revision).orElseThrow()).forEach(entry -> tx.delete(INDEX, entry));
-      tx.delete(HISTORY, revision);
-      tx.put(MARKS, FORGOTTEN, revision);
+    if (last <= mark(tx, FORGOTTEN)) {
+      return;
+    }
+    var oldest = HISTORY.range().after(mark(tx, FORGOTTEN)).through(last);
+    for (var change : tx.scan(oldest).limit(MAX_DELETES + 1).toList()) {
+      indexKeys(change.getValue()).forEach(entry -> tx.delete(INDEX, entry));
+      tx.delete(HISTORY, change.getKey());
+      tx.put(MARKS, FORGOTTEN, change.getKey());
     }
   }
 
@@ -183,12 +186,19 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
 
   public static Changes changes(RocksView view, Since since) {
     long latest = mark(view, LATEST);
-    if (since.revision() < mark(view, FORGOTTEN)) {
+    if (since.revision() < mark(view, FORGOTTEN) || wasLost(view, since.revision(), latest)) {
       return new Changes(List.of(), latest, true);
     }
     List<Version> events = history(view, since).limit(PAGE_SIZE).toList();
     long next = events.size() < PAGE_SIZE ? latest : events.get(PAGE_SIZE - 1).revision();
     return new Changes(events, next, false);
+  }
+
+  /** Whether a restore has lost a revision, whose changes its watcher must then forget. */
+  private static boolean wasLost(RocksView view, long revision, long latest) {
+    return revision < latest
+        && revision > mark(view, FORGOTTEN)
+        && view.get(HISTORY, revision).isEmpty();
   }
 
   /** Scans to the end of the range, so that the cache of scans covers later revisions too. */

@@ -28,7 +28,7 @@ class Scheduler {
 
   record Done(long id, long attempt) {}
 
-  /** A job that has been assigned {@code attempt} times, last to {@code worker}. */
+  /** A job whose latest attempt went to {@code worker}. Attempt 0 means that it had none. */
   record Job(long id, String task, long attempt, String worker) {
     @Override
     public String toString() {
@@ -67,7 +67,7 @@ class Scheduler {
   RocksService service() {
     return RocksService.of(JOBS, ASSIGNMENTS, FREE, HEAD, Recipes.COUNTERS)
         .tables(WaitingList.ORDER, WaitingList.PLACES, WaitingList.HEADS)
-        .applicationLevel(WaitingList.HEADS_LEVEL)
+        .applicationLevel(Recipes.SKIP_LEVEL)
         .command(SUBMIT, this::submit)
         .command(TAKE, this::take)
         .command(DONE, this::done)
@@ -77,7 +77,7 @@ class Scheduler {
   }
 
   private long submit(Submit in, RocksTransaction tx) {
-    long id = Recipes.next(tx, "job");
+    long id = Recipes.nextUnique(tx, "job");
     tx.put(JOBS, id, new Job(id, in.task(), 0, ""));
     if (in.delayMillis() > 0) {
       RELEASES.schedule(tx, id, Duration.ofMillis(in.delayMillis()));
@@ -117,15 +117,15 @@ class Scheduler {
       }
       return;
     }
-    Job assigned = new Job(job.id(), job.task(), nextAttempt(job), worker.name());
+    Job assigned = new Job(job.id(), job.task(), nextAttempt(job, tx), worker.name());
     tx.delete(FREE, job.id());
     tx.put(JOBS, job.id(), assigned);
     tx.put(ASSIGNMENTS, worker.name(), assigned);
     RELEASES.schedule(tx, job.id(), Duration.ofMillis(worker.leaseMillis()));
   }
 
-  long nextAttempt(Job job) {
-    return job.attempt() + 1;
+  long nextAttempt(Job job, RocksTransaction tx) {
+    return Recipes.after(job.attempt(), tx);
   }
 
   /** Refuses an earlier attempt, because the job has since been assigned again. */

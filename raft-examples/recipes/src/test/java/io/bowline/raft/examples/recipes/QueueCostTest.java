@@ -2,7 +2,6 @@ package io.bowline.raft.examples.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.RocksStateMachine;
@@ -57,39 +56,6 @@ class QueueCostTest {
   static Reply apply(
       RocksStateMachine<Command, Reply> state, long index, int level, Command command)
       throws Exception {
-    Reply[] result = new Reply[1];
-    state.apply(
-        new CommittedBatch<>() {
-          @Override
-          public boolean next() {
-            return result[0] == null;
-          }
-
-          @Override
-          public long index() {
-            return index;
-          }
-
-          @Override
-          public long timeNanos() {
-            return index;
-          }
-
-          @Override
-          public int applicationLevel() {
-            return level;
-          }
-
-          @Override
-          public Command command() {
-            return command;
-          }
-
-          @Override
-          public void reply(Reply reply) {
-            result[0] = reply;
-          }
-        });
-    return result[0];
+    return new OneCommand<Command, Reply>(index, 1, level, command).applyTo(state);
   }
 }

@@ -12,6 +12,7 @@ import io.bowline.raft.model.Command;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.SimulatedCluster;
 import io.bowline.raft.testkit.SimulatedService;
@@ -100,7 +101,7 @@ class SchedulerSimTest {
   void detectsBuggySchedulerThatReusesAttemptNumbers() {
     class Broken extends Scheduler {
       @Override
-      long nextAttempt(Job job) {
+      long nextAttempt(Job job, RocksTransaction tx) {
         return 1;
       }
     }

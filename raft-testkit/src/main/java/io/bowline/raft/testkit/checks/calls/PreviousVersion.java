@@ -169,6 +169,11 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, Comma
     }
 
     @Override
+    public long term() {
+      return batch.term();
+    }
+
+    @Override
     public long timeNanos() {
       return batch.timeNanos();
     }

@@ -176,6 +176,11 @@ public final class UpgradeChecks<C, R> {
     }
 
     @Override
+    public long term() {
+      return source.term();
+    }
+
+    @Override
     public long timeNanos() {
       return source.timeNanos();
     }
