@@ -16,8 +16,8 @@ public interface Leadership<C, R> {
    * the highest token it has seen and reject lower ones, because a deposed leader may not know yet
    * that it was replaced.
    *
-   * @return the Raft term, which is higher for each later leader of the group. After a restore or a
-   *     forced recovery, that holds only with {@code --min-term} (docs/operations/recover.md)
+   * @return the Raft term, which is higher for each later leader of the group, also after a restore
+   *     or a recovery (docs/operations/recover.md)
    */
   long fencingToken();
 

@@ -1,6 +1,6 @@
 package io.bowline.raft.storage.common;
 
-/** Validates the term above which a restored or recovered group must lead. */
+/** Chooses the term above which a restored or recovered group must lead. */
 public final class MinTerm {
   /**
    * A node that joins with an empty directory rejects terms above 2^32 (protocol.md rule 16). Half
@@ -13,9 +13,14 @@ public final class MinTerm {
 
   private MinTerm() {}
 
-  /** Returns the default for a group whose highest known term is {@code term}. */
-  public static long safelyAbove(long term) {
-    return Math.min(term + MARGIN, MAX);
+  /**
+   * Returns the term from which a new group continues, so that its fencing tokens do not repeat.
+   *
+   * @param highest the highest term that the old group's files show
+   * @param minTerm the operator's lower bound, or 0
+   */
+  public static long safelyAbove(long highest, long minTerm) {
+    return Math.max(Math.min(highest + MARGIN, MAX), Math.max(highest + 1, minTerm));
   }
 
   public static boolean isValid(long minTerm) {

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * @param note text for the audit record, such as who ran the recovery, when and why
  * @param lost the nodes that will never run again; a group is recovered only if it has no majority
  *     without them. Empty if the operator has not named them
- * @param minTerm the recovered group leads only in higher terms than this; from 0 to 2^31. The lost
- *     members may have reached terms that the survivor never saw, whose fencing tokens would repeat
+ * @param minTerm the recovered group leads only in higher terms than this; from 0 to 2^31. A
+ *     recovery always skips a million terms, so it needs this only if a copy of the same files was
+ *     recovered before
  * @param stopBefore an entry that halts every replica, which is dropped with all later ones; or
  *     {@code null}. Unless {@code others} prove that no replica has applied it, {@code givenUp}
  *     must confirm the dropped range

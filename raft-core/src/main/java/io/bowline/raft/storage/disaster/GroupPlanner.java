@@ -104,7 +104,7 @@ final class GroupPlanner {
     findings.add(verdicts.judge(best.end()));
     List<Source> removed = inPlace.stream().filter(one -> !best.places(one)).toList();
     // The lost members may have reached later terms, whose fencing tokens must not repeat.
-    long term = Math.max(choices.minTerm(), MinTerm.safelyAbove(history.highestTerm()));
+    long term = MinTerm.safelyAbove(history.highestTerm(), choices.minTerm());
     return new Decision.Replace(
         group,
         removed,

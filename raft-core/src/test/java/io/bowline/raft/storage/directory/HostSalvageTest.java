@@ -92,7 +92,7 @@ class HostSalvageTest {
     assertThat(alone.incarnation()).isNotEqualTo(hosts.incarnation("alone", 1));
     assertThat(alone.founding().isComplete()).isTrue();
     assertThat(alone.founding()).isNotEqualTo(hosts.replica("alone", 1).identity().founding());
-    assertThat(salvaged("alone").log().last()).isEqualTo(new EntryId(2, 4));
+    assertThat(salvaged("alone").log().last()).isEqualTo(new EntryId(2, 1_000_003));
     Identity shared = salvaged("shared").identity();
     assertThat(shared.incarnation().high()).isNotEqualTo(hosts.incarnation("shared", 1).high());
     assertThat(shared.founding()).isEqualTo(Founding.rejoining(record));
@@ -109,7 +109,7 @@ class HostSalvageTest {
     disk.lose(StorageFixture.segment(1));
 
     assertThat(salvage(disk)).contains("a keeps entries up to 1@3 and MAY LOSE later ones");
-    assertThat(salvaged("a").log().last()).isEqualTo(new EntryId(2, 4));
+    assertThat(salvaged("a").log().last()).isEqualTo(new EntryId(2, 1_000_003));
   }
 
   @Test
@@ -222,7 +222,7 @@ class HostSalvageTest {
     try (SharedLog log = hosts.open(disk, TARGET, 1)) {
       RaftStorage revived = log.storageProvider(group).resume(CLUSTER, group, id(1), hosts.random);
       assertThat(revived.identity().founding().isComplete()).isTrue();
-      assertThat(revived.log().last()).isEqualTo(new EntryId(5, 4));
+      assertThat(revived.log().last()).isEqualTo(new EntryId(5, 1_000_003));
       assertThat(Entries.texts(revived.read(3, 10_000))).startsWith("3@3:100", "4@3:100");
     }
   }

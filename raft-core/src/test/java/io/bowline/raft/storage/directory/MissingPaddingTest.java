@@ -36,7 +36,7 @@ class MissingPaddingTest {
     Recovery.recover(disk, DIRECTORY, options, new SplittableRandom(1), plan -> {});
 
     assertThat(disk.list(DIRECTORY)).anyMatch(name -> name.startsWith("dropped-"));
-    assertThat(StorageFixture.resume(disk).log().last()).isEqualTo(new EntryId(2, 4));
+    assertThat(StorageFixture.resume(disk).log().last()).isEqualTo(new EntryId(2, 1_000_003));
   }
 
   @Test

@@ -41,6 +41,9 @@ class RecoveryTest {
   private static final Path OTHER = Path.of("/data/n2");
   private static final int IN_A_PAYLOAD = 2000;
 
+  /** A million above the survivor's term. */
+  private static final long NEW_TERM = 1_000_004;
+
   private final ForcedRecoveryFixture survivor = new ForcedRecoveryFixture();
   private final CrashDisk disk = survivor.disk;
 
@@ -61,12 +64,12 @@ class RecoveryTest {
   }
 
   @Test
-  void keepsUncommittedEntriesAndAppendsTheNewMembershipInTheNextTerm() throws IOException {
+  void keepsUncommittedEntriesAndAppendsTheNewMembershipInAHigherTerm() throws IOException {
     int before = disk.operations();
     String plan = Recovery.plan(disk, DIRECTORY, ALL);
     assertThat(disk.operations()).isEqualTo(before);
 
-    assertRecovers(ALL, 10, 5);
+    assertRecovers(ALL, 10, NEW_TERM);
 
     assertThat(survivor.plans).containsExactly(plan);
     assertThat(plan).contains("9@3, known committed up to 5").doesNotContain("drops");
@@ -80,7 +83,7 @@ class RecoveryTest {
       survivor.addSnapshot(snapshot);
     }
 
-    assertRecovers(options(true, "", applied), first, 5);
+    assertRecovers(options(true, "", applied), first, NEW_TERM);
 
     assertThat(survivor.plans.get(0)).contains("drops        " + first + "-9");
   }
@@ -93,7 +96,7 @@ class RecoveryTest {
     disk.lose(StorageFixture.BALLOT);
     disk.lose(StorageFixture.BALLOT_COPY);
 
-    assertRecovers(ALL, 10, 4);
+    assertRecovers(ALL, 10, 1_000_003);
 
     assertThat(survivor.plans.get(0)).contains("fence        a copy", "ballot       lost");
   }
@@ -141,7 +144,7 @@ class RecoveryTest {
     assertRefused(ALL, Reason.DAMAGED, "index 4 is faulty");
     assertRefused(options(false, "4-4", 0), Reason.DAMAGED, "--give-up 4-9");
     assertRefused(options(false, "4-9", 5), Reason.STATE_AHEAD, "intact up to 3@3");
-    assertRecovers(options(false, "4-9", 3), 4, 5);
+    assertRecovers(options(false, "4-9", 3), 4, NEW_TERM);
   }
 
   @Test
@@ -152,7 +155,7 @@ class RecoveryTest {
     survivor.flip(segment(3), IN_A_PAYLOAD);
 
     assertRefused(ALL, Reason.DAMAGED, "--give-up 6-9");
-    assertRecovers(options(false, "6-9", 0), 6, 5);
+    assertRecovers(options(false, "6-9", 0), 6, NEW_TERM);
   }
 
   @ParameterizedTest
@@ -192,7 +195,7 @@ class RecoveryTest {
     survivor.recover(on, options);
 
     assertThat(first).isGreaterThan(keptAtLeast);
-    survivor.assertRecovered(on.afterPowerCut(false), new EntryId(first, 5));
+    survivor.assertRecovered(on.afterPowerCut(false), new EntryId(first, NEW_TERM));
   }
 
   @Test
@@ -201,7 +204,7 @@ class RecoveryTest {
     survivor.addSnapshot(8);
     survivor.flip(Snapshots.file(8), 8192 + 100);
 
-    assertRecovers(ALL, 10, 5);
+    assertRecovers(ALL, 10, NEW_TERM);
 
     assertThat(Snapshots.on(disk).kept()).containsExactly(new EntryId(2, 3));
   }
@@ -213,7 +216,7 @@ class RecoveryTest {
     survivor.flip(Snapshots.file(20), 8192 + 100);
 
     assertRefused(ALL, Reason.DAMAGED, "--give-up 10-20");
-    assertRecovers(options(false, "10-20", 0), 10, 5);
+    assertRecovers(options(false, "10-20", 0), 10, NEW_TERM);
   }
 
   @Test
@@ -235,7 +238,7 @@ class RecoveryTest {
   private void assertCopyRecoversAt(long index) throws IOException {
     CrashDisk copy = disk.copy();
     survivor.recover(copy, ALL);
-    survivor.assertRecovered(copy, new EntryId(index, 5));
+    survivor.assertRecovered(copy, new EntryId(index, NEW_TERM));
   }
 
   @Test
@@ -275,7 +278,7 @@ class RecoveryTest {
     resume(disk).close();
     Recovery.Result second = survivor.recover(disk, ALL);
 
-    assertThat(second.entry()).isEqualTo(new EntryId(11, 6));
+    assertThat(second.entry()).isEqualTo(new EntryId(11, 2_000_004));
     assertThat(second.identity().past().recoveries()).hasSize(2);
   }
 
@@ -295,7 +298,7 @@ class RecoveryTest {
       disk.lose(segment(1));
     }
     RecoveryWish options = options(dropsTail, givenUp, 0);
-    EntryId entry = new EntryId(index, 5);
+    EntryId entry = new EntryId(index, NEW_TERM);
     String before = describeStart(disk.copy());
     CrashDisk intact = disk.afterProcessCrash();
     survivor.recover(intact, options);
@@ -334,13 +337,9 @@ class RecoveryTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, 5", "40, 40"})
-  void minTermRaisesTheTermButNeverLowersIt(long minTerm, long term) throws IOException {
-    assertThat(Recovery.plan(disk, DIRECTORY, ALL)).contains("fencing tokens", "--min-term");
-
+  @CsvSource({"0, 1000004", "40, 1000004", "4000000, 4000000"})
+  void skipsAMillionTermsOrReachesMinTerm(long minTerm, long term) throws IOException {
     assertRecovers(ALL.withMinTerm(minTerm), 10, term);
-
-    assertThat(survivor.plans.get(0)).doesNotContain("fencing tokens");
   }
 
   @Test

@@ -82,7 +82,7 @@ class RestorationTest {
       assertThat(snapshot.sessions()).isEmpty();
       assertThat(snapshot.state()).hasBinaryContent(Snapshots.content(-7, 24));
       assertThat(storage.log().before()).isEqualTo(LAST);
-      assertThat(storage.ballot().term()).isEqualTo(LAST.term());
+      assertThat(storage.ballot().term()).isEqualTo(LAST.term() + 1_000_000);
     }
   }
 
@@ -198,8 +198,8 @@ class RestorationTest {
   }
 
   @Test
-  void minTermRaisesTheTermButNeverLowersIt() throws IOException {
-    for (long minTerm : new long[] {1, 40, MinTerm.MAX}) {
+  void skipsAMillionTermsOrReachesMinTerm() throws IOException {
+    for (long minTerm : new long[] {0, 40, MinTerm.MAX}) {
       CrashDisk on = new CrashDisk();
       Restoration.restore(
           new ByteArrayInputStream(backup),
@@ -209,7 +209,7 @@ class RestorationTest {
           new SplittableRandom(1));
 
       try (RaftStorage storage = StorageFixture.resume(on.afterPowerCut(false))) {
-        assertThat(storage.ballot().term()).isEqualTo(Math.max(LAST.term(), minTerm));
+        assertThat(storage.ballot().term()).isEqualTo(Math.max(LAST.term() + 1_000_000, minTerm));
         assertThat(storage.log().before()).isEqualTo(LAST);
       }
     }
@@ -221,11 +221,11 @@ class RestorationTest {
         new ByteArrayInputStream(backup),
         disk,
         DIRECTORY,
-        OPTIONS.withMinTerm(40),
+        OPTIONS.withMinTerm(4_000_000),
         new SplittableRandom(1));
 
     assertThat(SharedLogInspection.open(disk, DIRECTORY).group(OPTIONS.group()).ballot())
-        .isEqualTo(new Ballot(40, null));
+        .isEqualTo(new Ballot(4_000_000, null));
   }
 
   @Test

@@ -208,7 +208,10 @@ class DirectoryCommandsTest {
     Founding now = SegmentedStorage.identityOf(temp).founding();
     assertThat(done.out())
         .containsSubsequence(
-            "drops        4-4", "4@4: n1 at there:1 as the only member", "" + now.id(), "LOST");
+            "drops        4-4",
+            "4@1000003: n1 at there:1 as the only member",
+            "" + now.id(),
+            "LOST");
     assertThat(temp.resolve("recovered-" + now.id() + ".txt"))
         .content()
         .contains("note         by ");

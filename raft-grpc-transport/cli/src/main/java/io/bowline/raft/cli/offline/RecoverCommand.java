@@ -127,8 +127,8 @@ public final class RecoverCommand implements Callable<Integer> {
       names = "--min-term",
       paramLabel = "TERM",
       description =
-          "Lead only in higher terms than this, so that fencing tokens do not repeat. Give at least"
-              + " the highest term of the old group.")
+          "Lead only in higher terms than this. The group skips a million terms anyway, so give it"
+              + " only if a copy of these files was recovered before.")
   long minTerm;
 
   @CommandLine.Mixin HostGroupSelection hostGroups = new HostGroupSelection();

@@ -17,6 +17,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.archive.Archive;
 import io.bowline.raft.storage.archive.ArchiveSearch;
 import io.bowline.raft.storage.archive.RestoreSpace;
+import io.bowline.raft.storage.common.MinTerm;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
 import io.bowline.raft.storage.directory.HostLogInspector;
 import io.bowline.raft.storage.directory.Restoration;
@@ -111,9 +112,8 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--min-term",
       paramLabel = "TERM",
       description =
-          "Lead only in higher terms than this, so that fencing tokens do not repeat. Give at least"
-              + " the highest term of the old group. With an archive or --log, 0 means a million"
-              + " above the highest term in it.")
+          "Lead only in higher terms than this. The group skips a million terms anyway, so give it"
+              + " only if these files were restored before.")
   long minTerm;
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
@@ -235,11 +235,7 @@ public final class RestoreCommand implements Callable<Integer> {
           isHostDirectory()
               ? Restoration.restoreIntoHost(in, disk, directory, options, new SecureRandom())
               : Restoration.restore(in, disk, directory, options, new SecureRandom());
-      String warning =
-          minTerm > 0
-              ? ""
-              : ". If the old group did too, its fencing tokens repeat; --min-term prevents that";
-      return describe(done, Math.max(done.last().term(), minTerm), warning);
+      return describe(done, MinTerm.safelyAbove(done.last().term(), minTerm));
     }
   }
 
@@ -257,7 +253,7 @@ public final class RestoreCommand implements Callable<Integer> {
           isHostDirectory()
               ? plan.writeToHost(disk, directory, options, new SecureRandom(), progress)
               : plan.writeTo(disk, directory, options, new SecureRandom(), progress);
-      ResultFields fields = describe(done, plan.term(options), "");
+      ResultFields fields = describe(done, plan.term(options));
       return target.log == null ? fields : fields.add("log", plan);
     }
   }
@@ -266,12 +262,12 @@ public final class RestoreCommand implements Callable<Integer> {
     return createsHostDirectory || HostLogInspector.isHostDirectory(directory);
   }
 
-  private static ResultFields describe(Restoration.Result done, long term, String warning) {
+  private static ResultFields describe(Restoration.Result done, long term) {
     return ResultFields.of(done.identity())
         .add("founding", String.valueOf(done.identity().founding().id()))
         .add("from", done.from())
         .add("index", done.last().index())
-        .add("tokens", "the group leads in terms above " + term + warning);
+        .add("tokens", "the group leads in terms above " + term);
   }
 
   private boolean isJson() {
