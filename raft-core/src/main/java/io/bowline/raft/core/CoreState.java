@@ -63,6 +63,7 @@ final class CoreState {
 
   private Input.StateLost loss = new Input.StateLost(false, 0);
   private Input.DatabaseDamaged damage = new Input.DatabaseDamaged(false, false);
+  private boolean isOutvoted;
   private long applied;
   private boolean isStateMachineOverloaded;
   private @Nullable Contradiction contradiction;
@@ -249,9 +250,17 @@ final class CoreState {
     return damage.damaged();
   }
 
+  void setOutvoted(boolean outvoted) {
+    isOutvoted = outvoted;
+  }
+
+  boolean isOutvoted() {
+    return isOutvoted;
+  }
+
   /** Returns whether this replica needs a snapshot even if its log matches the leader's. */
   boolean wantsSnapshot() {
-    return loss.lost() || damage.wantsSnapshot();
+    return loss.lost() || (damage.wantsSnapshot() && !isOutvoted);
   }
 
   /**

@@ -154,6 +154,8 @@ final class Follower implements Role {
     }
     if (chunk.last().index() <= state.commitIndex() && !restoresLostState(chunk.last())) {
       acknowledge(chunk.last().index(), chunk.replication(), sender);
+    } else if (state.isOutvoted() && !state.hasLostState()) {
+      return; // the majority may be wrong, so only an operator may replace this state
     } else if (state
         .isTermAndVoteDurable()) { // the term must reach disk before the snapshot (durability O2)
       state.storeSnapshot(sender, chunk.replication());
@@ -339,7 +341,8 @@ final class Follower implements Role {
   /** Campaigns immediately as the target of a leadership transfer, if eligible (thesis §3.10). */
   Role onTimeoutNow() {
     // A leader that knows of the drain chooses this replica only as a last resort.
-    if (state.willingness.wasJustDrained()) {
+    // An outvoted replica is none, because it would only pass the leadership on.
+    if (state.willingness.wasJustDrained() || state.isOutvoted()) {
       return this;
     }
     if (state.leaseGrant.isActive()) {

@@ -199,6 +199,9 @@ public sealed interface Input {
    */
   record DatabaseDamaged(boolean damaged, boolean wantsSnapshot) implements Input {}
 
+  /** Reports whether a majority has found that this replica diverged (protocol.md rule 45). */
+  record Outvoted(boolean outvoted) implements Input {}
+
   /** Reports that a snapshot for a peer could not be written or read (protocol.md rule 18). */
   record PeerSnapshotFailed() implements Input {}
 

@@ -126,6 +126,7 @@ final class Quiescence {
       return false;
     } else if (!state.config.mayQuiesce()
         || !isIdle
+        || state.isOutvoted()
         || state.transfer.isInProgress()
         || state.now() < notBefore
         || !isHealthyAndCommittedTo(state, last)

@@ -143,6 +143,11 @@ public final class RaftCore {
       }
     } else if (input instanceof Input.DatabaseDamaged in) {
       state.setDatabaseDamage(in);
+    } else if (input instanceof Input.Outvoted in) {
+      state.setOutvoted(in.outvoted());
+      if (!in.outvoted() && role instanceof Leader) {
+        become(new Follower(state, null)); // timers and leader tasks start only with a new term
+      }
     } else if (input instanceof Input.PeerSnapshotFailed) {
       if (role instanceof Leader leader) {
         leader.onPeerSnapshotFailed();

@@ -192,6 +192,9 @@ final class Replicator {
    * machine's data, it must also cover all entries that the follower has compacted.
    */
   private void sendSnapshotChunk(FollowerProgress peer) {
+    if (state.isOutvoted()) {
+      return; // the snapshot would spread the disputed state, and so outvote the other side
+    }
     SnapshotSendState snapshot = peer.snapshot();
     long limit = Math.min(peer.window().bytes(), state.config.maxInflightBytes());
     long requested =

@@ -24,8 +24,8 @@ public enum ServingProblem {
    * able to serve, but should not be chosen to lead.
    */
   DECLINES_LEADERSHIP(
-      "declines leadership because it is drained, has a damaged database or recently failed as"
-          + " leader",
+      "declines leadership because it is drained, is outvoted, has a damaged database or recently"
+          + " failed as leader",
       true,
       true);
 

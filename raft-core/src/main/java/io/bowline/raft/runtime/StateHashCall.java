@@ -14,12 +14,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One operator's call for a hash of the state. It submits the request to the {@link StateHasher},
- * proposes the no-op on a leader, and limits the wait for that no-op. Thread-safe.
+ * One call for a hash of the state, whose result goes to the comparator. An operator's call submits
+ * the request to the {@link StateHasher}, proposes the no-op on a leader, and limits the wait for
+ * that no-op. Thread-safe.
  */
 public final class StateHashCall {
   private final NodeRuntime runtime;
@@ -47,6 +49,25 @@ public final class StateHashCall {
       call.refuse(refusal);
     }
     return result;
+  }
+
+  /** Makes a node that has not started yet hash its state every day. */
+  public static void enableDaily(
+      NodeRuntime runtime, AtomicReference<CompletableFuture<?>> hostScans) {
+    runtime
+        .stateHasher()
+        .enableDaily(
+            runtime.setup().group(),
+            hostScans,
+            () -> new StateHashCall(runtime, bytes -> {}).dailyRequest());
+  }
+
+  /** Nobody waits for the outcome, so only the comparator and the node's status receive it. */
+  private StateHasher.Request dailyRequest() {
+    var unused = outcome.thenAccept(this::report);
+    var unusedFailure = outcome.thenAccept(this::trackFailure);
+    return new StateHasher.Request(
+        Objects.requireNonNull(runtime.bootstrapId()), Long.MAX_VALUE, progress, outcome);
   }
 
   private @Nullable Refusal submit(long afterIndex, long timeoutNanos) {
@@ -99,13 +120,17 @@ public final class StateHashCall {
   }
 
   private void deliver(Outcome<StateHash> done, CompletableFuture<Outcome<StateHash>> result) {
+    report(done);
+    runtime.callbacks().execute(() -> result.complete(done));
+  }
+
+  private void report(Outcome<StateHash> done) {
     if (done instanceof Outcome.Committed<StateHash> hashed) {
       long prefix = HexFormat.fromHexDigitsToLong(hashed.reply().sha256(), 0, 16);
       runtime
           .comparator()
           .onStateHashed(new HashReport.State(hashed.index(), hashed.reply().version(), prefix));
     }
-    runtime.callbacks().execute(() -> result.complete(done));
   }
 
   /** The entry at which all replicas capture their states. */

@@ -86,7 +86,7 @@ public final class ReplicatedState {
   void onApplied(EntryBatch batch, boolean hasCommands, boolean raisesLevel) {
     setTime(batch.lastTime());
     replyHashes.onBatchApplied();
-    stateHasher.onApplied(batch.lastIndex());
+    stateHasher.onApplied(batch);
     store.onApplied(batch, hasCommands, raisesLevel);
   }
 
@@ -97,6 +97,7 @@ public final class ReplicatedState {
   /** Takes the time and the sessions of a restored or reopened state. */
   void load(SnapshotMeta meta, SessionTable restored) {
     setTime(meta.replicatedTime());
+    stateHasher.skipDayOf(meta.replicatedTime());
     sessions = restored;
     sessionCount.accept(sessions.size());
   }
@@ -115,7 +116,7 @@ public final class ReplicatedState {
     return replyHashes;
   }
 
-  /** Hashes the whole state on request. Thread-safe. */
+  /** Hashes the whole state, daily and on request. Thread-safe. */
   public StateHasher stateHasher() {
     return stateHasher;
   }
@@ -138,7 +139,9 @@ public final class ReplicatedState {
       // know them when it was constructed.
       sessions.settings(bootstrap.settings());
     }
-    setTime(persistedPrefix == null ? 0 : persistedPrefix.replicatedTime());
+    long time = persistedPrefix == null ? 0 : persistedPrefix.replicatedTime();
+    setTime(time);
+    stateHasher.skipDayOf(time);
     store.start(bootstrap, persistedPrefix);
   }
 

@@ -4,11 +4,12 @@ import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateHash;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
-import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.SnapshotThrottle;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.state.Applier;
@@ -19,27 +20,48 @@ import java.io.OutputStream;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Hashes the whole state at a log index on which the replicas agree without a new entry type.
  *
  * <ol>
- *   <li>A request waits for the first no-op after its index.
- *   <li>The apply stage ends its batch at that no-op, and captures the canonical form.
- *   <li>The {@code STATE} executor hashes the view, within the snapshot rate limit.
+ *   <li>An operator's request waits for the first no-op after its index. A <em>daily</em> request
+ *       arises at the first command of each day of replicated time.
+ *   <li>The apply stage ends its batch at that entry, and captures the canonical form.
+ *   <li>The {@code STATE} executor hashes the view, within the snapshot rate limit. A daily scan
+ *       first waits for the host's earlier ones.
  * </ol>
  *
- * <p>One request runs at a time. Completing its future, from any thread, abandons it. The view may
- * hold resources of the user's database, so a restore or a close first calls {@link #abandon}.
+ * <p>One request runs at a time, and an operator's displaces a daily one. Completing its future,
+ * from any thread, abandons it. The view may hold resources of the user's database, so a restore or
+ * a close first calls {@link #abandon}.
+ *
+ * <p>Releases must agree on where a day begins, or they capture different states.
  *
  * <p>Owned by the apply stage, except where noted.
  */
 public final class StateHasher {
   private static final int CHUNK_BYTES = 64 << 10;
   private static final long PROGRESS_INTERVAL_NANOS = 1_000_000_000L;
+  private static final long DAY_NANOS = 86_400_000_000_000L;
+
+  /** A daily scan is skipped after waiting so long, because its view holds memory or files. */
+  private static final long MAX_WAIT_NANOS = 600_000_000_000L;
+
+  /**
+   * The settings of the daily requests.
+   *
+   * @param offset the replicated time at which one of this group's days begins
+   * @param hostScans completes when the host's daily scans have ended; each group has at most one
+   */
+  private record Daily(
+      long offset, AtomicReference<CompletableFuture<?>> hostScans, Supplier<Request> requests) {}
 
   /**
    * A request for a hash.
@@ -66,6 +88,7 @@ public final class StateHasher {
   /** The latest request, which may have ended. Written under the lock. */
   private volatile @Nullable Request latest;
 
+  private boolean isLatestDaily; // guarded by this
   private boolean stopped; // guarded by this
 
   /** The last request whose no-op has been found, and the index of that no-op. */
@@ -73,12 +96,17 @@ public final class StateHasher {
 
   private long noOpIndex;
 
-  /** The hashing of the open view, until a thread takes it. */
-  private final AtomicReference<@Nullable Runnable> queuedTask = new AtomicReference<>();
+  /** Null unless daily comparisons are enabled. Set before the node starts. */
+  private @Nullable Daily daily;
 
-  /** Completes when the last captured view is closed. */
-  private volatile CompletableFuture<@Nullable Void> viewClosed =
-      CompletableFuture.completedFuture(null);
+  /** The replicated time from which the next command is the first of its day. */
+  private long nextDayNanos = Long.MAX_VALUE;
+
+  /** The index of that command, once it has been found. */
+  private long dailyIndex;
+
+  /** Completes when all captured views are closed. */
+  private volatile CompletableFuture<?> viewClosed = CompletableFuture.completedFuture(null);
 
   StateHasher(
       Applier applier,
@@ -91,73 +119,166 @@ public final class StateHasher {
     this.store = store;
   }
 
-  /** Starts to wait for the request's no-op, or returns why it cannot. Thread-safe. */
-  public synchronized @Nullable Refusal submit(Request request) {
-    Request previous = latest;
-    if (!applier.isComparable()) {
-      return new Refusal.Invalid("the state machine does not implement ComparableState");
-    } else if (stopped) {
-      return new Refusal.Closed("the node is closed or has halted");
-    } else if (!isIdle() || (previous != null && !previous.outcome().isDone())) {
-      return new Refusal.Overloaded("state hashes in progress", 1, 1);
+  /** Enables daily requests, if the state is comparable. Called before the node starts. */
+  public void enableDaily(
+      GroupId group, AtomicReference<CompletableFuture<?>> hostScans, Supplier<Request> requests) {
+    if (applier.isComparable()) {
+      // The multiplication spreads similar IDs over the day.
+      long offset = Math.floorMod(group.value().hashCode() * 0x9E3779B97F4A7C15L, DAY_NANOS);
+      daily = new Daily(offset, hostScans, requests);
     }
-    latest = request;
+  }
+
+  /**
+   * Skips the rest of the day that contains this time. A replica that starts from a snapshot cannot
+   * tell whether that day has had a command, and its next day begins where the others' does.
+   */
+  void skipDayOf(long timeNanos) {
+    dailyIndex = 0;
+    if (daily != null) {
+      nextDayNanos = timeNanos + DAY_NANOS - Math.floorMod(timeNanos - daily.offset(), DAY_NANOS);
+    }
+  }
+
+  /** Starts to wait for the request's no-op, or returns why it cannot. Thread-safe. */
+  public @Nullable Refusal submit(Request request) {
+    Request displaced;
+    synchronized (this) {
+      if (!applier.isComparable()) {
+        return new Refusal.Invalid("the state machine does not implement ComparableState");
+      } else if (stopped) {
+        return new Refusal.Closed("the node is closed or has halted");
+      } else if (isBusy() && !isLatestDaily) {
+        return new Refusal.Overloaded("state hashes in progress", 1, 1);
+      }
+      displaced = latest;
+      latest = request;
+      isLatestDaily = false;
+    }
+    if (displaced != null) {
+      displaced.refuse(new Refusal.NotServed("an operator has requested a hash"));
+    }
     return null;
   }
 
-  /** Returns the entries up to the no-op that a request waits for, or else the whole batch. */
+  private boolean isBusy() {
+    Request request = latest;
+    return !isIdle() || (request != null && !request.outcome().isDone());
+  }
+
+  /** Returns the entries up to the next one at which to capture the state, or else all. */
   EntryBatch cutAtNoOp(EntryBatch batch) {
     Request request = latest;
-    if (request == null || request.outcome().isDone() || request.equals(matched)) {
+    boolean awaitsNoOp = request != null && !request.outcome().isDone() && !request.equals(matched);
+    if (!awaitsNoOp && batch.lastTime() < nextDayNanos) {
       return batch;
     }
     for (EntryBatch.Cursor entry = batch.cursor(); entry.next(); ) {
-      if (entry.type() == EntryType.NO_OP && entry.index() > request.afterIndex()) {
+      EntryType type = entry.type();
+      if (request != null
+          && awaitsNoOp
+          && type == EntryType.NO_OP
+          && entry.index() > request.afterIndex()) {
         matched = request;
         noOpIndex = entry.index();
         return batch.range(batch.firstIndex(), noOpIndex);
+      } else if ((type == EntryType.COMMAND || type == EntryType.SESSION_COMMAND)
+          && entry.time() >= nextDayNanos) {
+        dailyIndex = entry.index();
+        return batch.range(batch.firstIndex(), dailyIndex);
       }
     }
     return batch;
   }
 
-  /** Captures the state if the batch that was just applied ended at a request's no-op. */
-  void onApplied(long lastIndex) {
-    Request request = matched;
-    if (lastIndex != noOpIndex || request == null || !reserveView(request)) {
+  /** Captures the state if the batch that was just applied was cut for that. */
+  void onApplied(EntryBatch batch) {
+    long index = batch.lastIndex();
+    if (index == noOpIndex && matched != null) {
+      capture(matched, index, null);
+    } else if (index == dailyIndex && daily != null) {
+      Daily settings = daily;
+      skipDayOf(batch.lastTime());
+      Request request = settings.requests().get();
+      if (trySubmitDaily(request)) {
+        capture(request, index, settings);
+      }
+    }
+  }
+
+  private synchronized boolean trySubmitDaily(Request request) {
+    if (stopped || isBusy()) {
+      return false;
+    }
+    latest = request;
+    isLatestDaily = true;
+    return true;
+  }
+
+  private void capture(Request request, long index, @Nullable Daily queue) {
+    CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
+    if (!reserveView(request, closed)) {
       return;
     }
     Applier.CanonicalForm form;
     try {
       form = applier.canonicalForm();
     } catch (Exception | Error e) { // not fatal, because the state is unchanged
-      viewClosed.complete(null);
+      closed.complete(null);
       onFailure(request, e);
       return;
     } finally {
       UserCodeGuard.clearInterrupt("the state machine's canonicalForm");
     }
-    queuedTask.set(() -> hash(request, lastIndex, form));
+    AtomicBoolean isQueued = new AtomicBoolean(true);
+    Runnable task =
+        () -> {
+          if (isQueued.getAndSet(false)) {
+            hash(request, index, form, closed);
+          }
+        };
+    Consumer<Stage> runIfQueued =
+        stage -> {
+          if (isQueued.get()) {
+            environment.retryingExecutor(stage).execute(task);
+          }
+        };
+    // An abandoned task fails at once, so it need not wait for the work of other groups.
+    var unused = request.outcome().whenComplete((any, failure) -> runIfQueued.accept(Stage.APPLY));
     request.progress().accept(0);
-    environment.executor(NodeEnvironment.Stage.STATE).execute(this::runQueuedTask);
+    if (queue == null) {
+      runIfQueued.accept(Stage.STATE);
+      return;
+    }
+    Runnable skipIfQueued =
+        () -> {
+          if (isQueued.get()) {
+            request.refuse(new Refusal.TimedOut("the host is scanning other states"));
+          }
+        };
+    var unusedCancel =
+        closed.thenRun(environment.schedule(environment.nanoTime() + MAX_WAIT_NANOS, skipIfQueued));
+    var unusedTurn =
+        queue
+            .hostScans()
+            .getAndUpdate(earlier -> CompletableFuture.allOf(earlier, closed))
+            .thenRun(() -> runIfQueued.accept(Stage.STATE));
   }
 
-  private synchronized boolean reserveView(Request request) {
-    if (request.outcome().isDone()) {
+  /** The view of a displaced request may still be closing. */
+  private synchronized boolean reserveView(Request request, CompletableFuture<?> closed) {
+    if (request.outcome().isDone() || !request.equals(latest)) {
       return false;
     }
-    viewClosed = new CompletableFuture<>();
+    viewClosed = CompletableFuture.allOf(viewClosed, closed);
     return true;
   }
 
-  private void runQueuedTask() {
-    Runnable task = queuedTask.getAndSet(null);
-    if (task != null) {
-      task.run();
-    }
-  }
-
-  private void hash(Request request, long index, Applier.CanonicalForm form) {
+  private void hash(
+      Request request,
+      long index,
+      Applier.CanonicalForm form,
+      CompletableFuture<@Nullable Void> closed) {
     StateHash hash = null;
     BlockedCallDetector.Call call =
         environment.guard().watchSnapshotCall("the state machine's writeTo");
@@ -175,7 +296,7 @@ public final class StateHasher {
     } finally {
       call.end();
       UserCodeGuard.clearInterrupt("the state machine's canonical form");
-      viewClosed.complete(null);
+      closed.complete(null);
     }
     if (hash != null) {
       request.outcome().complete(new Outcome.Committed<>(request.bootstrapId(), index, hash));
@@ -247,10 +368,6 @@ public final class StateHasher {
     Request request = latest;
     if (request != null && !isIdle()) {
       request.refuse(new Refusal.NotServed("the node is restoring the leader's snapshot"));
-    }
-    if (queuedTask.get() != null) {
-      // The task now fails at once, so it need not wait for the snapshots of other groups.
-      environment.executor(NodeEnvironment.Stage.APPLY).execute(this::runQueuedTask);
     }
     var unused = viewClosed.thenRun(then);
   }

@@ -1,36 +1,50 @@
 package io.bowline.raft.runtime.compare;
 
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.RaftEvent;
+import io.bowline.raft.runtime.compare.HashReport.Hash;
+import io.bowline.raft.runtime.compare.HashReport.Status;
 import io.bowline.raft.runtime.compare.HashReport.Window;
+import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.observe.EventFeed;
 import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares this replica's hashes with those of the other members, and reports differences. It never
- * halts a node, because two replicas cannot tell which of them is wrong.
+ * Compares this replica's hashes with those of the other members, and reports differences. If the
+ * {@link OutvoteTracker} finds that a majority differs, it stops this replica from serving, and
+ * stores that.
  *
  * <ol>
- *   <li>A new reply starts a timer, unless it is running. An idle group has no timer.
+ *   <li>A new reply starts a timer, unless it is running. An idle group has no timer, unless this
+ *       replica is a suspect or outvoted.
  *   <li>When the timer fires, the replica sends its recent {@link ReplyHashes} to every other
  *       member. The report is a host message, so it wakes no quiescent group.
  *   <li>The receiver compares the windows that it has too, and ignores all others. If it lags, its
  *       own report will cover the same windows later.
  *   <li>A replica that finds a new difference sends all its hashes at once, so that the other
  *       members can tell whom they agree with.
+ *   <li>A trusted replica answers each report of one that is not, with its confirmation and its
+ *       state's hash.
  * </ol>
  *
  * <p>A difference is remembered until either replica restarts, restores a snapshot or leaves the
@@ -58,9 +72,21 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   private final ReplyHashes hashes;
   private final Supplier<Membership> membership;
   private final Supplier<@Nullable FoundingId> bootstrapId;
+  private final @Nullable SnapshotFiles files;
   private final GuardedEnvironment environment;
   private final NodeMetrics metrics;
   private final EventFeed events;
+
+  /** Told whether the replica is outvoted, at each change. Runs under the lock. */
+  private final Consumer<Boolean> onOutvoted;
+
+  /** The disputed index when this replica was outvoted, or 0. Written under the lock. */
+  private volatile long outvotedIndex;
+
+  /** The {@link #outvotedIndex} that is durable, or -1 if unknown. Written under its lock. */
+  private volatile long storedIndex;
+
+  private final Lock storeLock = new ReentrantLock();
 
   /** Null while comparisons are disabled, and after the node has stopped. */
   private volatile @Nullable BiConsumer<NodeId, HashReport> sender;
@@ -73,6 +99,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
 
   // Guarded by this.
   private final RandomGenerator random;
+  private final OutvoteTracker votes;
   private long stateId;
   private HashReport.@Nullable State state;
   private long intervalNanos;
@@ -80,6 +107,9 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
 
   /** The first index of the window that was unfinished in the last report. */
   private long unsentIndex;
+
+  /** The index of the state that last cleared this replica. Earlier replies no longer count. */
+  private long clearedIndex;
 
   /** Keeps the gauge's updates in order. */
   private final Object gaugeLock = new Object();
@@ -90,9 +120,11 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
       ReplyHashes hashes,
       Supplier<Membership> membership,
       Supplier<@Nullable FoundingId> bootstrapId,
+      @Nullable SnapshotFiles files,
       GuardedEnvironment environment,
       NodeMetrics metrics,
-      EventFeed events) {
+      EventFeed events,
+      Consumer<Boolean> onOutvoted) {
     this.self = self;
     this.applicationLevel = applicationLevel;
     this.hashes = hashes;
@@ -101,6 +133,9 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     this.environment = environment;
     this.metrics = metrics;
     this.events = events;
+    this.files = files;
+    this.onOutvoted = onOutvoted;
+    this.votes = new OutvoteTracker(self);
     this.random = environment.random("replica comparison");
     this.stateId = random.nextLong();
   }
@@ -111,6 +146,20 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     delayNanos = Math.min(interval, FIRST_DELAY_NANOS);
     sender = send;
     hashes.enable(this);
+  }
+
+  /** Takes over an earlier start's verdict, even if comparisons are disabled now. */
+  public void start(FoundingId group) {
+    long stored = files == null ? 0 : files.outvotedIndex(group);
+    synchronized (this) {
+      storedIndex = stored;
+      votes.reset(stored);
+      publishVerdict();
+    }
+  }
+
+  public boolean isOutvoted() {
+    return outvotedIndex > 0;
   }
 
   /** Describes, for each member that is known to differ from this replica, what differed. */
@@ -147,6 +196,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   public synchronized void onRestored() {
     stateId = random.nextLong();
     state = null;
+    votes.reset(outvotedIndex); // an outvoted replica may have restored its own snapshot
     if (!differences.isEmpty()) {
       setDifferences(Map.of());
       startTimer(); // so that the other members forget the difference too
@@ -156,6 +206,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   /** Sends a hash of the whole state, which the other members are computing too. */
   public synchronized void onStateHashed(HashReport.State hashed) {
     state = hashed;
+    clearIfStateIsShared();
     inBackground(this::sendReport);
   }
 
@@ -174,29 +225,38 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   }
 
   private void sendReport() {
-    Membership members = membership.get();
     BiConsumer<NodeId, HashReport> send = sender;
     FoundingId group = bootstrapId.get();
     if (send != null && group != null) {
-      HashReport report = nextReport(group, members);
-      members.members().stream()
-          .map(Member::id)
-          .distinct()
-          .filter(id -> !id.equals(self.id()))
-          .forEach(id -> send.accept(id, report));
+      nextReports(group, membership.get()).forEach(send);
+      storeVerdict(group);
     }
   }
 
-  private synchronized HashReport nextReport(FoundingId group, Membership members) {
+  private synchronized Map<NodeId, HashReport> nextReports(FoundingId group, Membership members) {
     Map<NodeId, Difference> remaining = new TreeMap<>(differences);
     remaining.values().removeIf(difference -> !areMembers(members, difference.peer()));
     setDifferences(remaining);
     List<Window> unsent =
-        hashes.windows().stream().filter(window -> window.firstIndex() >= unsentIndex).toList();
+        windows().stream().filter(window -> window.firstIndex() >= unsentIndex).toList();
     if (!unsent.isEmpty()) {
       unsentIndex = unsent.get(unsent.size() - 1).firstIndex();
     }
-    return new HashReport(group, self.incarnation(), stateId, applicationLevel, state, unsent);
+    if (votes.status() != Status.TRUSTED || storedIndex != outvotedIndex) {
+      startTimer(); // a report may be lost, a member may restart, and the store may fail
+    }
+    HashReport report =
+        new HashReport(group, self.incarnation(), stateId, applicationLevel, state, unsent);
+    Map<NodeId, HashReport> reports = new TreeMap<>();
+    for (Member member : members.members()) {
+      reports.putIfAbsent(member.id(), report.with(votes.standingFor(member.id())));
+    }
+    reports.remove(self.id());
+    return reports;
+  }
+
+  private List<Window> windows() {
+    return hashes.windows().stream().filter(window -> window.firstIndex() > clearedIndex).toList();
   }
 
   private boolean areMembers(Membership members, Peer peer) {
@@ -213,8 +273,24 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
         || !areMembers(membership.get(), peer)) {
       return;
     }
+    List<Hash> differing = findDiffering(report);
+    recordDifference(peer, report, findDifference(peer, report, differing));
+    if (report.applicationLevel() != applicationLevel) {
+      differing.removeIf(Window.class::isInstance);
+    }
+    Status before = votes.status();
+    votes.onReport(peer, report, differing, membership.get(), stateId);
+    clearIfStateIsShared();
+    publishVerdict();
+    boolean owesAnswer = before == Status.TRUSTED && report.status() != Status.TRUSTED;
+    if (votes.status() != before || owesAnswer) {
+      inBackground(this::sendReport);
+    }
+  }
+
+  private void recordDifference(Peer peer, HashReport report, @Nullable Difference found) {
+    NodeId from = peer.id();
     Difference known = differences.get(from);
-    Difference found = findDifference(peer, report);
     if (known != null
         && known.stateId() == report.stateId()
         && (known.isDivergence() || found == null || !found.isDivergence())) {
@@ -231,7 +307,9 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     setDifferences(next);
   }
 
-  private @Nullable Difference findDifference(Peer peer, HashReport report) {
+  /** Returns the report's hashes for which this replica has another, with the state's first. */
+  private List<Hash> findDiffering(HashReport report) {
+    List<Hash> differing = new ArrayList<>(0);
     HashReport.State own = state;
     HashReport.State other = report.state();
     if (own != null
@@ -239,22 +317,37 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
         && own.index() == other.index()
         && own.version() == other.version()
         && own.hash() != other.hash()) {
-      return new Difference(peer, report.stateId(), "the state at index " + own.index(), true);
+      differing.add(other);
     }
-    for (Window window : hashes.windows()) {
+    for (Window window : windows()) {
       for (Window theirs : report.windows()) {
         if (window.firstIndex() == theirs.firstIndex()
             && window.lastIndex() == theirs.lastIndex()
             && window.hash() != theirs.hash()) {
-          return new Difference(
-              peer,
-              report.stateId(),
-              "the replies at indexes " + window.firstIndex() + " to " + window.lastIndex(),
-              report.applicationLevel() == applicationLevel);
+          differing.add(theirs);
         }
       }
     }
-    return null;
+    return differing;
+  }
+
+  private @Nullable Difference findDifference(Peer peer, HashReport report, List<Hash> differing) {
+    Hash first = differing.isEmpty() ? null : differing.get(0);
+    boolean isOutvoted = report.status() == Status.OUTVOTED;
+    if (first instanceof Window window) {
+      return new Difference(
+          peer,
+          report.stateId(),
+          "the replies at indexes " + window.firstIndex() + " to " + window.lastIndex(),
+          isOutvoted || report.applicationLevel() == applicationLevel);
+    } else if (first != null) {
+      return new Difference(
+          peer, report.stateId(), "the state at index " + first.lastIndex(), true);
+    }
+    // A restart has dropped the evidence, but not the verdict.
+    return isOutvoted && !isOutvoted()
+        ? new Difference(peer, report.stateId(), "an earlier comparison", true)
+        : null;
   }
 
   private void announce(Difference difference) {
@@ -269,6 +362,46 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
       environment.log(ReplicaComparator.class).warn(null, text + "#during-an-upgrade");
     }
     sendReport();
+  }
+
+  private void clearIfStateIsShared() {
+    HashReport.State own = state;
+    if (own != null && votes.isClearedBy(own, membership.get())) {
+      clearedIndex = own.index();
+      stateId = random.nextLong(); // so that the other members forget the difference too
+      votes.reset(0);
+      setDifferences(Map.of());
+      publishVerdict();
+    }
+  }
+
+  private void publishVerdict() {
+    boolean outvoted = votes.status() == Status.OUTVOTED;
+    if (outvoted != isOutvoted()) {
+      outvotedIndex = outvoted ? votes.disputedIndex() : 0;
+      onOutvoted.accept(outvoted);
+      startTimer();
+    }
+  }
+
+  /** Does not wait for a store in progress, whose disk may be stalled. The timer retries. */
+  private void storeVerdict(FoundingId group) {
+    if (storedIndex == outvotedIndex || !storeLock.tryLock()) {
+      return;
+    }
+    try {
+      long index = outvotedIndex;
+      storedIndex = -1;
+      if (files != null) {
+        files.setOutvotedIndex(group, index);
+      }
+      storedIndex = index;
+      environment.guard().failures().clear(Work.COMPARISON, "mark");
+    } catch (StorageException e) {
+      environment.guard().failures().record(Work.COMPARISON, "mark", FailureTracker.describe(e));
+    } finally {
+      storeLock.unlock();
+    }
   }
 
   private void setDifferences(Map<NodeId, Difference> next) {

@@ -16,6 +16,9 @@ public final class HealthState {
   public enum Problem {
     ENDED("the node was closed or has halted"),
     REMOVED("the node was removed from its group"),
+    OUTVOTED(
+        "a majority of the voters has other replies or another state than this replica: see"
+            + " docs/operations/diverged.md"),
     NO_LEADER("no leader is known"),
     CONTRADICTED("a leader tried to overwrite committed entries"),
     DISK_FULL("the disk has no space for the log or the database"),
@@ -70,6 +73,7 @@ public final class HealthState {
   private final StallDetector disk = new StallDetector();
   private boolean stopped;
   private boolean removed;
+  private boolean outvoted;
   private boolean knowsLeader;
   private boolean contradicted;
   private boolean full;
@@ -95,6 +99,11 @@ public final class HealthState {
   /** Records that this replica was removed from the group (identity.md rule 17). */
   public void onRemoved() {
     removed = true;
+  }
+
+  /** Records whether this replica is outvoted (protocol.md rule 45). */
+  public void setOutvoted(boolean active) {
+    outvoted = active;
   }
 
   /** Records whether a leader is known, which may be this node. */
@@ -174,6 +183,9 @@ public final class HealthState {
     }
     if (removed) {
       return Problem.REMOVED;
+    }
+    if (outvoted) {
+      return Problem.OUTVOTED;
     }
     if (!knowsLeader) {
       return Problem.NO_LEADER;

@@ -109,10 +109,15 @@ public final class NodeObserver {
     return current == null ? null : current.description();
   }
 
-  /** Whether the node would serve if its host's placed groups were ignored. */
+  /**
+   * Whether the node would serve if its host's placed groups were ignored. An outvoted replica
+   * counts too, because its group has its vote, and nothing may replace it automatically.
+   */
   public boolean isReplicaHealthy() {
     HealthState.Problem current = problem;
-    return current == null || current == HealthState.Problem.PLACED_GROUPS;
+    return current == null
+        || current == HealthState.Problem.PLACED_GROUPS
+        || current == HealthState.Problem.OUTVOTED;
   }
 
   /** Commit latency, sampled once per replication round while this node leads. */
@@ -421,6 +426,7 @@ public final class NodeObserver {
     switch (current) {
       case DISK_STALLED, APPLY_STUCK, COMMIT_STALLED ->
           log.warn(null, message, "health", current.code());
+      case OUTVOTED -> log.error(null, message, "health", current.code());
       // Every start, election and stop passes through these, in each of a host's groups.
       case NO_LEADER, BEHIND, ENDED -> log.debug(message, "health", current.code());
       default -> log.info(message, "health", current.code());

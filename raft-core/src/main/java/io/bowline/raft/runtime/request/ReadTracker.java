@@ -93,6 +93,9 @@ public final class ReadTracker {
 
   private @Nullable FoundingId bootstrapId;
 
+  /** Not null while this replica answers no read. */
+  private @Nullable Refusal suspension;
+
   /** Creates the tracker. The {@code deadlines} timer must call {@link #expire} when it fires. */
   public ReadTracker(
       CompletionBatch outcomes,
@@ -277,7 +280,10 @@ public final class ReadTracker {
   }
 
   private void sendToApply(List<Query> queries, long index) {
-    if (isHealing.getAsBoolean()) {
+    if (suspension != null) {
+      refuse(queries, suspension);
+      return;
+    } else if (isHealing.getAsBoolean()) {
       // Healing can take hours, and a client does not resend a query while its node is alive.
       refuse(queries, HEALING);
       return;
@@ -390,6 +396,14 @@ public final class ReadTracker {
   /** Refuses the reads that the apply stage had queued before it gave up a damaged database. */
   public void onHealingStarted() {
     confirmed.forEach(queries -> queries.forEach(query -> outcomes.refused(query, HEALING)));
+  }
+
+  /** Refuses the reads that the apply stage has queued and all later ones, or ends that if null. */
+  public void setSuspended(@Nullable Refusal refusal) {
+    suspension = refusal;
+    if (refusal != null) {
+      confirmed.forEach(queries -> queries.forEach(query -> outcomes.refused(query, refusal)));
+    }
   }
 
   /** Refuses the member reads that wait for a read index or a commit, which will never come. */

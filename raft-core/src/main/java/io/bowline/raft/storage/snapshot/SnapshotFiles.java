@@ -13,6 +13,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.disk.WholeFile;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.SnapshotId;
 import io.bowline.raft.model.SnapshotMeta;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +68,9 @@ public final class SnapshotFiles {
   /** An empty file that exists while a durable state machine's records cannot be trusted. */
   private static final String RESTORING = "restoring";
 
+  /** The name of an empty file: the bootstrap ID, and the index that a majority disputed. */
+  private static final Pattern OUTVOTED = Pattern.compile("outvoted-([0-9a-f]{32})-([0-9]{1,18})");
+
   private final Disk disk;
   private final Path directory;
   private final long reserveBytes;
@@ -96,6 +101,9 @@ public final class SnapshotFiles {
   /** Normally at most one, but a crash or a failed deletion can leave more. */
   private final List<UnappliedMarker> unappliedMarkers = new ArrayList<>();
 
+  /** The names of the files that match {@link #OUTVOTED}, or that a failed call may have left. */
+  private final Set<String> outvotedMarkers = new LinkedHashSet<>();
+
   private volatile Runnable watcher = () -> {};
 
   /**
@@ -112,6 +120,9 @@ public final class SnapshotFiles {
         names.add(name);
       }
       restoring |= name.equals(RESTORING);
+      if (OUTVOTED.matcher(name).matches()) {
+        outvotedMarkers.add(name);
+      }
       UnappliedMarker marker = UnappliedMarker.ofFileName(name);
       if (marker != null) {
         unappliedMarkers.add(marker);
@@ -152,11 +163,7 @@ public final class SnapshotFiles {
     Path marker = directory.resolve(RESTORING);
     try {
       if (exists) {
-        disk.createDirectories(directory);
-        // Never replace an existing marker, because a crash in between would lose it.
-        try (DiskFile file = disk.exists(marker) ? disk.open(marker) : disk.create(marker)) {
-          file.force();
-        }
+        createMarker(marker);
       } else {
         WholeFile.deleteIfThere(disk, marker);
       }
@@ -198,6 +205,59 @@ public final class SnapshotFiles {
       disk.syncDirectory(directory);
     } catch (IOException e) {
       throw StorageException.of("cannot update the marker of unapplied entries in " + directory, e);
+    }
+  }
+
+  /**
+   * Tells whether this replica is marked as outvoted. A recovery voids the mark, because it makes
+   * the survivor's state that of a group with another bootstrap ID.
+   *
+   * @param bootstrapId the group's current bootstrap ID
+   * @return the index at which a majority differed from this replica, or 0 if there is no mark
+   */
+  public synchronized long outvotedIndex(FoundingId bootstrapId) {
+    return outvotedMarkers.stream()
+        .map(OUTVOTED::matcher)
+        .filter(name -> name.matches() && name.group(1).equals(bootstrapId.toString()))
+        .mapToLong(name -> Long.parseLong(name.group(2)))
+        .max()
+        .orElse(0);
+  }
+
+  /**
+   * Durably sets the {@link #outvotedIndex}. Idempotent.
+   *
+   * @param bootstrapId the group's current bootstrap ID
+   * @param index the index, or 0 to delete the mark
+   * @throws StorageException if I/O fails or this store is closed
+   */
+  public synchronized void setOutvotedIndex(FoundingId bootstrapId, long index)
+      throws StorageException {
+    requireOpen();
+    String name = "outvoted-" + bootstrapId + "-" + index;
+    try {
+      if (index > 0) { // first, so that no crash leaves the replica without a mark
+        outvotedMarkers.add(name);
+        createMarker(directory.resolve(name));
+        disk.syncDirectory(directory);
+      }
+      for (String old : outvotedMarkers) {
+        if (!old.equals(name)) {
+          WholeFile.deleteIfThere(disk, directory.resolve(old));
+          disk.syncDirectory(directory);
+        }
+      }
+      outvotedMarkers.retainAll(Set.of(name));
+    } catch (IOException e) {
+      throw StorageException.of("cannot update the mark of an outvoted replica in " + directory, e);
+    }
+  }
+
+  private void createMarker(Path marker) throws IOException {
+    disk.createDirectories(directory);
+    // Never replace an existing marker, because a crash in between would lose it.
+    try (DiskFile file = disk.exists(marker) ? disk.open(marker) : disk.create(marker)) {
+      file.force();
     }
   }
 

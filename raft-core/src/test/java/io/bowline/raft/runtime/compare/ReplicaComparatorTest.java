@@ -36,6 +36,7 @@ class ReplicaComparatorTest {
   private final ReplyHashes hashes = new ReplyHashes();
   private final List<HashReport> sent = new ArrayList<>();
   private final List<RaftEvent> events = new ArrayList<>();
+  private final List<Boolean> verdicts = new ArrayList<>();
   private Membership members =
       INITIAL.naming(NODE, SELF.incarnation()).naming(OTHER.id(), OTHER.incarnation());
   private @Nullable FoundingId bootstrapId = BOOTSTRAP;
@@ -46,9 +47,11 @@ class ReplicaComparatorTest {
           hashes,
           () -> members,
           () -> bootstrapId,
+          null,
           guarded,
           RecordedMetrics.reportingTo(metrics),
-          EventFeeds.recordingTo(events, guarded));
+          EventFeeds.recordingTo(events, guarded),
+          verdicts::add);
 
   @BeforeEach
   void enable() {
@@ -84,7 +87,10 @@ class ReplicaComparatorTest {
   }
 
   private List<Long> lastReportedWindows() {
-    return sent.get(sent.size() - 1).windows().stream().map(HashReport.Window::firstIndex).toList();
+    return sent.get(sent.size() - 1).windows().stream()
+        .map(HashReport.Window::firstIndex)
+        .filter(index -> index > 0)
+        .toList();
   }
 
   @Test

@@ -184,7 +184,7 @@ class DivergenceTest {
   }
 
   @Test
-  void oddReplicaStaysReportedUntilItRestarts() {
+  void oddReplicaStaysReportedUntilItsStateIsFoundEqual() {
     start();
     replyError = slot -> slot == 1 ? 1 : 0;
     write(2);
@@ -197,6 +197,10 @@ class DivergenceTest {
 
     cluster.machines.get(1).start();
     run(10);
+    assertThat(divergedFrom(0)).containsExactly("n2");
+
+    hashStates();
+    run(1);
     assertThat(divergedFrom(0)).isEmpty();
     assertThat(divergedFrom(1)).isEmpty();
   }
