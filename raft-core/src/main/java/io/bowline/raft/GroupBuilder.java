@@ -198,16 +198,21 @@ public final class GroupBuilder<C, R> {
    * @param codec must throw on every command that the older version could not apply. Only {@code
    *     decode} is called, on any thread, and its result is discarded
    * @return this builder
+   * @throws IllegalArgumentException if the level already has a codec
    */
   public GroupBuilder<C, R> legacyCommands(int level, Codec<?> codec) {
-    legacyCommands.put(level, Objects.requireNonNull(codec, "codec"));
+    if (legacyCommands.putIfAbsent(level, Objects.requireNonNull(codec, "codec")) != null) {
+      throw new IllegalArgumentException(
+          "legacyCommands is already set for level " + level + ": pass each level once");
+    }
     return this;
   }
 
   /**
-   * Authorizes each command before this node proposes it. By default, every command is admitted.
-   * Queries are not checked, and neither are committed commands, so the rule may differ between
-   * nodes and over time.
+   * Authorizes each command before this node proposes it. Each call adds a rule, and a command must
+   * pass all of them, in the order in which they were added. Without a rule, every command is
+   * admitted. Queries are not checked, and neither are committed commands, so the rule may differ
+   * between nodes and over time.
    *
    * @param rule called on the caller's thread or a transport thread, so it must be thread-safe and
    *     must not block. If it returns false or throws, the command is refused as {@link
@@ -215,7 +220,12 @@ public final class GroupBuilder<C, R> {
    * @return this builder
    */
   public GroupBuilder<C, R> admit(BiPredicate<Submitter, ? super C> rule) {
-    admission = Objects.requireNonNull(rule, "rule");
+    Objects.requireNonNull(rule, "rule");
+    BiPredicate<Submitter, ? super C> earlier = admission;
+    BiPredicate<Submitter, C> both =
+        (submitter, command) ->
+            (earlier == null || earlier.test(submitter, command)) && rule.test(submitter, command);
+    admission = both;
     return this;
   }
 

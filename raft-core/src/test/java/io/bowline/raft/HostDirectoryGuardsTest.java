@@ -226,7 +226,9 @@ class HostDirectoryGuardsTest {
             (self, method, arguments) -> {
               // The host starts its threads on demand. Send it a request that starts its timer
               // thread, so that there is a thread to stop when the transport then fails to start.
-              HostMessage request = new HostMessage.CreateReplica(1, StorageFixture.GROUP, null);
+              HostMessage request =
+                  new HostMessage.Guarded(
+                      0, null, null, new HostMessage.CreateReplica(1, StorageFixture.GROUP, null));
               ((TransportHandler) arguments[1])
                   .onHostMessage(node, HostMessageCodec.encode(request));
               assertThat(hasThreads.call()).isTrue();

@@ -97,8 +97,9 @@ public final class Tls {
 
   /**
    * Builds a {@link Tls}. Set one of {@code certificate}, {@code keyStore} and {@code keyManager},
-   * and one of {@code authorities}, {@code trustStore} and {@code trustManager}. A client that
-   * authenticates with a token sets {@code cluster} instead of a certificate.
+   * and one of {@code authorities}, {@code trustStore} and {@code trustManager}; a second call of
+   * these throws {@link IllegalStateException}. A client that authenticates with a token sets
+   * {@code cluster} instead of a certificate.
    *
    * <p>Files may be at most 1 MiB. Passwords are copied and kept for reloads. Not thread-safe.
    */
@@ -187,19 +188,26 @@ public final class Tls {
       return this;
     }
 
+    /** A second source would silently replace the CAs of the first. */
+    private Builder trustOnce(
+        String setting, Function<Problems, CredentialSource<TrustSources.Trust>> source) {
+      if (trust.putIfAbsent(setting, source) != null) {
+        throw new IllegalStateException(setting + " is already set: give all CAs in one call");
+      }
+      return this;
+    }
+
     /** Trusts the CA certificates in a PEM, DER or PKCS #7 file. */
     public Builder authorities(Path file) {
       requireNonNull(file, "file");
-      trust.put("authorities", problems -> TrustSources.file(file));
-      return this;
+      return trustOnce("authorities", problems -> TrustSources.file(file));
     }
 
     /** Trusts the certificate entries of a PKCS12 or JKS file. The password may be empty. */
     public Builder trustStore(Path file, char[] password) {
       requireNonNull(file, "file");
       char[] copy = password.clone();
-      trust.put("trustStore", problems -> TrustSources.store(file, copy));
-      return this;
+      return trustOnce("trustStore", problems -> TrustSources.store(file, copy));
     }
 
     /**
@@ -207,8 +215,7 @@ public final class Tls {
      */
     public Builder trustStore(KeyStore store) {
       requireNonNull(store, "store");
-      trust.put("trustStore", problems -> TrustSources.store(store, problems));
-      return this;
+      return trustOnce("trustStore", problems -> TrustSources.store(store, problems));
     }
 
     /**
@@ -231,8 +238,7 @@ public final class Tls {
      */
     public Builder trustManager(Supplier<? extends X509TrustManager> supplier) {
       requireNonNull(supplier, "supplier");
-      trust.put("trustManager", problems -> TrustSources.manager(supplier));
-      return this;
+      return trustOnce("trustManager", problems -> TrustSources.manager(supplier));
     }
 
     /**

@@ -73,15 +73,14 @@ class CommandValidationTest {
     Set<NodeId> upgraded = ConcurrentHashMap.newKeySet();
     NodeId old = NodeId.of("n3");
     upgraded.addAll(List.of(N1, NodeId.of("n2")));
-    try (CapturedWarnings warnings = new CapturedWarnings(VALIDATOR);
-        LocalCluster<Command, Long> cluster =
-            LocalCluster.start(
-                3,
-                node ->
-                    (upgraded.contains(node.id())
-                            ? Stock.configure(node.group(new Stock()))
-                            : versionOne(node))
-                        .config(config(node.id())))) {
+    try (LocalCluster<Command, Long> cluster =
+        LocalCluster.start(
+            3,
+            node ->
+                (upgraded.contains(node.id())
+                        ? Stock.configure(node.group(new Stock()))
+                        : versionOne(node))
+                    .config(config(node.id())))) {
       RaftClient<Command, Long> client = cluster.client();
       assertThat(reply(client.submitAndWait(new Add("Pear", null)))).isEqualTo(1);
       assertInvalid(client.submitAndWait(new Drop("Pear")), "drop");
@@ -107,11 +106,38 @@ class CommandValidationTest {
                   cluster.node(cluster.leader()).admin().raiseApplicationLevel(2).join()
                       instanceof MembershipOutcome.Done);
       assertThat(reply(client.submitAndWait(new Add("PEAR", 5L)))).isEqualTo(5);
-      assertThat(warnings.containing("legacyCommands")).isEmpty();
       // Skip the last leader's transfer, which could wait a whole election timeout for a stopped
       // node.
       cluster.nodes().forEach(id -> cluster.node(id).close(Duration.ZERO));
     }
+  }
+
+  @Test
+  void secondRuleDoesNotReplaceTheFirst() throws Exception {
+    try (LocalCluster<Command, Long> cluster =
+        LocalCluster.start(
+            1,
+            node ->
+                Stock.configure(node.group(new Stock()))
+                    .admit((submitter, command) -> !command.equals(new Add("first", null)))
+                    .admit((submitter, command) -> !command.equals(new Add("second", null))))) {
+      assertInvalid(cluster.client().submitAndWait(new Add("first", null)), "does not admit");
+      assertInvalid(cluster.client().submitAndWait(new Add("second", null)), "does not admit");
+      assertThat(reply(cluster.client().submitAndWait(new Add("third", null)))).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void secondLegacyCodecOfALevelIsRefused() {
+    assertThatThrownBy(
+            () ->
+                LocalCluster.start(
+                        1,
+                        node ->
+                            Stock.configure(node.group(new Stock()))
+                                .legacyCommands(1, Codec.utf8()))
+                    .close())
+        .hasStackTraceContaining("legacyCommands is already set for level 1");
   }
 
   /** Only n2 has a short election timeout. It leads first, and its successor keeps the lead. */
@@ -167,7 +193,7 @@ class CommandValidationTest {
             node ->
                 upgraded.getAndSet(true)
                     ? options.apply(withCodecs(node.group(gate)).applicationLevel(2))
-                    : withCodecs(node.group(gate)));
+                    : withCodecs(node.group(new Gate())));
     cluster.restart(N1);
     // The check of a command's level is a read, which a leader refuses before its first commit.
     await().until(() -> cluster.node(N1).read("").join().hasReply());

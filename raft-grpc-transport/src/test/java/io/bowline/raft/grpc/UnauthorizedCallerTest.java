@@ -342,6 +342,40 @@ class UnauthorizedCallerTest {
   }
 
   @Test
+  void callerMustPassEveryAuthorizer() throws Exception {
+    TestHost node =
+        node(
+            "n1",
+            builder ->
+                builder
+                    .authorizer((caller, group) -> !caller.name().equals("blog"))
+                    .authorizer((caller, group) -> !caller.name().equals("wiki")));
+
+    for (String name : List.of("blog", "wiki")) {
+      var client = GrpcClientTransport.builder().tls(tls("test/client/" + name));
+      assertThat(answer(client, node, TestHost.GROUP).toString()).contains(name + "' may not use");
+    }
+    answer(GrpcClientTransport.builder().tls(tls("test/client/shop")), node, TestHost.GROUP);
+    assertThat(node.requests).hasValue(1);
+  }
+
+  @Test
+  void secondAuthenticatorIsRefused() {
+    GrpcTransport.Builder builder = GrpcTransport.builder().authenticator(Optional::of);
+
+    assertThatThrownBy(() -> builder.authenticator(Optional::of))
+        .hasMessageContaining("authenticator is already set");
+  }
+
+  @Test
+  void secondFileOfAuthoritiesIsRefused() {
+    Tls.Builder builder = Tls.builder().authorities(directory.resolve("old.crt"));
+
+    assertThatThrownBy(() -> builder.authorities(directory.resolve("new.crt")))
+        .hasMessageContaining("authorities is already set");
+  }
+
+  @Test
   void transportNeedsTlsOrPlaintext() {
     assertThatThrownBy(GrpcTransport.builder().listen("127.0.0.1:0")::build)
         .hasMessageContainingAll("tls(...)", "plaintext()");

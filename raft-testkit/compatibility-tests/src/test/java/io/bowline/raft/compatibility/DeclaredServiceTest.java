@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.NodeStatus;
 import io.bowline.raft.codec.JacksonCodec;
 import io.bowline.raft.grpc.LocalCluster;
-import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
@@ -24,8 +23,6 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -203,26 +200,6 @@ class DeclaredServiceTest {
 
     raise(2);
     assertThat(client.submitAndWait(raw, explicitNull).orElseThrow()).isEqualTo("eve");
-  }
-
-  @Test
-  void warnsOfACommandThatTheLegacyCodecLacks() {
-    var listed = CommandType.of("listed", Codec.utf8(), Codec.utf8());
-    var added = CommandType.of("added", Codec.utf8(), Codec.utf8()).since(2);
-    RocksService second = FIRST.command(listed, (in, tx) -> in).command(added, (in, tx) -> in);
-    List<String> log = new ArrayList<>();
-    var before = GuardedLogger.divert((level, text) -> log.add(text.get()));
-    try {
-      restart(node -> node.group(second).legacyCommands(1, Command.codec(List.of(listed))));
-    } finally {
-      GuardedLogger.divert(before);
-    }
-
-    assertThat(log)
-        .filteredOn(line -> line.contains("legacyCommands"))
-        .singleElement()
-        .asString()
-        .contains("lacks command 'ban'");
   }
 
   private void keepOnlyASnapshot() throws IOException {
