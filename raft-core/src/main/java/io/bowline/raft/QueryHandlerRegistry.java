@@ -5,6 +5,7 @@ import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.runtime.request.ViewCall;
 import io.bowline.raft.threads.QueryHeapGuard;
+import io.bowline.raft.validation.StringRequests;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.Map;
 import java.util.TreeMap;
@@ -47,7 +48,10 @@ final class QueryHandlerRegistry {
     QueryType.Handler<Q, A> handler = (QueryType.Handler<Q, A>) handlers.get(type.name());
     return handler == null
         ? unknown(type.name())
-        : prepare(handler, () -> request, (any, reply) -> toResult.apply(reply));
+        : prepare(
+            handler,
+            () -> StringRequests.requireWellFormed(request),
+            (any, reply) -> toResult.apply(reply));
   }
 
   /**

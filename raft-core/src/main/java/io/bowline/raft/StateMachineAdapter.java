@@ -9,6 +9,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.state.Applier;
 import io.bowline.raft.threads.QueryHeapGuard;
+import io.bowline.raft.validation.StringRequests;
 import io.bowline.raft.watch.WatchProtocol;
 import java.io.IOException;
 import java.io.InputStream;
@@ -200,7 +201,8 @@ record StateMachineAdapter<C, R>(
   }
 
   byte[] encodeCommand(C command) {
-    return requireEncoded(commands.encode(command), "encoded a command to null");
+    return requireEncoded(
+        commands.encode(StringRequests.requireWellFormed(command)), "encoded a command to null");
   }
 
   @Override

@@ -63,6 +63,15 @@ public interface Codec<T> {
     return new StorageCodec<>(codec, List.of(Codec::forStorage, Codec::forReplies));
   }
 
+  /**
+   * Throws if {@link #encode} cannot preserve the values of this codec's type. Bowline calls it
+   * when the codec is declared for a request, a reply or a table. A codec that wraps another should
+   * forward the call. By default, it does nothing.
+   *
+   * @throws IllegalArgumentException if a value could read back changed
+   */
+  default void checkType() {}
+
   /** Creates a codec from two deterministic, thread-safe functions. */
   static <T> Codec<T> of(
       Function<? super T, byte[]> encoder, Function<ByteBuffer, ? extends T> decoder) {

@@ -29,6 +29,11 @@ record OptionalCodec<T>(Codec<T> values) implements Codec<Optional<T>> {
   }
 
   @Override
+  public void checkType() {
+    values.checkType();
+  }
+
+  @Override
   public Codec<Optional<T>> forStorage() {
     return new OptionalCodec<>(Codec.withStorageFallback(values));
   }

@@ -135,17 +135,18 @@ public final class QueryType<Q, A> {
    * Declares a query type.
    *
    * @param name 1 to 64 ASCII letters, digits, dots, dashes or underscores; unique within a group
-   * @throws IllegalArgumentException if the name is invalid
+   * @throws IllegalArgumentException if the name is invalid, or {@link Codec#checkType} fails
    */
   public static <Q, A> QueryType<Q, A> of(String name, Codec<Q> requests, Codec<A> replies) {
     NameHeader.requireValidName("query", name);
+    requireNonNull(requests, "requests").checkType();
     String problem =
         "the node has no handler for query '"
             + name
             + "'. Add one to QueryableStateMachine.queryHandlers on every node";
     return new QueryType<>(
         name,
-        NameHeader.QUERY.prefix(name, requireNonNull(requests, "requests"), problem),
+        NameHeader.QUERY.prefix(name, requests, problem),
         NameHeader.QUERY_REPLY.prefix(
             name, Codec.withReplyFallback(requireNonNull(replies, "replies")), problem),
         null);

@@ -15,6 +15,13 @@ import org.jspecify.annotations.Nullable;
  * also agree on every value that they can read.
  */
 record StorageCodec<T>(Codec<T> codec, List<UnaryOperator<Codec<T>>> variants) implements Codec<T> {
+  StorageCodec {
+    // Every table and every reply is declared through this class.
+    if (!Proxy.isProxyClass(codec.getClass())) {
+      codec.checkType();
+    }
+  }
+
   @Override
   public byte[] encode(T value) {
     return codec.encode(value);

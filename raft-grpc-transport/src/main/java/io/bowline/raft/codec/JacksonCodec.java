@@ -37,6 +37,12 @@ import org.jspecify.annotations.Nullable;
  * mapper therefore sorts properties and map keys, but not sets. It rejects unknown properties,
  * because a replica that ignored part of a command would diverge from the others.
  *
+ * <p>Unless you pass a mapper or use an unchecked form, a type whose values could read back changed
+ * is refused with an {@link IllegalArgumentException} that names each field and its remedy; see
+ * docs/guide/codecs.md#refused-types. For a codec that a static initializer creates, some checks
+ * wait until a group opens in this JVM, and then fail every such attempt. While a command is being
+ * applied, the refusal is an {@link Error}, which halts the node.
+ *
  * <p>Validate a command in its constructor. The leader decodes each command before proposing it, so
  * an invalid one is then refused and never reaches the state machine.
  *
@@ -68,6 +74,11 @@ public final class JacksonCodec<T> implements Codec<T> {
         JsonMappers.forStableEncoding(JsonMappers.forStableDecoding(DEFAULT_MAPPER));
   }
 
+  /** Holds the mapper with which the types of {@code of(type).omittingNulls()} are checked. */
+  private static final class OmittingNulls {
+    static final ObjectMapper MAPPER = JsonMappers.omittingNulls(DEFAULT_MAPPER);
+  }
+
   private final ObjectMapper mapper;
 
   /** The mapper of {@link #reader}, which an option may have derived from {@link #mapper}. */
@@ -75,10 +86,13 @@ public final class JacksonCodec<T> implements Codec<T> {
 
   private final ObjectReader reader;
   private final ObjectWriter writer;
-  private final SnapshotChecker checker;
+  private final SnapshotChecker checker = new SnapshotChecker();
 
-  /** Null unless this codec is from {@link #stable(Class)}. */
-  private final @Nullable StableTypeChecker typeChecker;
+  /** Null if the codec is unchecked, or has the application's mapper. */
+  private final JsonTypeChecker.@Nullable Check typeCheck;
+
+  /** False if the codec is unchecked. Its snapshots must then only be readable. */
+  private final boolean comparesSnapshots;
 
   /**
    * Whether Jackson converts the input to characters, as it does for stable decoding. It then
@@ -93,8 +107,11 @@ public final class JacksonCodec<T> implements Codec<T> {
   private volatile @Nullable ObjectReader lenientReader;
 
   private JacksonCodec(
-      ObjectMapper mapper, JavaType type, @Nullable StableTypeChecker typeChecker) {
-    this(mapper, mapper, type, writerFor(mapper, type), new SnapshotChecker(false), typeChecker);
+      ObjectMapper mapper,
+      JavaType type,
+      JsonTypeChecker.@Nullable Check typeCheck,
+      boolean comparesSnapshots) {
+    this(mapper, mapper, type, writerFor(mapper, type), typeCheck, comparesSnapshots);
   }
 
   private JacksonCodec(
@@ -102,14 +119,14 @@ public final class JacksonCodec<T> implements Codec<T> {
       ObjectMapper readingMapper,
       JavaType type,
       ObjectWriter writer,
-      SnapshotChecker checker,
-      @Nullable StableTypeChecker typeChecker) {
+      JsonTypeChecker.@Nullable Check typeCheck,
+      boolean comparesSnapshots) {
     this.mapper = mapper;
     this.readingMapper = readingMapper;
     this.reader = readerFor(readingMapper, type);
     this.writer = writer;
-    this.checker = checker;
-    this.typeChecker = typeChecker;
+    this.typeCheck = typeCheck;
+    this.comparesSnapshots = comparesSnapshots;
     this.decodesCharacters =
         !reader.getFactory().isEnabled(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
   }
@@ -125,50 +142,76 @@ public final class JacksonCodec<T> implements Codec<T> {
    * {@code Set.copyOf}, and a {@code HashSet} of enums. Any other set is written in its iteration
    * order, which must be the same on every replica.
    *
-   * <p>This method logs a warning for each field that it cannot encode, such as an {@code
-   * Optional}, for each field whose omitted null would not read back as null, and for each
-   * permitted subtype that {@code @JsonSubTypes} omits. The warnings for the fields of subtypes and
-   * for initial values follow when the codec first encodes a value. To find initial values, it then
-   * creates instances of the classes that are not records.
-   *
    * <p>An existing table or reply must keep its codec, because this one may write other bytes, and
    * the replicas would differ during the upgrade. Annotate its new fields with
    * {@code @JsonInclude(NON_NULL)} instead.
+   *
+   * @throws IllegalArgumentException if a value of this type could read back changed
    */
   public static <T> JacksonCodec<T> stable(Class<T> type) {
-    return stable(Stable.MAPPER.constructType(type));
+    return checked(Stable.MAPPER, Stable.MAPPER.constructType(type));
+  }
+
+  /** Like {@link #stable(Class)}, for a generic type. */
+  public static <T> JacksonCodec<T> stable(TypeReference<T> type) {
+    return checked(Stable.MAPPER, Stable.MAPPER.constructType(type));
   }
 
   /**
-   * Like {@link #stable(Class)}, for a generic type. A {@code Class} has no type arguments, so with
-   * it, the fields of those types would read back as maps and doubles.
+   * Like {@link #stable(Class)}, with the same bytes, for a refused type that you cannot change.
+   * <b>A value may read back changed, also from a snapshot.</b>
    */
-  public static <T> JacksonCodec<T> stable(TypeReference<T> type) {
-    return stable(Stable.MAPPER.constructType(type));
+  public static <T> JacksonCodec<T> stableUnchecked(Class<T> type) {
+    return new JacksonCodec<>(Stable.MAPPER, Stable.MAPPER.constructType(type), null, false);
   }
 
-  private static <T> JacksonCodec<T> stable(JavaType type) {
-    return new JacksonCodec<>(Stable.MAPPER, type, StableTypeChecker.of(Stable.MAPPER, type));
+  /** Like {@link #stableUnchecked(Class)}, for a generic type. */
+  public static <T> JacksonCodec<T> stableUnchecked(TypeReference<T> type) {
+    return new JacksonCodec<>(Stable.MAPPER, Stable.MAPPER.constructType(type), null, false);
   }
 
-  /** Returns a codec for a class or record. For a new type, prefer {@link #stable(Class)}. */
+  /**
+   * Returns a codec for a class or record. For a new type, prefer {@link #stable(Class)}.
+   *
+   * @throws IllegalArgumentException if a value of this type could read back changed
+   */
   public static <T> JacksonCodec<T> of(Class<T> type) {
-    return of(type, DEFAULT_MAPPER);
+    return checked(DEFAULT_MAPPER, DEFAULT_MAPPER.constructType(type));
   }
 
-  /** Returns a codec for a generic type, such as {@code Map<String, Long>}. */
+  /** Like {@link #of(Class)}, for a generic type, such as {@code Map<String, Long>}. */
   public static <T> JacksonCodec<T> of(TypeReference<T> type) {
-    return of(type, DEFAULT_MAPPER);
+    return checked(DEFAULT_MAPPER, DEFAULT_MAPPER.constructType(type));
   }
 
-  /** Returns a codec that uses your mapper, which must be configured alike on every replica. */
+  /**
+   * Returns a codec that uses your mapper, which must be configured alike on every replica. The
+   * type is not checked, but snapshots are.
+   */
   public static <T> JacksonCodec<T> of(Class<T> type, ObjectMapper mapper) {
-    return new JacksonCodec<>(mapper, mapper.constructType(type), null);
+    return new JacksonCodec<>(mapper, mapper.constructType(type), null, true);
   }
 
   /** Like {@link #of(Class, ObjectMapper)}, for a generic type. */
   public static <T> JacksonCodec<T> of(TypeReference<T> type, ObjectMapper mapper) {
-    return new JacksonCodec<>(mapper, mapper.constructType(type), null);
+    return new JacksonCodec<>(mapper, mapper.constructType(type), null, true);
+  }
+
+  /**
+   * Like {@link #of(Class)}, with the same bytes, for a refused type that you cannot change. <b>A
+   * value may read back changed, also from a snapshot.</b>
+   */
+  public static <T> JacksonCodec<T> ofUnchecked(Class<T> type) {
+    return new JacksonCodec<>(DEFAULT_MAPPER, DEFAULT_MAPPER.constructType(type), null, false);
+  }
+
+  /** Like {@link #ofUnchecked(Class)}, for a generic type. */
+  public static <T> JacksonCodec<T> ofUnchecked(TypeReference<T> type) {
+    return new JacksonCodec<>(DEFAULT_MAPPER, DEFAULT_MAPPER.constructType(type), null, false);
+  }
+
+  private static <T> JacksonCodec<T> checked(ObjectMapper mapper, JavaType type) {
+    return new JacksonCodec<>(mapper, type, JsonTypeChecker.require(mapper, type, false), true);
   }
 
   /**
@@ -186,7 +229,8 @@ public final class JacksonCodec<T> implements Codec<T> {
    */
   public JacksonCodec<T> withStableDecoding() {
     ObjectMapper stable = JsonMappers.forStableDecoding(mapper);
-    return new JacksonCodec<>(mapper, stable, reader.getValueType(), writer, checker, typeChecker);
+    return new JacksonCodec<>(
+        mapper, stable, reader.getValueType(), writer, typeCheck, comparesSnapshots);
   }
 
   /**
@@ -199,32 +243,21 @@ public final class JacksonCodec<T> implements Codec<T> {
    *
    * @return a new codec
    * @throws IllegalStateException if the mapper's {@code JsonFactory} does not support {@code copy}
+   * @throws IllegalArgumentException if the type is checked, and an omitted null would not read
+   *     back
    */
   public JacksonCodec<T> omittingNulls() {
+    JsonTypeChecker.Check check = typeCheck;
+    if (check != null && mapper == DEFAULT_MAPPER) {
+      check = JsonTypeChecker.require(OmittingNulls.MAPPER, check.type(), false);
+    }
     return new JacksonCodec<>(
         mapper,
         readingMapper,
         reader.getValueType(),
         writerFor(JsonMappers.omittingNulls(mapper), reader.getValueType()),
-        checker,
-        typeChecker);
-  }
-
-  /**
-   * Returns a codec that reads back snapshots of any size, and fails those that differ from the
-   * state. Use it for all new services. The check needs memory for the JSON and for another copy of
-   * the state. If the heap is too small for that, the snapshot is accepted with a warning.
-   *
-   * @return a new codec
-   */
-  public JacksonCodec<T> withStrictSnapshots() {
-    return new JacksonCodec<>(
-        mapper,
-        readingMapper,
-        reader.getValueType(),
-        writer,
-        new SnapshotChecker(true),
-        typeChecker);
+        check,
+        comparesSnapshots);
   }
 
   /**
@@ -251,6 +284,11 @@ public final class JacksonCodec<T> implements Codec<T> {
       }
 
       @Override
+      public void checkType() {
+        JacksonCodec.this.checkType();
+      }
+
+      @Override
       public Codec<T> forStorage() {
         return JacksonCodec.this.forStorage();
       }
@@ -264,11 +302,16 @@ public final class JacksonCodec<T> implements Codec<T> {
     };
   }
 
+  /** Refuses the maps that only a snapshot preserves, because {@link #encode} sorts their keys. */
+  @Override
+  public void checkType() {
+    if (typeCheck != null) {
+      JsonTypeChecker.require(typeCheck.mapper(), typeCheck.type(), true);
+    }
+  }
+
   @Override
   public byte[] encode(T value) {
-    if (typeChecker != null) {
-      typeChecker.onEncode();
-    }
     try {
       if (!QueryHeapGuard.isEncodingReply()) {
         return writer.writeValueAsBytes(value);
@@ -333,10 +376,13 @@ public final class JacksonCodec<T> implements Codec<T> {
    * Returns a snapshot that writes a value as JSON, for {@code Snapshottable.snapshot}. Maps and
    * sets keep their iteration order.
    *
-   * <p>A snapshot of up to 16 MiB is read back. If it is unreadable, {@code writeTo} throws an
-   * {@link IOException}, and the node keeps its log. If the copy differs in contents or order, a
-   * warning and the node's status name the place; with {@link #withStrictSnapshots}, the snapshot
-   * fails. Fields that are {@code transient} or ignored by a Jackson annotation are not compared.
+   * <p>The snapshot is read back. If it is unreadable, or differs from the state in contents or
+   * order, {@code writeTo} throws an {@link IOException}, and the node keeps its log. An unchecked
+   * codec does not compare. Fields that are {@code transient} or ignored by a Jackson annotation
+   * are never compared.
+   *
+   * <p>The check needs memory for the JSON and for another copy of the state. If the heap is too
+   * small for that, the snapshot is accepted with a warning.
    *
    * @param copy a copy of the state, because it is written on another thread while commands apply
    * @return the snapshot
@@ -360,6 +406,9 @@ public final class JacksonCodec<T> implements Codec<T> {
           "the JSON snapshot cannot be read back; change the state's classes or the mapper: "
               + e.getMessage(),
           e);
+    }
+    if (!comparesSnapshots) {
+      return null;
     }
     String difference;
     try {

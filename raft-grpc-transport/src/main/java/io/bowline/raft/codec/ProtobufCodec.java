@@ -27,27 +27,15 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
   private static final int MAX_STORED_DEPTH = 1000;
 
   private final Parser<T> parser;
-  private final SnapshotChecker checker;
+  private final SnapshotChecker checker = new SnapshotChecker();
 
-  private ProtobufCodec(Parser<T> parser, boolean strict) {
+  private ProtobufCodec(Parser<T> parser) {
     this.parser = parser;
-    this.checker = new SnapshotChecker(strict);
   }
 
   /** Returns a codec for one message class, as in {@code ProtobufCodec.of(Order.parser())}. */
   public static <T extends MessageLite> ProtobufCodec<T> of(Parser<T> parser) {
-    return new ProtobufCodec<>(Objects.requireNonNull(parser, "parser"), false);
-  }
-
-  /**
-   * Returns a codec that reads back snapshots of any size, and fails those that differ from the
-   * state. The check needs memory for the bytes and for another copy of the message. If the heap is
-   * too small for that, the snapshot is accepted with a warning.
-   *
-   * @return a new codec
-   */
-  public ProtobufCodec<T> withStrictSnapshots() {
-    return new ProtobufCodec<>(parser, true);
+    return new ProtobufCodec<>(Objects.requireNonNull(parser, "parser"));
   }
 
   @Override
@@ -89,9 +77,10 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
    * Returns a snapshot of a message, for {@code Snapshottable.snapshot}. Map fields keep their
    * iteration order.
    *
-   * <p>A snapshot of up to 16 MiB is read back. If it is unreadable, {@code writeTo} throws an
-   * {@link IOException}, and the node keeps its log. If the copy differs, a warning and the node's
-   * status say so; with {@link #withStrictSnapshots}, the snapshot fails.
+   * <p>The snapshot is read back. If it is unreadable or differs from the state, {@code writeTo}
+   * throws an {@link IOException}, and the node keeps its log. The check needs memory for the bytes
+   * and for another copy of the message. If the heap is too small for that, the snapshot is
+   * accepted with a warning.
    *
    * @param state the state, with at most 1,000 levels of nesting
    * @return the snapshot

@@ -19,14 +19,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the snapshots of one codec back while they are written.
  *
- * <p>Unreadable bytes fail the snapshot. A copy that differs from the state fails it only in strict
- * mode, because the application's {@code restore} may repair the difference. If the heap is too
+ * <p>Bytes that are unreadable, or differ from the state, fail the snapshot. If the heap is too
  * small for the check, the snapshot is accepted with a warning: a failure would repeat on every
  * replica and for every later snapshot. Thread-safe.
  */
 final class SnapshotChecker {
   private static final GuardedLogger LOG = GuardedLogger.of(SnapshotChecker.class);
-  private static final long DEFAULT_MAX_BYTES = 16 << 20;
 
   /** Smaller snapshots do not cause a shortage of heap, so they are checked even after one. */
   private static final long ALWAYS_CHECKED_BYTES = 1 << 20;
@@ -37,15 +35,8 @@ final class SnapshotChecker {
     @Nullable String difference(InputStream written, HeapReserve reserve) throws IOException;
   }
 
-  private final boolean strict;
-
   /** Larger snapshots are not checked. Lowered after a shortage, because each stalls the JVM. */
-  private volatile long maxBytes;
-
-  SnapshotChecker(boolean strict) {
-    this.strict = strict;
-    this.maxBytes = strict ? Long.MAX_VALUE : DEFAULT_MAX_BYTES;
-  }
+  private volatile long maxBytes = Long.MAX_VALUE;
 
   /** Returns a snapshot that writes {@code content} and then checks it. */
   StateSnapshot checking(StateSnapshot content, Check check) {
@@ -54,7 +45,7 @@ final class SnapshotChecker {
       content.writeTo(bytes);
       if (bytes.size <= bytes.limit) {
         verify(bytes, check);
-      } else if (strict) {
+      } else {
         warnOfSmallHeap();
       }
     };
@@ -74,15 +65,10 @@ final class SnapshotChecker {
       warnOfSmallHeap();
       return;
     }
-    if (difference == null) {
-      SnapshotCheckReport.record(null);
-    } else if (strict) {
+    if (difference != null) {
       throw new IOException(difference);
-    } else {
-      String warning = difference + ". It is kept, and is safe only if restore corrects this";
-      LOG.warn(null, warning);
-      SnapshotCheckReport.record(warning);
     }
+    SnapshotCheckReport.record(null);
   }
 
   private void warnOfSmallHeap() {
@@ -90,9 +76,7 @@ final class SnapshotChecker {
         "the heap is too small to check that a snapshot restores the state, so it is kept"
             + " unchecked; raise -Xmx to leave room for another copy of the state";
     LOG.warn(null, warning);
-    if (strict) {
-      SnapshotCheckReport.record(warning);
-    }
+    SnapshotCheckReport.record(warning);
   }
 
   /** Jackson wraps whatever a constructor or a setter throws. */

@@ -1,5 +1,6 @@
 package io.bowline.raft.codec;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.BeanDescription;
@@ -260,8 +261,7 @@ final class StateComparison {
     List<Field> fields = new ArrayList<>();
     for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
       for (Field field : owner.getDeclaredFields()) {
-        if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
-            && !field.isSynthetic()) {
+        if (isState(field)) {
           try {
             // Ask through Jackson, because applications open their packages to its module.
             ClassUtil.checkAndFixAccess(field, true);
@@ -272,12 +272,17 @@ final class StateComparison {
         }
       }
     }
-    removeIgnored(type, fields);
+    removeIgnored(mapper, type, fields);
     return fields;
   }
 
+  static boolean isState(Field field) {
+    return (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
+        && !field.isSynthetic();
+  }
+
   /** Removes the fields that a Jackson annotation leaves out. */
-  private void removeIgnored(Class<?> type, List<Field> fields) {
+  static void removeIgnored(ObjectMapper mapper, Class<?> type, List<Field> fields) {
     DeserializationConfig config = mapper.getDeserializationConfig();
     BeanDescription bean = config.introspect(mapper.constructType(type));
     // Jackson collects the ignored names while it looks for properties.
@@ -293,14 +298,16 @@ final class StateComparison {
     fields.removeIf(
         field -> {
           String name = jsonNames.getOrDefault(field.getName(), field.getName());
+          // Jackson does not list an ignored field that it could not have seen anyway.
+          JsonIgnore marker = field.getAnnotation(JsonIgnore.class);
           return ignored.contains(field.getName())
+              || (marker != null && marker.value())
               || (included.isPresent() && !included.get().contains(name))
-              || isIgnoredType(field.getType());
+              || isIgnoredType(config, field.getType());
         });
   }
 
-  private boolean isIgnoredType(Class<?> type) {
-    DeserializationConfig config = mapper.getDeserializationConfig();
+  private static boolean isIgnoredType(DeserializationConfig config, Class<?> type) {
     return Objects.requireNonNullElse(
         config
             .getAnnotationIntrospector()

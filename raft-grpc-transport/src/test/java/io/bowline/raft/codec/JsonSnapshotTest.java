@@ -41,7 +41,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests which states {@link JacksonCodec} restores, and which strict checking refuses. */
+/** Tests which states {@link JacksonCodec} restores, and which snapshots fail. */
 class JsonSnapshotTest {
   record Stock(long unitCount, boolean isListed, @JsonProperty("n") String name) {
     public boolean isSoldOut() {
@@ -140,7 +140,7 @@ class JsonSnapshotTest {
       schedule.jobs.add(job);
     }
 
-    assertThat(roundTrip(JacksonCodec.of(Schedule.class), schedule).jobs)
+    assertThat(roundTrip(JacksonCodec.of(Schedule.class, new ObjectMapper()), schedule).jobs)
         .extracting(job -> job.attempts.get())
         .hasSize(20)
         .doesNotHaveDuplicates();
@@ -184,20 +184,23 @@ class JsonSnapshotTest {
   void cachedHashCodeIsNotState() throws Exception {
     List<Sku> state = List.copyOf(new HashSet<>(List.of(new Sku())));
 
-    assertThat(roundTrip(JacksonCodec.of(new TypeReference<List<Sku>>() {}), state))
+    assertThat(
+            roundTrip(
+                JacksonCodec.of(new TypeReference<List<Sku>>() {}, new ObjectMapper()), state))
         .isEqualTo(state);
   }
 
   @JsonIgnoreType
   record Connection() {}
 
-  static class Session {
+  static final class Session {
     public String user = "ada";
     public Connection connection;
+    @JsonIgnore int lookups;
   }
 
   @JsonIncludeProperties("id")
-  static class Lease {
+  static final class Lease {
     @JsonProperty("id")
     public int number;
 
@@ -208,6 +211,7 @@ class JsonSnapshotTest {
   void ignoredTypesAndExcludedPropertiesAreNotState() throws Exception {
     Session session = new Session();
     session.connection = new Connection();
+    session.lookups = 1;
     Lease lease = new Lease();
     lease.number = 7;
     lease.lastSeenNanos = 1;
@@ -216,11 +220,12 @@ class JsonSnapshotTest {
     assertThat(roundTrip(JacksonCodec.of(Lease.class), lease).number).isEqualTo(7);
   }
 
-  static class Huge {
+  static final class Huge {
     public int getSize() {
       return 1;
     }
 
+    @SuppressWarnings("DoNotCallSuggester") // Jackson calls it.
     public void setSize(int size) {
       throw new OutOfMemoryError("no room for a second copy");
     }
@@ -310,16 +315,15 @@ class JsonSnapshotTest {
     Tags descending = new Tags(new LinkedHashSet<>(List.of("b", "a")));
 
     assertThat(codec.read(json("{\"tags\":[\"a\"]}"))).isEqualTo(new Tags(Set.of("a")));
-    assertThatThrownBy(() -> write(codec.withStrictSnapshots().snapshotOf(descending)))
-        .hasMessageContaining("tags[0]");
+    assertThatThrownBy(() -> write(codec.snapshotOf(descending))).hasMessageContaining("tags[0]");
   }
 
   private static <T> T roundTrip(JacksonCodec<T> codec, T state) throws Exception {
-    return codec.read(write(codec.withStrictSnapshots().snapshotOf(state)));
+    return codec.read(write(codec.snapshotOf(state)));
   }
 
   private static <T> void assertRefused(TypeReference<T> type, T state, String message) {
-    assertThatThrownBy(() -> write(JacksonCodec.of(type).withStrictSnapshots().snapshotOf(state)))
+    assertThatThrownBy(() -> write(JacksonCodec.of(type, new ObjectMapper()).snapshotOf(state)))
         .isInstanceOf(IOException.class)
         .hasMessageContaining(message);
   }

@@ -1,5 +1,6 @@
 package io.bowline.raft.codec;
 
+import static io.bowline.raft.codec.JsonTypeCheckerTest.problems;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,7 +9,6 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import com.fasterxml.jackson.core.type.TypeReference;
-import io.bowline.raft.grpc.CapturedWarnings;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.CommandType;
 import java.io.ByteArrayInputStream;
@@ -17,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -25,8 +24,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests sealed types whose {@code @JsonSubTypes} omits a permitted subtype. */
 class PermittedSubtypesTest {
   private static final String UNKNOWN_ID = "Could not resolve type id";
-
-  @AutoClose private final CapturedWarnings warnings = new CapturedWarnings(JacksonCodec.class);
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
   @JsonSubTypes(@JsonSubTypes.Type(value = Sent.class, name = "sent"))
@@ -48,7 +45,9 @@ class PermittedSubtypesTest {
   @ParameterizedTest
   @MethodSource("omittedParcels")
   void omittedSubtypeDecodesFromATableAndAReply(Parcel parcel) {
-    for (var codec : List.of(JacksonCodec.stable(Parcel.class), JacksonCodec.of(Parcel.class))) {
+    for (var codec :
+        List.of(
+            JacksonCodec.stableUnchecked(Parcel.class), JacksonCodec.ofUnchecked(Parcel.class))) {
       assertThat(copy(Codec.withStorageFallback(codec), parcel)).isEqualTo(parcel);
       assertThat(copy(CommandType.of("track", codec, codec).replies(), parcel)).isEqualTo(parcel);
       assertThat(copy(codec.withLenientReplies().forReplies(), parcel)).isEqualTo(parcel);
@@ -57,7 +56,7 @@ class PermittedSubtypesTest {
 
   @Test
   void requestsAndSnapshotsStillRefuseItAfterATableHasReadIt() {
-    JacksonCodec<Parcel> codec = JacksonCodec.stable(Parcel.class);
+    JacksonCodec<Parcel> codec = JacksonCodec.stableUnchecked(Parcel.class);
     Parcel lost = new Lost("Oslo");
     copy(codec.forStorage(), lost);
 
@@ -74,7 +73,7 @@ class PermittedSubtypesTest {
   void rowWrittenBeforeItsSubtypeWasListedWithANameStillDecodes() {
     var row = UTF_8.encode("{\"@type\":\"PermittedSubtypesTest$Sent\",\"to\":\"ada\"}");
 
-    assertThat(JacksonCodec.stable(Parcel.class).forStorage().decode(row))
+    assertThat(JacksonCodec.stableUnchecked(Parcel.class).forStorage().decode(row))
         .isEqualTo(new Sent("ada"));
   }
 
@@ -88,8 +87,12 @@ class PermittedSubtypesTest {
   void omittedSubtypeOfAnAnnotatedFieldKeepsItsTypeArgument() {
     Search search = new Search(List.of(new Found<>(new BigDecimal("19.90"))));
 
-    assertThat(copy(JacksonCodec.stable(Search.class).forStorage(), search)).isEqualTo(search);
-    assertThat(warnings.containing()).singleElement().asString().contains("Search.prices", "Found");
+    assertThat(copy(JacksonCodec.stableUnchecked(Search.class).forStorage(), search))
+        .isEqualTo(search);
+    assertThat(problems(() -> JacksonCodec.stable(Search.class)))
+        .singleElement()
+        .asString()
+        .contains("Search.prices", "Found");
   }
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
@@ -110,7 +113,7 @@ class PermittedSubtypesTest {
 
   @Test
   void listedSubtypeKeepsItsIdAndAnAmbiguousIdIsRefused() {
-    Codec<Entry> stored = JacksonCodec.of(Entry.class).forStorage();
+    Codec<Entry> stored = JacksonCodec.ofUnchecked(Entry.class).forStorage();
 
     assertThat(copy(stored, new Debit(1))).isEqualTo(new Debit(1));
     assertThatThrownBy(() -> copy(stored, new Fee(1))).hasMessageContaining(UNKNOWN_ID);
@@ -132,25 +135,29 @@ class PermittedSubtypesTest {
   record Cube(int side) implements Shape {}
 
   @Test
-  void defaultAndDeducedTypesDecodeAsInARequestAndCauseAWarning() {
-    assertThat(copy(JacksonCodec.stable(Font.class).forStorage(), new Bold(9)))
+  void defaultAndDeducedTypesDecodeAsInARequestOnlyIfUnchecked() {
+    assertThat(copy(JacksonCodec.stableUnchecked(Font.class).forStorage(), new Bold(9)))
         .isEqualTo(new Plain(9));
-    assertThat(copy(JacksonCodec.stable(Shape.class).forStorage(), new Cube(2)))
+    assertThat(copy(JacksonCodec.stableUnchecked(Shape.class).forStorage(), new Cube(2)))
         .isEqualTo(new Square(2));
-    assertThat(warnings.containing()).hasSize(2);
-    assertThat(warnings.containing("$Bold")).hasSize(1);
-    assertThat(warnings.containing("$Cube")).hasSize(1);
+    assertThat(problems(() -> JacksonCodec.stable(Font.class)))
+        .singleElement()
+        .asString()
+        .contains("$Bold");
+    assertThat(problems(() -> JacksonCodec.stable(Shape.class)))
+        .singleElement()
+        .asString()
+        .contains("$Cube");
   }
 
   record Shipment(List<Parcel> parcels) {}
 
   @Test
   void creatingTheCodecNamesEachOmittedSubtype() {
-    JacksonCodec.stable(Shipment.class);
-
-    assertThat(warnings.containing()).hasSize(2);
-    assertThat(warnings.containing("Shipment.parcels", "$Lost", "@JsonSubTypes")).hasSize(1);
-    assertThat(warnings.containing("Shipment.parcels", "$Refused", "@JsonSubTypes")).hasSize(1);
+    assertThat(problems(() -> JacksonCodec.stable(Shipment.class)))
+        .satisfiesExactlyInAnyOrder(
+            it -> assertThat(it).contains("Shipment.parcels", "$Lost", "@JsonSubTypes"),
+            it -> assertThat(it).contains("Shipment.parcels", "$Refused", "@JsonSubTypes"));
   }
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.CLASS)
@@ -165,10 +172,10 @@ class PermittedSubtypesTest {
   record Letter(Note note) implements Mail {}
 
   @Test
-  void completeListsAndClassIdsCauseNoWarning() {
-    JacksonCodec.stable(new TypeReference<List<Mail>>() {}).encode(List.of());
+  void completeListsAndClassIdsAreAccepted() {
+    Mail mail = new Letter(new Memo("hello"));
 
-    assertThat(warnings.containing()).isEmpty();
+    assertThat(copy(JacksonCodec.stable(Mail.class), mail)).isEqualTo(mail);
   }
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
@@ -178,9 +185,8 @@ class PermittedSubtypesTest {
 
   @Test
   void fieldsOfAnOmittedSubtypeAreCheckedToo() {
-    JacksonCodec.stable(new TypeReference<List<Label>>() {}).encode(List.of());
-
-    assertThat(warnings.containing("cannot encode", "Sticker.text")).hasSize(1);
+    assertThat(problems(() -> JacksonCodec.stable(new TypeReference<List<Label>>() {})))
+        .anySatisfy(it -> assertThat(it).contains("Sticker.text", "cannot be encoded"));
   }
 
   private static <T> T copy(Codec<T> codec, T value) {

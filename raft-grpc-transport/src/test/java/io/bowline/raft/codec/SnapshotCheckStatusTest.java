@@ -3,6 +3,7 @@ package io.bowline.raft.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.Snapshottable;
@@ -29,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotCheckStatusTest {
   /** Holds one number. JSON reads a small one back as an {@code Integer}. */
   private static final class Register implements StateMachine<Long, Long>, Snapshottable {
-    private final JacksonCodec<List<Number>> codec = JacksonCodec.of(new TypeReference<>() {});
+    private final JacksonCodec<List<Number>> codec =
+        JacksonCodec.of(new TypeReference<>() {}, new ObjectMapper());
     private long value;
 
     @Override
@@ -62,7 +64,7 @@ class SnapshotCheckStatusTest {
   }
 
   @Test
-  void statusShowsADifferenceUntilASnapshotReadsBackEqual(@TempDir Path data) throws Exception {
+  void snapshotFailsUntilItReadsBackEqual(@TempDir Path data) throws Exception {
     try (var host =
             RaftHost.builder()
                 .cluster(ClusterId.of("test"))
@@ -77,12 +79,12 @@ class SnapshotCheckStatusTest {
                 .bootstrap(Membership.parse("n1=" + host.address()));
         var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
       client.submitAndWait(1L).orElseThrow();
-      assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
+      assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.NotTaken.class);
       assertThat(node.status().join().service().failures())
           .singleElement()
           .satisfies(
               failure -> {
-                assertThat(failure.work()).isEqualTo("snapshot_check");
+                assertThat(failure.work()).isEqualTo("snapshot");
                 assertThat(failure.lastError()).contains("state[0] is a java.lang.Long");
               });
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.StringValue;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.logging.SnapshotCheckReport;
@@ -20,7 +21,7 @@ class SnapshotCheckerTest {
   private static final int MIB = 1 << 20;
   private static final SnapshotChecker.Check EQUAL = (written, reserve) -> null;
   private static final JacksonCodec<List<Object>> UNTYPED =
-      JacksonCodec.of(new TypeReference<>() {});
+      JacksonCodec.of(new TypeReference<>() {}, new ObjectMapper());
 
   record Point(int x) {}
 
@@ -41,16 +42,25 @@ class SnapshotCheckerTest {
   }
 
   @Test
-  void differenceIsReportedAndTheSnapshotIsKept() throws Exception {
-    assertThat(write(UNTYPED.snapshotOf(List.of(5L)))).hasContent("[5]");
-    assertThat(resultOf(UNTYPED.snapshotOf(List.of(5L))))
-        .contains("would not restore the state: state[0] is a java.lang.Long");
+  void differenceFailsTheSnapshot() throws Exception {
+    assertThatThrownBy(() -> write(UNTYPED.snapshotOf(List.of(5L))))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("would not restore the state: state[0] is a java.lang.Long");
     assertThat(resultOf(UNTYPED.snapshotOf(List.of(5)))).isEqualTo("passed");
   }
 
   @Test
-  void unreadableSnapshotFailsByDefault() {
-    JacksonCodec<Map<Point, Long>> codec = JacksonCodec.of(new TypeReference<>() {});
+  void uncheckedCodecKeepsASnapshotThatDiffers() throws Exception {
+    TypeReference<List<Object>> type = new TypeReference<>() {};
+    for (var codec : List.of(JacksonCodec.ofUnchecked(type), JacksonCodec.stableUnchecked(type))) {
+      assertThat(write(codec.withStableDecoding().omittingNulls().snapshotOf(List.of(5L))))
+          .hasContent("[5]");
+    }
+  }
+
+  @Test
+  void unreadableSnapshotFailsEvenIfTheCodecIsUnchecked() {
+    JacksonCodec<Map<Point, Long>> codec = JacksonCodec.ofUnchecked(new TypeReference<>() {});
 
     assertThatThrownBy(() -> write(codec.snapshotOf(Map.of(new Point(1), 1L))))
         .hasMessageContaining("cannot be read back");
@@ -61,41 +71,37 @@ class SnapshotCheckerTest {
     Item item = new Item() {};
     item.owner = "ada";
 
-    assertThat(resultOf(JacksonCodec.of(Item.class).snapshotOf(item)))
-        .contains("NullPointerException");
+    assertThatThrownBy(
+            () -> write(JacksonCodec.of(Item.class, new ObjectMapper()).snapshotOf(item)))
+        .hasMessageContaining("NullPointerException");
   }
 
   @Test
-  void strictCheckingSurvivesLaterOptions() {
-    JacksonCodec<List<Object>> codec =
-        UNTYPED.withStrictSnapshots().withStableDecoding().omittingNulls();
+  void comparisonSurvivesLaterOptions() {
+    JacksonCodec<List<Object>> codec = UNTYPED.withStableDecoding().omittingNulls();
 
     assertThatThrownBy(() -> write(codec.snapshotOf(List.of(5L)))).isInstanceOf(IOException.class);
   }
 
   @Test
-  void protobufDifferenceFailsOnlyAStrictSnapshot() throws Exception {
+  void protobufDifferenceFailsTheSnapshot() throws Exception {
     ProtobufCodec<StringValue> codec = ProtobufCodec.of(StringValue.parser());
     StringValue unpairedSurrogate = StringValue.of("\uD800");
 
-    assertThat(resultOf(codec.snapshotOf(unpairedSurrogate))).contains("would not restore");
-    assertThatThrownBy(() -> write(codec.withStrictSnapshots().snapshotOf(unpairedSurrogate)))
+    assertThatThrownBy(() -> write(codec.snapshotOf(unpairedSurrogate)))
         .hasMessageContaining("would not restore");
   }
 
   @Test
-  void onlyStrictCheckingReadsLargeSnapshotsBack() throws Exception {
-    SnapshotChecker lenient = new SnapshotChecker(false);
-    SnapshotChecker strict = new SnapshotChecker(true);
+  void largeSnapshotIsCheckedToo() {
+    StateSnapshot large = new SnapshotChecker().checking(zeros(17 * MIB), (in, heap) -> "differs");
 
-    assertThat(resultOf(lenient.checking(zeros(16 * MIB), EQUAL))).isEqualTo("passed");
-    assertThat(resultOf(lenient.checking(zeros(16 * MIB + 1), EQUAL))).isEmpty();
-    assertThat(resultOf(strict.checking(zeros(16 * MIB + 1), EQUAL))).isEqualTo("passed");
+    assertThatThrownBy(() -> resultOf(large)).hasMessage("differs");
   }
 
   @Test
   void checkThatExhaustedTheHeapIsNotRepeated() throws Exception {
-    SnapshotChecker checker = new SnapshotChecker(true);
+    SnapshotChecker checker = new SnapshotChecker();
     AtomicInteger attempts = new AtomicInteger();
     SnapshotChecker.Check exhausting =
         (written, reserve) -> {
@@ -111,14 +117,20 @@ class SnapshotCheckerTest {
   }
 
   @Test
-  void laterPartOfASnapshotDoesNotHideADifference() throws Exception {
+  void laterPartOfASnapshotDoesNotHideAnUncheckedPart() throws Exception {
     StateSnapshot twoParts =
         out -> {
-          UNTYPED.snapshotOf(List.of(5L)).writeTo(out);
+          new SnapshotChecker()
+              .checking(
+                  zeros(1),
+                  (in, heap) -> {
+                    throw new OutOfMemoryError();
+                  })
+              .writeTo(out);
           UNTYPED.snapshotOf(List.of(5)).writeTo(out);
         };
 
-    assertThat(resultOf(twoParts)).contains("would not restore");
+    assertThat(resultOf(twoParts)).contains("-Xmx");
   }
 
   private static StateSnapshot zeros(int bytes) {

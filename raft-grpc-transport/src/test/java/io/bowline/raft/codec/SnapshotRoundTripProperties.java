@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ListValue;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
@@ -53,7 +54,7 @@ class SnapshotRoundTripProperties {
   private static final JacksonCodec<Ordered> ORDERED = JacksonCodec.of(Ordered.class);
   private static final JacksonCodec<Hashed> HASHED = JacksonCodec.of(Hashed.class);
   private static final JacksonCodec<Map<String, Object>> UNTYPED =
-      JacksonCodec.of(new TypeReference<>() {});
+      JacksonCodec.of(new TypeReference<>() {}, new ObjectMapper());
 
   @Property(tries = 100)
   void typedStateRestoresInOrder(
@@ -73,8 +74,7 @@ class SnapshotRoundTripProperties {
     }
 
     // Unlike equals, the text shows the order.
-    assertThat(ORDERED.read(write(ORDERED.withStrictSnapshots().snapshotOf(state))))
-        .hasToString(state.toString());
+    assertThat(ORDERED.read(write(ORDERED.snapshotOf(state)))).hasToString(state.toString());
   }
 
   @Property(tries = 100)
@@ -84,7 +84,7 @@ class SnapshotRoundTripProperties {
     texts.forEach(text -> state.map().put(text, text));
     state.set().addAll(texts);
 
-    assertThat(HASHED.read(write(HASHED.withStrictSnapshots().snapshotOf(state)))).isEqualTo(state);
+    assertThat(HASHED.read(write(HASHED.snapshotOf(state)))).isEqualTo(state);
   }
 
   @Property(tries = 200)
@@ -92,8 +92,7 @@ class SnapshotRoundTripProperties {
     Map<String, Object> state = Map.of("value", value);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
 
-    Throwable failure =
-        catchThrowable(() -> UNTYPED.withStrictSnapshots().snapshotOf(state).writeTo(out));
+    Throwable failure = catchThrowable(() -> UNTYPED.snapshotOf(state).writeTo(out));
 
     boolean restores = UNTYPED.read(new ByteArrayInputStream(out.toByteArray())).equals(state);
     assertThat(failure == null).as("accepted (%s)", failure).isEqualTo(restores);
@@ -111,7 +110,7 @@ class SnapshotRoundTripProperties {
       builder.putFields(key, value);
     }
     Struct state = builder.build();
-    ProtobufCodec<Struct> codec = ProtobufCodec.of(Struct.parser()).withStrictSnapshots();
+    ProtobufCodec<Struct> codec = ProtobufCodec.of(Struct.parser());
 
     if (keys.stream().allMatch(StandardCharsets.UTF_8.newEncoder()::canEncode)) {
       assertThat(codec.read(write(codec.snapshotOf(state))).getFieldsMap())

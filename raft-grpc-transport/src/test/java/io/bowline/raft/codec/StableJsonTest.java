@@ -124,7 +124,7 @@ class StableJsonTest {
     JacksonCodec<Map<String, After>> codec = JacksonCodec.stable(new TypeReference<>() {});
     Map<String, After> state = Map.of("ada", new After(5, null));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    codec.withStrictSnapshots().snapshotOf(state).writeTo(out);
+    codec.snapshotOf(state).writeTo(out);
 
     assertThat(codec.read(new ByteArrayInputStream(out.toByteArray()))).isEqualTo(state);
   }

@@ -159,13 +159,14 @@ class StableSetsTest {
   void snapshotKeepsTheIterationOrder() throws Exception {
     JacksonCodec<Set<String>> codec = JacksonCodec.stable(new TypeReference<>() {});
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    codec.withStrictSnapshots().snapshotOf(WORDS).writeTo(out);
+    codec.snapshotOf(WORDS).writeTo(out);
 
     assertThat(codec.read(new ByteArrayInputStream(out.toByteArray())))
         .containsExactlyElementsOf(WORDS);
   }
 
   private static String json(Object value) {
-    return new String(JacksonCodec.stable(Object.class).encode(value), UTF_8).replace('"', '\'');
+    return new String(JacksonCodec.stableUnchecked(Object.class).encode(value), UTF_8)
+        .replace('"', '\'');
   }
 }

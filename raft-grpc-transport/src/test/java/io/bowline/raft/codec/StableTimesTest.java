@@ -95,9 +95,9 @@ class StableTimesTest {
   }
 
   @Test
-  void strictSnapshotRestores() throws Exception {
+  void snapshotRestores() throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    codec.withStrictSnapshots().snapshotOf(SAMPLE).writeTo(out);
+    codec.snapshotOf(SAMPLE).writeTo(out);
 
     assertThat(codec.read(new ByteArrayInputStream(out.toByteArray()))).isEqualTo(SAMPLE);
   }

@@ -22,11 +22,11 @@ class Accounts implements QueryableStateMachine<Accounts.Deposit, Long>, Snapsho
     }
   }
 
-  static final Codec<Deposit> COMMANDS = JacksonCodec.of(Deposit.class).withStableDecoding();
+  static final Codec<Deposit> COMMANDS = JacksonCodec.stable(Deposit.class);
   static final QueryType<String, Long> BALANCE =
       QueryType.of("balance", Codec.utf8(), Codec.int64());
   static final JacksonCodec<TreeMap<String, Long>> STATE =
-      JacksonCodec.of(new TypeReference<TreeMap<String, Long>>() {}).withStrictSnapshots();
+      JacksonCodec.stable(new TypeReference<TreeMap<String, Long>>() {});
 
   private TreeMap<String, Long> balances = new TreeMap<>();
 

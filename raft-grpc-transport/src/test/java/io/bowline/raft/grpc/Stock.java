@@ -35,8 +35,8 @@ final class Stock implements StateMachine<Stock.Command, Long> {
   static GroupBuilder<Command, Long> configure(GroupBuilder<Command, Long> group) {
     group
         .applicationLevel(2)
-        .commands(JacksonCodec.of(Command.class).withStableDecoding().omittingNulls())
-        .legacyCommands(1, JacksonCodec.of(CommandV1.class));
+        .commands(JacksonCodec.stable(Command.class))
+        .legacyCommands(1, JacksonCodec.stable(CommandV1.class));
     return group.replies(Codec.int64());
   }
 

@@ -10,6 +10,7 @@ import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.validation.DeferredChecks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -379,6 +380,7 @@ public final class RocksService
   }
 
   private TypedApplication newApplication() {
+    DeferredChecks.runAll(); // A unit test opens no group.
     int impliedLevel =
         handlers.commands().values().stream()
             .mapToInt(command -> command.type().impliedLevel())

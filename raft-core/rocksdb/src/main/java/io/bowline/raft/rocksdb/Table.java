@@ -46,7 +46,7 @@ public final class Table<K, V> {
    *     stored data, so it must be unique in the application and must never change
    * @param values must encode equal values identically on every replica, and decode the values of
    *     earlier versions of the application. See also {@link Codec#forStorage}
-   * @throws IllegalArgumentException if the name is invalid
+   * @throws IllegalArgumentException if the name is invalid, or {@link Codec#checkType} fails
    */
   public static <K, V> Table<K, V> of(String name, KeyCodec<K> keys, Codec<V> values) {
     return new Table<>(requireValidName(name), keys, values);

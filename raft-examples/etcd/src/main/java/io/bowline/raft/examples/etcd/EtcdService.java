@@ -50,11 +50,12 @@ final class EtcdService {
       QueryType.of("changes", Codec.int64(), ProtobufCodec.of(WatchResponse.parser()))
           .waitingOn(from -> "", (from, page) -> page.getHeader().getRevision() >= from);
 
-  /** Has no limits, unlike {@link RocksService#of}, because one delete may cover every key. */
+  /** Has no limits, because one delete may cover every key. */
   static final RocksService SERVICE =
-      RocksService.withoutSafeguards()
-          .tables(KeyReader.KEYS, History.EVENTS, History.MARKS)
+      RocksService.of(KeyReader.KEYS, History.EVENTS, History.MARKS)
           .tables(Leases.TTLS, Leases.ATTACHED, Leases.ATTACHED_BYTES)
+          .maxWriteBytes(Long.MAX_VALUE)
+          .maxReadBytes(Long.MAX_VALUE)
           .command(PUT, changingKeys(KeyWriter::put))
           .command(DELETE, changingKeys(KeyWriter::delete))
           .command(TXN, changingKeys(KeyWriter::txn))

@@ -126,7 +126,7 @@ public final class MetadataApi {
   private MetadataApi() {}
 
   private static <T> Codec<T> json(Class<T> type) {
-    return JacksonCodec.of(type).withStableDecoding().omittingNulls();
+    return JacksonCodec.stable(type);
   }
 
   private static void requireKey(String key) {

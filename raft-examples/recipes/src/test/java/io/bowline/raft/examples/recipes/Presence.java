@@ -29,7 +29,7 @@ final class Presence
       QueryType.of("deadline", Codec.utf8(), Codec.int64())
           .waitingOn(name -> name, (name, nanos) -> nanos == 0);
   static final JacksonCodec<TimerMap<String>> STATE =
-      JacksonCodec.of(new TypeReference<TimerMap<String>>() {}).withStrictSnapshots();
+      JacksonCodec.stable(new TypeReference<TimerMap<String>>() {});
 
   TimerMap<String> workers = new TimerMap<>();
 

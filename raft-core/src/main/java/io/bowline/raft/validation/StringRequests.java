@@ -1,0 +1,32 @@
+package io.bowline.raft.validation;
+
+import io.bowline.raft.model.Command;
+
+/**
+ * Refuses a string request with half a surrogate pair. UTF-8 turns that into a question mark, so
+ * two keys would share a row.
+ *
+ * <p>The submitter checks this instead of the codec, because handlers use the same codecs, and only
+ * upgraded members would reject the command.
+ */
+public final class StringRequests {
+  private StringRequests() {}
+
+  /** Returns the request, or throws an {@link IllegalArgumentException}. */
+  public static <Q> Q requireWellFormed(Q request) {
+    Object value = request instanceof Command typed ? typed.request(typed.type()) : request;
+    if (value instanceof String text) {
+      for (int i = 0; i < text.length(); i++) {
+        if (Character.isSupplementaryCodePoint(text.codePointAt(i))) {
+          i++;
+        } else if (Character.isSurrogate(text.charAt(i))) {
+          throw new IllegalArgumentException(
+              "the request has half a surrogate pair at index "
+                  + i
+                  + ": cut strings only between code points");
+        }
+      }
+    }
+    return request;
+  }
+}

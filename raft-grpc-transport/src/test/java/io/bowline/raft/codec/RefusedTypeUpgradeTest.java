@@ -1,0 +1,174 @@
+package io.bowline.raft.codec;
+
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import io.bowline.raft.model.Codec;
+import java.sql.Time;
+import java.util.Date;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Reads rows that preview 15 wrote with types that are now refused. Never edit the JSON. */
+class RefusedTypeUpgradeTest {
+  /** The row's type before and after its upgrade step. The latter is null if it has no step. */
+  record Row(Class<?> before, Class<?> after, String json) {}
+
+  static final class Hidden {
+    public String owner;
+    long cents;
+  }
+
+  static final class Derived {
+    public String owner;
+    transient long cents;
+  }
+
+  static class Open {
+    public String owner;
+  }
+
+  static final class Closed {
+    public String owner;
+  }
+
+  static final class Initial {
+    public String coupon = "WELCOME";
+  }
+
+  static final class NeverNull {
+    @JsonInclude(NON_NULL)
+    public String coupon = "WELCOME";
+  }
+
+  record Loose(Map<String, Object> fields) {}
+
+  record Accepted(@JsonDeserialize Map<String, Object> fields) {}
+
+  record Page<T>(List<T> items) {}
+
+  record Ordered(LinkedHashMap<String, Long> waiting) {}
+
+  record Unordered(Map<String, Long> waiting) {}
+
+  record Required(@JsonProperty(required = true) String seat) {}
+
+  record Present(@JsonProperty(required = true) @JsonInclude(NON_NULL) String seat) {}
+
+  record Local(@JsonFormat(pattern = "dd MMMM yyyy") Date at) {}
+
+  record English(@JsonFormat(pattern = "dd MMMM yyyy", locale = "en") Date at) {}
+
+  record Shift(Time start) {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  sealed interface Unlisted {}
+
+  @JsonTypeName("card")
+  record Card(long cents) implements Unlisted {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  @JsonSubTypes(@JsonSubTypes.Type(ListedCard.class))
+  sealed interface Listed {}
+
+  @JsonTypeName("card")
+  record ListedCard(long cents) implements Listed {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.DEDUCTION)
+  @JsonSubTypes(@JsonSubTypes.Type(Cheque.class))
+  interface Deduced {}
+
+  record Cheque(String bank) implements Deduced {}
+
+  static final class Computed {
+    public int getSize() {
+      return 1;
+    }
+  }
+
+  @JsonIgnoreProperties(value = "size", allowGetters = true)
+  static final class Ignored {
+    public int getSize() {
+      return 1;
+    }
+  }
+
+  record Basket(long id, Computed unset) {}
+
+  record FixedBasket(long id, Ignored unset) {}
+
+  /** No value of these fields ever read back, so a readable row has none of them. */
+  record Unreadable(long id, Optional<String> a, Runnable b, Sized c) {}
+
+  static final class Sized {
+    public final int size;
+
+    Sized(int width, int height) {
+      size = width * height;
+    }
+  }
+
+  record Trimmed(long id) {}
+
+  static Stream<Row> rows() {
+    return Stream.of(
+        new Row(Hidden.class, Derived.class, "{'owner':'ada'}"),
+        new Row(Open.class, Closed.class, "{'owner':'ada'}"),
+        new Row(Initial.class, NeverNull.class, "{'coupon':'SALE'}"),
+        new Row(Loose.class, Accepted.class, "{'fields':{'a':1.5,'b':{'c':5}}}"),
+        new Row(Page.class, null, "{'items':[{'a':1}]}"),
+        new Row(Ordered.class, Unordered.class, "{'waiting':{'ada':2,'zoe':1}}"),
+        new Row(Required.class, Present.class, "{'seat':'7A'}"),
+        new Row(Shift.class, null, "{'start':'22:30:00'}"),
+        new Row(Unlisted.class, Listed.class, "{'@type':'card','cents':5}"),
+        new Row(Deduced.class, null, "{'bank':'b'}"),
+        new Row(Basket.class, FixedBasket.class, "{'id':1}"),
+        new Row(Unreadable.class, Trimmed.class, "{'id':1}"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("rows")
+  void rowKeepsItsBytesAndItsValueAfterTheStep(Row row) {
+    String json = row.json().replace('\'', '"');
+    assertThat(JsonTypeCheckerTest.problems(() -> JacksonCodec.stable(row.before()).checkType()))
+        .isNotEmpty();
+
+    Object unchecked = rewrite(JacksonCodec.stableUnchecked(row.before()), json);
+    if (row.after() != null) {
+      assertThat(rewrite(JacksonCodec.stable(row.after()), json))
+          .usingRecursiveComparison()
+          .isEqualTo(unchecked);
+    }
+  }
+
+  /** Without its step, this type reads the row only in a JVM that runs in English. */
+  @Test
+  void dateKeepsItsBytesOnceItsPatternHasTheHostsLanguage() {
+    assertThat(JsonTypeCheckerTest.problems(() -> JacksonCodec.stable(Local.class))).isNotEmpty();
+
+    English row = rewrite(JacksonCodec.stable(English.class), "{\"at\":\"05 March 2027\"}");
+    assertThat(row.at().toInstant()).isEqualTo("2027-03-05T00:00:00Z");
+  }
+
+  /** Reads the row as a table does, and checks that writing it again gives the same bytes. */
+  private static <T> T rewrite(Codec<T> codec, String json) {
+    T value = Codec.withStorageFallback(codec).decode(UTF_8.encode(json));
+    assertThat(codec.encode(value)).asString(UTF_8).isEqualTo(json);
+    return value;
+  }
+}
