@@ -140,7 +140,8 @@ class ApplicationLevelTest {
     try (RaftNode<String, Long> node = group(machine, 1).bootstrap(SINGLE_MEMBER)) {
       commit(node, "a");
     }
-    try (RaftNode<String, Long> node = group(machine, 2).resume()) {
+    RecordingMachine upgraded = machine instanceof Durable ? machine : new RecordingMachine();
+    try (RaftNode<String, Long> node = group(upgraded, 2).resume()) {
       commit(node, "b");
       assertThat(node.applicationLevel()).isEqualTo(1);
       MembershipOutcome outcome = node.admin().raiseApplicationLevel(2).join();

@@ -10,6 +10,8 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.runtime.exec.ManualEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -44,6 +46,28 @@ class ReusedStateMachineTest {
     assertThatThrownBy(() -> openAndClose(machine))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("with a new state machine");
+  }
+
+  @Test
+  void refusesADurableStateUntilItsLastCallHasReturned() throws RaftException {
+    try (ManualGroup group = new ManualGroup()) {
+      ManualEnvironment environment = group.environment;
+      var machine = new DatabaseBackedStateMachine(directory.resolve("db"), () -> {});
+      RaftNode<String, Long> old = group.open(group.builder(machine), true);
+      environment.paused.add(Stage.APPLY);
+      var closed = old.closeAsync();
+      environment.advance(ManualEnvironment.SECOND);
+
+      assertThatThrownBy(group.builder(machine)::resume)
+          .isInstanceOf(ConfigException.class)
+          .hasMessageContaining("has not returned from its last call");
+
+      environment.paused.clear();
+      environment.advance(ManualEnvironment.SECOND);
+      assertThat(closed).isCompleted();
+      group.closeNode(group.open(group.builder(machine), false));
+      machine.close();
+    }
   }
 
   @Test

@@ -19,9 +19,6 @@ import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
 import io.bowline.raft.testkit.simulation.Names;
 import io.bowline.raft.testkit.simulation.Prng;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -70,11 +67,6 @@ final class AutopilotCluster {
   /** Stops a host, and mounts an empty volume. */
   void wipe(int number) {
     SimulatedDisk empty = SimulatedDisk.standalone(new Prng(number));
-    try {
-      empty.mount().createDirectories(Path.of("/data"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
     host(number).crash();
     host(number).disk.replaceWith(empty);
   }

@@ -14,10 +14,9 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
-import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Prng;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -253,9 +252,9 @@ class AutopilotTest {
 
   @ParameterizedTest
   @EnumSource
-  void missingParentDirectoryIsRefused(Layout layout) {
+  void missingParentDirectoryIsRefused(Layout layout) throws IOException {
     AutopilotCluster cluster = new AutopilotCluster(layout, 1);
-    cluster.host(1).disk.replaceWith(SimulatedDisk.standalone(new Prng(1)));
+    cluster.host(1).disk.mount().delete(Names.VOLUME);
 
     cluster.start(1);
 

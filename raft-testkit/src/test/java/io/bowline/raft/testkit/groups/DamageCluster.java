@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.DurableState;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.NodeStatus;
@@ -34,6 +35,8 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.SimulatedClock;
 import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.transport.Transport;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,6 +52,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -213,6 +217,31 @@ final class DamageCluster {
     return Path.of("/data", layout == Layout.HOST_DIRECTORY ? "host" : group.value());
   }
 
+  /**
+   * A test's database outlives a killed process, whose node never closes. Each node therefore gets
+   * an object of its own, as a new process would.
+   */
+  @SuppressWarnings("unchecked") // the proxy has all interfaces of the machine
+  private static StateMachine<String, Long> reopened(StateMachine<String, Long> machine) {
+    if (!(machine instanceof DurableState)) {
+      return machine;
+    }
+    return (StateMachine<String, Long>)
+        Proxy.newProxyInstance(
+            machine.getClass().getClassLoader(),
+            Stream.<Class<?>>iterate(machine.getClass(), Objects::nonNull, Class::getSuperclass)
+                .flatMap(type -> Stream.of(type.getInterfaces()))
+                .distinct()
+                .toArray(Class<?>[]::new),
+            (proxy, method, arguments) -> {
+              try {
+                return method.invoke(machine, arguments);
+              } catch (InvocationTargetException e) {
+                throw e.getCause();
+              }
+            });
+  }
+
   /** A disk and the process that uses it. */
   final class Machine {
     final int slot;
@@ -323,7 +352,9 @@ final class DamageCluster {
 
     GroupBuilder<String, Long> describe(RaftHost on, GroupId group) {
       GroupBuilder<String, Long> builder =
-          on.group(group, stateMachines.apply(Objects.requireNonNull(groups.get(group)), slot))
+          on.group(
+                  group,
+                  reopened(stateMachines.apply(Objects.requireNonNull(groups.get(group)), slot)))
               .commands(Codec.utf8())
               .replies(Codec.int64());
       groupOptions.accept(builder);

@@ -144,7 +144,7 @@ final class BusyGroup {
             1));
   }
 
-  private final class Node implements StateMachine<Integer, Integer> {
+  private final class Node {
     private final SlowDisk disk;
     private Life process;
     private RaftNode<Integer, Integer> raft;
@@ -174,7 +174,7 @@ final class BusyGroup {
       try {
         raft =
             host.open()
-                .group(Names.GROUP, this)
+                .group(Names.GROUP, new Echo())
                 .commands(REQUESTS)
                 .replies(REPLIES)
                 .storage(disk.mount(process))
@@ -190,7 +190,9 @@ final class BusyGroup {
       network.crashed(process);
       after(span, this::start);
     }
+  }
 
+  private static final class Echo implements StateMachine<Integer, Integer> {
     @Override
     public void apply(CommittedBatch<Integer, Integer> batch) {
       while (batch.next()) {
