@@ -3,7 +3,6 @@ package io.bowline.raft.disk;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -28,11 +27,12 @@ import java.util.regex.Pattern;
  *
  * <p>The record includes the start time of the process, so a reused PID does not block a restart,
  * and the file's inode, so a copy of the file is not locked. A holder on another machine or in
- * another PID namespace is not visible, and is protected by the system lock alone.
+ * another PID namespace is not visible, and is protected by the system lock alone. If it has lost
+ * that lock, {@link #isTaken} shows it that another process has overwritten its record.
  *
  * <p>Thread-safe.
  */
-final class LockFile implements Closeable {
+final class LockFile implements LosableLock {
   private static final int MAX_CONTENT_BYTES = 4096;
   private static final Pattern OWNER_RECORD = Pattern.compile("(?m)^owner (\\d{1,18}) .*\n");
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
@@ -51,10 +51,14 @@ final class LockFile implements Closeable {
   private final FileChannel channel;
   private final int recordOffset;
 
-  private LockFile(Path file, FileChannel channel, int recordOffset) {
+  /** The content of the file, as this holder left it. */
+  private final String written;
+
+  private LockFile(Path file, FileChannel channel, int recordOffset) throws IOException {
     this.file = file;
     this.channel = channel;
     this.recordOffset = recordOffset;
+    this.written = read(channel);
   }
 
   static boolean isHeldByThisProcess(Path file) throws IOException {
@@ -115,8 +119,9 @@ final class LockFile implements Closeable {
         channel.write(content, content.position());
       }
       channel.truncate(content.limit());
+      LockFile lock = new LockFile(file, channel, firstLine.getBytes(UTF_8).length);
       keepOpen = true;
-      return new LockFile(file, channel, firstLine.getBytes(UTF_8).length);
+      return lock;
     } catch (OverlappingFileLockException e) {
       // Other code in this JVM holds the lock. On POSIX, closing our channel would release it.
       keepOpen = true;
@@ -195,6 +200,19 @@ final class LockFile implements Closeable {
     return new IOException("the lock file " + file + " is held by " + holder);
   }
 
+  /** Reads through the open channel, because closing another one would release the system lock. */
+  @Override
+  public synchronized boolean isTaken() {
+    boolean interrupted = InterruptGuard.clear();
+    try {
+      return !read(channel).equals(written);
+    } catch (IOException e) {
+      return false; // a failed read proves nothing, and the next check repeats it
+    } finally {
+      InterruptGuard.restore(interrupted);
+    }
+  }
+
   @Override
   public synchronized void close() throws IOException {
     if (!channel.isOpen()) {
@@ -202,7 +220,9 @@ final class LockFile implements Closeable {
     }
     boolean interrupted = InterruptGuard.clear();
     try (channel) {
-      channel.truncate(recordOffset);
+      if (!isTaken()) {
+        channel.truncate(recordOffset);
+      }
     } finally {
       HELD.remove(file);
       InterruptGuard.restore(interrupted);

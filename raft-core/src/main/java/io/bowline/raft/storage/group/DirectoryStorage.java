@@ -16,6 +16,7 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.RoomListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StoredFile;
+import io.bowline.raft.storage.common.DirectoryLock;
 import io.bowline.raft.storage.log.SegmentedLog;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * vote, log and snapshots.
  */
 final class DirectoryStorage implements RaftStorage {
-  private final Closeable lock;
+  private final DirectoryLock lock;
   private final DirectoryMetadata metadata;
   private final TermVoteFile termVoteFile;
   private final SegmentedLog log;
@@ -44,7 +45,7 @@ final class DirectoryStorage implements RaftStorage {
   private boolean closed;
 
   DirectoryStorage(
-      Closeable lock,
+      DirectoryLock lock,
       DirectoryMetadata metadata,
       TermVoteFile termVoteFile,
       SegmentedLog log,
@@ -127,10 +128,19 @@ final class DirectoryStorage implements RaftStorage {
     return log.durableBlock() > termVoteFile.hints().durableBlock();
   }
 
-  /** Saves the unchanged term and vote with new hints. A shortage only postpones the save. */
+  /**
+   * Saves the unchanged term and vote with new hints. A shortage only postpones the save. Fails if
+   * another process has taken the directory.
+   */
   @Override
   public void saveLogEnd(Completion done) {
     if (poison.refuses(done)) {
+      return;
+    }
+    try {
+      lock.requireStillHeld();
+    } catch (StorageException e) {
+      done.completed(poison.by(e));
       return;
     }
     if (!hasUnsavedLogEnd() || !log.reserve().hasFreeSpace(2 * TermVoteSlot.BLOCK_BYTES)) {
@@ -269,6 +279,7 @@ final class DirectoryStorage implements RaftStorage {
         termVoteFile;
         Closeable logFiles = log::close) { // closed even if the final write below fails
       if (!poison.isSet()) {
+        lock.requireStillHeld();
         // Record how far the log is durable, so that the next start detects lost data
         // (durability.md rule F5).
         termVoteFile.saveBlocking(termVoteFile.ballot(), hints());

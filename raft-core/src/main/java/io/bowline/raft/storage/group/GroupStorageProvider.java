@@ -74,7 +74,7 @@ public final class GroupStorageProvider implements StorageProvider {
 
   /** Opens a directory whose lock is held. */
   private interface Opener {
-    RaftStorage open(Closeable lock) throws IOException;
+    RaftStorage open(DirectoryLock lock) throws IOException;
   }
 
   @Override
@@ -162,7 +162,7 @@ public final class GroupStorageProvider implements StorageProvider {
 
   private RaftStorage openLocked(Identity owner, Opener opener) throws StorageException {
     String holder = "node " + owner.node() + ", group " + owner.group();
-    Closeable lock;
+    DirectoryLock lock;
     try {
       lock = DirectoryLock.acquire(disk, directory, holder);
     } catch (IOException e) {
@@ -199,7 +199,7 @@ public final class GroupStorageProvider implements StorageProvider {
    * Creates the files of a new replica. The identity file is renamed into place last, so that a
    * crash leaves either a complete directory or one that can be bootstrapped again.
    */
-  private RaftStorage bootstrap(Closeable lock, Identity identity, RandomGenerator random)
+  private RaftStorage bootstrap(DirectoryLock lock, Identity identity, RandomGenerator random)
       throws IOException {
     requireVacant();
     Path unfinished = directory.resolve(IdentityFile.BOOTSTRAP_NAME);
@@ -277,7 +277,7 @@ public final class GroupStorageProvider implements StorageProvider {
   }
 
   private RaftStorage resume(
-      Closeable lock, ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
+      DirectoryLock lock, ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
       throws IOException {
     Identity found = owner();
     found.requireOwner(directory.toString(), cluster, group, node);
@@ -362,7 +362,7 @@ public final class GroupStorageProvider implements StorageProvider {
    * in that order. Each step can safely be repeated after a crash (durability.md rule D-h).
    */
   private RaftStorage reopen(
-      Closeable lock,
+      DirectoryLock lock,
       Identity identity,
       Map<Incarnation, StartPair> peers,
       BootRecords boots,
@@ -402,7 +402,7 @@ public final class GroupStorageProvider implements StorageProvider {
   }
 
   private static RaftStorage open(
-      Closeable lock,
+      DirectoryLock lock,
       DirectoryMetadata metadata,
       TermVoteFile ballot,
       SegmentedLog log,
