@@ -298,9 +298,9 @@ public final class GroupBuilder<C, R> {
    * Opens an existing replica that was created by a bootstrap or a join.
    *
    * <p><b>The call does not wait for {@link Snapshottable#restore} or for the replay of the
-   * log,</b> and {@link RaftNode#isLeader} can be true while the state is still empty. Reads
-   * through the node wait for the state. Use the state machine's own fields only in a task of
-   * {@link #whileLeader}, or after a read with {@code ReadMode.anyMember()} has succeeded.
+   * log.</b> Reads through the node wait for the state. Use the state machine's own fields only in
+   * a task of {@link #whileLeader}, or after a read with {@code ReadMode.anyMember()} has
+   * succeeded.
    *
    * @return the running node
    * @throws io.bowline.raft.model.ConfigException if the settings are invalid; it lists every

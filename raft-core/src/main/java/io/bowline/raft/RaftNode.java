@@ -656,17 +656,16 @@ public final class RaftNode<C, R> implements AutoCloseable {
   }
 
   /**
-   * Returns whether this node believes that it is the leader.
+   * Returns whether this node believes that it is the leader, and its state has every command of
+   * earlier terms. {@link #leader} names this node earlier, as soon as it is elected. A deposed
+   * leader learns of that late, so use {@link GroupBuilder#whileLeader} and its fencing token for
+   * work that only one node may do.
    *
-   * <p><b>A leader's state can still be empty,</b> because {@link GroupBuilder#resume()} returns
-   * before {@link Snapshottable#restore} has run, and an election does not wait for it either. Use
-   * {@link GroupBuilder#whileLeader} for work that needs the state.
-   *
-   * @return true from its election until it learns of a newer leader, loses its quorum, closes or
-   *     halts
+   * @return true from when it has applied the first entry of its term, until it learns of a newer
+   *     leader, loses its quorum, closes or halts
    */
   public boolean isLeader() {
-    return host.node().equals(leader());
+    return runtime.isReadyLeader();
   }
 
   /**
@@ -709,7 +708,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * expires, logs what the node is still waiting for. Idempotent.
    *
    * <p>To reopen the group, pass a new state machine to {@link RaftHost#group(GroupId,
-   * StateMachine)}. This node's state machine would apply its commands a second time.
+   * StateMachine)}. Only a {@link DurableState} may be passed again, once this node has closed.
    */
   @Override
   public void close() {

@@ -55,7 +55,7 @@ final class ManualGroup implements AutoCloseable {
     RaftNode<String, Long> node =
         isNew ? builder.bootstrap(OneNodeGroups.SINGLE_MEMBER) : builder.resume();
     environment.advance(ManualEnvironment.MILLI);
-    assertThat(node.isLeader()).isTrue();
+    assertThat(node.leader()).isEqualTo(host.node());
     return node;
   }
 

@@ -30,6 +30,9 @@ public final class LeaderServices {
   private final List<Service> services = new ArrayList<>(0);
   private final LongPredicate leads;
 
+  /** The term of the last entry that this node has applied since it started, or 0. */
+  private volatile long appliedTerm;
+
   LeaderServices(LongPredicate leads) {
     this.leads = leads;
   }
@@ -39,11 +42,17 @@ public final class LeaderServices {
   }
 
   void onBatchApplied(EntryId last) {
+    appliedTerm = last.term();
     if (leads.test(last.term())) {
       for (Service service : services) {
         service.onBatchApplied(last.term());
       }
     }
+  }
+
+  /** Whether the node leads, and has applied the first entry of its term. Thread-safe. */
+  boolean isReadyLeader() {
+    return leads.test(appliedTerm);
   }
 
   void onRoleChanged() {
