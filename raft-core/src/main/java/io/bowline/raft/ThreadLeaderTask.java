@@ -1,7 +1,7 @@
 package io.bowline.raft;
 
 import io.bowline.raft.logging.GuardedLogger;
-import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.threads.DaemonThreadFactory;
@@ -114,7 +114,7 @@ final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
         environment
             .guard()
             .failures()
-            .record(Work.LEADER_TASK, name, FailureTracker.describe(failure));
+            .record(Work.LEADER_TASK, name, ExceptionRedactor.redact(failure));
       }
       long millis = TimeUnit.NANOSECONDS.toMillis(nanos);
       log.warn(failure, "leader task '" + name + "' failed; restarting it in " + millis + " ms");

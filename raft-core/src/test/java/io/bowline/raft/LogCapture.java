@@ -42,6 +42,15 @@ public final class LogCapture implements AutoCloseable {
         .toList();
   }
 
+  /** Returns the messages of the captured exceptions. */
+  List<String> exceptionMessages() {
+    return events.stream()
+        .map(ILoggingEvent::getThrowableProxy)
+        .filter(Objects::nonNull)
+        .map(thrown -> String.valueOf(thrown.getMessage()))
+        .toList();
+  }
+
   /** Returns whether a captured stack has a method whose name contains the text. */
   public boolean hasStackThrough(String method) {
     return events.stream()

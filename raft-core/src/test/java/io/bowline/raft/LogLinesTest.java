@@ -64,7 +64,7 @@ class LogLinesTest {
             StateMachineWithHooks machine = new StateMachineWithHooks();
             return on.group(group, machine).commands(machine.commands()).replies(machine.replies());
           };
-      host.directory(directory.resolve("bulk"), StorageFixture.SMALL, factory)
+      host.directory(Path.of("/bulk"), StorageFixture.SMALL, factory)
           .bootstrapOrResumeAll(groups, opened -> {})
           .join();
 
@@ -181,6 +181,7 @@ class LogLinesTest {
             Refusal.Closed.class,
             closed ->
                 assertThat(closed.detail())
-                    .matches("node " + id + " of group g halted \\d+ s ago: .*no such account.*"));
+                    .matches(
+                        "node " + id + " of group g halted \\d+ s ago: .*IllegalStateException.*"));
   }
 }

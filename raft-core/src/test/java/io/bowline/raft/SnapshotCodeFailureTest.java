@@ -232,7 +232,9 @@ class SnapshotCodeFailureTest {
           .isNotInstanceOf(Outcome.Committed.class);
     } else if (injected != Fault.INTERRUPTS) {
       await().untilAsserted(() -> assertThat(halted).hasSize(1));
-      assertThat(halted.get(0)).contains("injected failure in " + method);
+      assertThat(halted.get(0))
+          .contains(injected == Fault.ERROR ? "NoClassDefFoundError" : "IllegalStateException")
+          .doesNotContain("injected failure");
       groups.close();
       clearFault();
       open();

@@ -309,7 +309,7 @@ class StateMachineFailureTest {
     return switch (fault) {
       case OUT_OF_MEMORY -> "OutOfMemoryError: injected failure";
       case ERROR -> "StackOverflowError: injected failure";
-      default -> "IllegalStateException: injected failure";
+      default -> "IllegalStateException (see the server's log)";
     };
   }
 
@@ -345,19 +345,25 @@ class StateMachineFailureTest {
 
   @Test
   void replyingTwiceToOneCommandHaltsNodeWithoutAcknowledgingIt() throws Exception {
-    try (SingleNodeFixture one = new SingleNodeFixture(SingleNodeFixture.config().build())) {
+    try (LogCapture log = new LogCapture();
+        SingleNodeFixture one = new SingleNodeFixture(SingleNodeFixture.config().build())) {
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
       calls.add(one.node.propose("twice"));
 
       assertThat(outcome(calls.get(0))).isInstanceOf(Outcome.Unknown.class);
       await().until(() -> !one.halted().isEmpty());
-      assertThat(one.halted().get(0)).contains("a second reply to the command at index");
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(log.exceptionMessages())
+                      .anyMatch(text -> text.contains("a second reply to the command at index")));
     }
   }
 
   @Test
   void undecodableLogEntryHaltsNodeWithRunbookLink() throws Exception {
-    try (SingleNodeFixture one = new SingleNodeFixture(SingleNodeFixture.config().build())) {
+    try (LogCapture log = new LogCapture();
+        SingleNodeFixture one = new SingleNodeFixture(SingleNodeFixture.config().build())) {
       AtomicBoolean tried = new AtomicBoolean();
       one.machine.setHook(
           "commands.decode",
@@ -371,8 +377,9 @@ class StateMachineFailureTest {
       await().until(() -> !one.halted().isEmpty());
       assertThat(one.halted().get(0))
           .startsWith("decoding the command at index ")
-          .contains("unknown tag 9")
+          .contains("IllegalArgumentException")
           .contains("docs/operations/failing-command.md#undecodable-command");
+      await().until(() -> log.exceptionMessages().contains("unknown tag 9"));
     }
   }
 }

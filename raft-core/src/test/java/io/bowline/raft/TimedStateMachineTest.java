@@ -167,12 +167,22 @@ class TimedStateMachineTest {
   void exceptionFromNextDeadlineDelaysTimersByAMinute() throws Exception {
     alarms.failsToAnswer = true;
     RaftNode<String, Long> node = openWithTimers(10);
-    assertThat(failures(node)).singleElement().asString().contains("the database is busy");
+    assertThat(failures(node))
+        .singleElement()
+        .asString()
+        .contains("IllegalStateException")
+        .doesNotContain("the database is busy");
+    assertThat(group.warnings).singleElement().asString().contains("the database is busy");
     alarms.failsToAnswer = false;
 
     environment.advance(60 * SECOND);
 
     assertThat(alarms.fired).containsExactly("10");
+    assertThat(group.warnings)
+        .singleElement()
+        .asString()
+        .contains("IllegalStateException")
+        .doesNotContain("the database is busy");
     assertThat(group.warnings).singleElement().asString().contains("the database is busy");
     assertThat(failures(node)).isEmpty();
   }

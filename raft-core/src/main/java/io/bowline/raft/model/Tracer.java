@@ -34,7 +34,7 @@ public interface Tracer {
    * @param index the entry's log index, or 0 if it was not appended
    * @param nanos the time from arrival until the outcome, which has just been determined
    * @param steps the completed steps
-   * @param failure why the command was refused or its outcome is unknown; null if it committed
+   * @param failure the simple name of the refusal's class, or {@code Unknown}; null if it committed
    */
   record Steps(
       GroupId group,

@@ -5,6 +5,7 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -114,7 +115,7 @@ public final class TickScheduler implements LeaderServices.Service {
       if (!runtime.store().onReadFailed(e)) {
         runtime.guard().reportException("the state machine's nextDeadline", e);
       }
-      failures.record(Work.TICK, NEXT_DEADLINE, FailureTracker.describe(e));
+      failures.record(Work.TICK, NEXT_DEADLINE, ExceptionRedactor.redact(e));
       reportedTerm = 0; // the Raft stage must clear the failure if the node no longer leads
       return UNREACHABLE; // the periodic no-op then causes another call
     } finally {

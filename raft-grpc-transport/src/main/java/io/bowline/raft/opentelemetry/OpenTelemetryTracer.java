@@ -70,7 +70,10 @@ public final class OpenTelemetryTracer implements Tracer {
       if (outcome instanceof Outcome.Committed<?> done) {
         span.setAttribute("bowline.index", done.index());
       } else {
-        span.setStatus(StatusCode.ERROR, outcome.toString());
+        // Only the kind is traced, because a rejection's text can quote stored data.
+        Object kind =
+            outcome instanceof Outcome.NotCommitted<?> refused ? refused.refusal() : outcome;
+        span.setStatus(StatusCode.ERROR, kind.getClass().getSimpleName());
       }
       span.end();
     }

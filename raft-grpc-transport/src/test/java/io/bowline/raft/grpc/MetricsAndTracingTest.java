@@ -92,7 +92,8 @@ class MetricsAndTracingTest {
   void aProposalThatAFollowerRefusesIsTracedAsAnError() {
     group.nodes.get((group.leader() + 1) % 3).propose("word").join();
 
-    assertThat(span("bowline.propose").getStatus().getDescription()).contains("NotLeader");
+    assertThat(span("bowline.propose").getStatus().getDescription()).isEqualTo("NotLeader");
+    assertThat(span("bowline.submit").getStatus().getDescription()).isEqualTo("NotLeader");
     assertThat(span("bowline.submit").getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
   }
 

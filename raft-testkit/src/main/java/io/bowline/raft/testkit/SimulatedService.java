@@ -186,11 +186,12 @@ public final class SimulatedService<C, R> {
     }
   }
 
-  private static <A> A requireCommitted(String what, Outcome<A> outcome) {
+  private <A> A requireCommitted(String what, Outcome<A> outcome) {
     if (outcome instanceof Outcome.Committed<A> done) {
       return done.reply();
     }
-    throw new AssertionError(what + " ended with " + outcome);
+    throw new AssertionError(
+        cluster.cluster().simulation().withExceptionMessages(what + " ended with " + outcome));
   }
 
   /**

@@ -108,7 +108,8 @@ class DirectCallerTest {
     machine.call(DIVIDE, 1L);
 
     assertThatThrownBy(() -> machine.letPass(Duration.ofSeconds(1)))
-        .hasMessageContaining("the timer 'first'")
+        .hasMessageContaining("a timer of timer table 'pulse'")
+        .hasMessageNotContaining("first")
         .hasCause(bug);
     machine.call(DIVIDE, -1L); // The timer is due at once.
     assertThatThrownBy(() -> machine.call(DIVIDE, 1L)).hasCause(bug);

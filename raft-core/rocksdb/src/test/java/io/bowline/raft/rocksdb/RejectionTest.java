@@ -264,7 +264,7 @@ class RejectionTest {
       assertThat(Scripts.logOf(() -> run(machine, time, tx -> {})))
           .singleElement()
           .asString()
-          .contains("WARN", "the timer 'x'", "'expiry'", "not yet");
+          .contains("WARN", "a timer of timer table 'expiry'", "not yet");
     }
     assertThat(machine.databaseMetrics()).containsEntry("handler.exceptions", 0L);
   }
@@ -278,8 +278,8 @@ class RejectionTest {
     assertThat(Scripts.logOf(() -> run(machine, 7, tx -> {})))
         .singleElement()
         .asString()
-        .contains("the timer 'x", "timer table 'expiry'", "ArithmeticException")
-        .doesNotContain("\n");
+        .contains("a timer of timer table 'expiry'", "ArithmeticException")
+        .doesNotContain("'x", "\n");
   }
 
   @Test
@@ -488,7 +488,7 @@ class RejectionTest {
     cluster.restart(cluster.leader());
 
     assertThatThrownBy(() -> cluster.letPass(Duration.ofSeconds(10)))
-        .hasMessageContaining("the timer 'hold'")
+        .hasMessageContaining("a timer of timer table 'expiry'")
         .hasRootCauseInstanceOf(ArithmeticException.class);
   }
 

@@ -52,7 +52,7 @@ class RepeatingTimersTest {
     assertThat(warnings())
         .singleElement()
         .asString()
-        .containsPattern("the timer '[0-9]+' of table 'poll'")
+        .contains("a timer of table 'poll'")
         .contains("positive delay");
   }
 

@@ -5,10 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.runtime.NodeRuntime;
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
+import io.bowline.raft.runtime.exec.ExceptionRedactor.SafeMessage;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CodingErrorAction;
+import java.util.concurrent.CancellationException;
 
 /**
  * Turns an exception from the application's code into a refusal. Fatal JVM errors are rethrown,
@@ -18,7 +21,7 @@ public final class UserCodeRefusals {
   /** The limit that {@link Rejection} documents. */
   private static final int MAX_REJECTION_BYTES = 1_024;
 
-  /** An exception's message can quote a whole request or row. */
+  /** An exception's message can quote a whole request. */
   private static final int MAX_FAILURE_BYTES = 16_384;
 
   private UserCodeRefusals() {}
@@ -50,11 +53,26 @@ public final class UserCodeRefusals {
       return new Refusal.Invalid(reason);
     }
     if (runtime.store().onReadFailed(thrown)) {
-      return new Refusal.Unconfirmed("this replica cannot read its database: " + thrown);
+      return new Refusal.Unconfirmed(
+          "this replica cannot read its database: " + ExceptionRedactor.redact(thrown));
     }
     return thrown instanceof Rejection
         ? new Refusal.Invalid(truncate(String.valueOf(thrown.getMessage()), MAX_REJECTION_BYTES))
-        : failure("the query threw ", thrown);
+        : handlerFailure(runtime, "the query", thrown);
+  }
+
+  /** Returns the refusal for code that can see stored data, and logs what the refusal omits. */
+  static Refusal handlerFailure(NodeRuntime runtime, String source, Throwable thrown) {
+    if (thrown instanceof Error error && UserCodeGuard.isFatal(error)) {
+      throw error;
+    }
+    // A scan throws CancellationException once nobody waits for its read.
+    if (!(thrown instanceof SafeMessage || thrown instanceof CancellationException)) {
+      // Each message is throttled separately, so a frequent exception hides no other kind.
+      runtime.guard().reportFailure(source + " threw " + thrown.getClass().getName(), thrown);
+    }
+    String reason = source + " threw " + ExceptionRedactor.redact(thrown);
+    return new Refusal.Invalid(truncate(reason, MAX_FAILURE_BYTES));
   }
 
   static Refusal failure(String prefix, Throwable thrown) {

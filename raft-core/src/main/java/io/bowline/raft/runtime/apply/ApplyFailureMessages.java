@@ -4,6 +4,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Rejection;
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.TimerFailedException;
 import io.bowline.raft.runtime.exec.UndecodableRowException;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -54,14 +55,14 @@ final class ApplyFailureMessages {
       return "decoding the command at index "
           + index
           + " threw "
-          + thrown
+          + ExceptionRedactor.redact(thrown)
           + ": no entry is skipped; give all members a codec that decodes it and restart; see"
           + " docs/operations/failing-command.md#undecodable-command";
     }
     return "applying "
         + cursor.describeFailedEntry()
         + " threw "
-        + thrown
+        + ExceptionRedactor.redact(thrown)
         + (thrown instanceof Rejection ? " (only a RocksService's handlers may throw this)" : "")
         + ": no entry is skipped; fix the state machine and restart"
         + (cursor.commandType() != null && isRejectable(thrown)
@@ -80,7 +81,7 @@ final class ApplyFailureMessages {
 
   /** Describes an exception thrown on the apply stage outside a batch. */
   static String reason(long lastApplied, Throwable thrown) {
-    return thrown
+    return ExceptionRedactor.redact(thrown)
         + " on the apply stage, after index "
         + lastApplied
         + ": "

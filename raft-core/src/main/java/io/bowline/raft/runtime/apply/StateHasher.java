@@ -8,6 +8,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateHash;
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.SnapshotThrottle;
@@ -310,7 +311,9 @@ public final class StateHasher {
       if (!store.onReadFailed(cause)) {
         environment.guard().reportException("the state's canonical form", cause);
       }
-      request.refuse(new Refusal.Invalid("the state's canonical form threw " + cause));
+      request.refuse(
+          new Refusal.Invalid(
+              "the state's canonical form threw " + ExceptionRedactor.redact(cause)));
     }
   }
 

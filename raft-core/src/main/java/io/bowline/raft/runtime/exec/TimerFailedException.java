@@ -4,11 +4,12 @@ package io.bowline.raft.runtime.exec;
  * Reports that a batch failed in a timer, and not in the command before which the timer fired.
  * Dropping that command would not help, because the timer is in the state.
  */
-public final class TimerFailedException extends RuntimeException {
+public final class TimerFailedException extends RuntimeException
+    implements ExceptionRedactor.SafeMessage {
   private static final long serialVersionUID = 1;
 
   /** Creates an exception whose message starts with the description of the timer. */
   public TimerFailedException(String timer, Throwable cause) {
-    super(timer + " threw " + FailureTracker.describe(cause), cause);
+    super(timer + " threw " + ExceptionRedactor.redact(cause), cause);
   }
 }

@@ -3,6 +3,7 @@ package io.bowline.raft.runtime.request;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.TraceContext;
 import io.bowline.raft.model.Tracer;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
@@ -54,14 +55,19 @@ public final class ProposalTracer {
     }
   }
 
-  /** Reports a completed proposal's timings. {@code failure} is null if it was committed. */
+  /**
+   * Reports a completed proposal's timings. Only the kind of a failure is traced, because its text
+   * can quote a request.
+   *
+   * @param failure a refusal, the reason for an unknown outcome, or null if it was committed
+   */
   public void finishTrace(Proposal proposal, @Nullable Object failure) {
     ProposalTrace trace = proposal.trace;
     Tracer configured = tracer;
     if (trace != null && configured != null) {
+      String kind = failure instanceof Refusal ? failure.getClass().getSimpleName() : "Unknown";
       Tracer.Steps steps =
-          trace.finish(
-              group, self, environment.nanoTime(), failure == null ? null : failure.toString());
+          trace.finish(group, self, environment.nanoTime(), failure == null ? null : kind);
       environment.guard().call(SOURCE, () -> configured.proposed(trace.parent(), steps));
     }
   }

@@ -1,5 +1,7 @@
 package io.bowline.raft.runtime.state;
 
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
+
 /** How one attempt to restore a snapshot, or to reopen a database, has ended. */
 public sealed interface RestoreResult {
   /** The state is valid, and the log holds the entries after it. */
@@ -21,7 +23,7 @@ public sealed interface RestoreResult {
   record Halt(boolean wasReopening, Throwable cause, String remedy) implements RestoreResult {
     public String reason() {
       String action = wasReopening ? "reopened: " : "restored from a snapshot: ";
-      return "the state cannot be " + action + cause + remedy;
+      return "the state cannot be " + action + ExceptionRedactor.redactUnlessIo(cause) + remedy;
     }
   }
 }

@@ -1,10 +1,16 @@
 package io.bowline.raft.testkit.simulation;
 
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
+import io.bowline.raft.runtime.exec.FailureTracker;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +46,25 @@ public final class Simulation {
   private @Nullable SimulationFailure failure;
   private boolean checkInterrupt;
   private int eventsAtInstant;
-  private final GuardedLogger.Diversion log = this::logged;
+  private final GuardedLogger.Diversion log =
+      new GuardedLogger.Diversion() {
+        @Override
+        public void line(String level, Supplier<String> text) {
+          logged(level, text);
+        }
+
+        @Override
+        public void exception(Throwable cause) {
+          CauseChain.of(cause).stream()
+              .filter(one -> !ExceptionRedactor.hasSafeMessage(one))
+              .forEach(one -> loggedExceptions.put(ExceptionRedactor.redact(one), one));
+        }
+      };
+
+  /** The latest logged exception for each redacted text. A text precedes those that it contains. */
+  private final Map<String, Throwable> loggedExceptions =
+      new TreeMap<>(Comparator.comparing(String::length).reversed().thenComparing(text -> text));
+
   private boolean capturingLogs;
 
   /** Creates a simulation without a text trace. */
@@ -249,6 +273,15 @@ public final class Simulation {
     }
   }
 
+  /** Completes a halt reason or a refusal with the messages that the node has only logged. */
+  public String withExceptionMessages(String redacted) {
+    String text = redacted;
+    for (Map.Entry<String, Throwable> logged : loggedExceptions.entrySet()) {
+      text = text.replace(logged.getKey(), FailureTracker.describe(logged.getValue()));
+    }
+    return text;
+  }
+
   /**
    * Makes the run fail unless the library has cleared the thread's interrupt flag by the end of the
    * current event. Called when simulated user code has set the flag.
@@ -306,7 +339,8 @@ public final class Simulation {
    * current event, even if the code under test catches it.
    */
   public SimulationFailure failure(String check, String what) {
-    SimulationFailure made = new SimulationFailure(seed, check, trace.events(), now, what);
+    SimulationFailure made =
+        new SimulationFailure(seed, check, trace.events(), now, withExceptionMessages(what));
     if (failure == null) {
       failure = made;
       observer.failed(made);

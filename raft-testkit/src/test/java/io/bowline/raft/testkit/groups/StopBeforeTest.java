@@ -490,7 +490,9 @@ class StopBeforeTest {
     throwsOnPoison = false;
     throwsOnCommit = true;
     Machine only = proposePoison();
-    assertThat(status(only).haltedBecause()).contains("cannot commit").doesNotContain("recover");
+    assertThat(status(only).haltedBecause())
+        .contains("threw java.lang.IllegalStateException")
+        .doesNotContain("recover");
     stopAll();
 
     assertThat(recoverWithAllMembers(only)).startsWith("MAY_LOSE_WRITES");

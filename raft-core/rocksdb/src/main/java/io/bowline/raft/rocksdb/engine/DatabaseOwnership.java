@@ -5,12 +5,18 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.logging.GuardedLogger;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -23,6 +29,8 @@ import org.rocksdb.RocksDBException;
  * marker file therefore claims the directory until the first open has finished.
  */
 public final class DatabaseOwnership {
+  private static final GuardedLogger LOG = GuardedLogger.of(DatabaseOwnership.class);
+
   /** Starts the name of each of Bowline's column families, in every format version. */
   private static final String FAMILY_PREFIX = "bowline.";
 
@@ -53,6 +61,30 @@ public final class DatabaseOwnership {
       ManifestVerifier.verifyBeforeOpen(disk, directory);
     } else {
       requireBowlineDatabase(directory, RocksDB::listColumnFamilies);
+    }
+    closeToOtherUsers(directory);
+  }
+
+  /**
+   * RocksDB creates files that every user may read, so the directory must protect them. It can be
+   * open if it existed already, as a mount point does. Its group keeps its access, because
+   * Kubernetes grants a volume to a pod that way.
+   */
+  private static void closeToOtherUsers(Path directory) throws IOException {
+    PosixFileAttributeView view =
+        Files.getFileAttributeView(directory, PosixFileAttributeView.class);
+    if (view == null) {
+      return;
+    }
+    Set<PosixFilePermission> allowed = view.readAttributes().permissions();
+    if (allowed.removeAll(PosixFilePermissions.fromString("------rwx"))) {
+      try {
+        view.setPermissions(allowed);
+      } catch (FileSystemException e) {
+        // Only the owner may do this, and a container's volume often belongs to root.
+        LOG.warn(
+            e, "cannot close " + directory + " to other users: have its owner run chmod o-rwx");
+      }
     }
   }
 

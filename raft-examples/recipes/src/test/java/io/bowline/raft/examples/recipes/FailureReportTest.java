@@ -147,7 +147,7 @@ class FailureReportTest {
                 + " -> id=1 task=resize attempt=1 worker=ann",
             "   0.000s  done Done[id=1, attempt=1] -> true",
             "   1.000s  tick");
-    assertThat(list.get(5)).contains("a handler threw", "the timer '1' of timer table 'releases'");
+    assertThat(list.get(5)).contains("a handler threw", "a timer of timer table 'releases'");
     unitTest.accept(new Scheduler());
     assertThatThrownBy(() -> unitTest.accept(new KeepsTheLease()))
         .hasRootCauseInstanceOf(NoSuchElementException.class);

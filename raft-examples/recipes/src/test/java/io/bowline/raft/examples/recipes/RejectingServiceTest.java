@@ -260,8 +260,8 @@ class RejectingServiceTest {
       cluster.client().submitAndWait(TAKE, 5L).orElseThrow();
 
       assertThat(haltReason(node))
-          .contains("the timer 'row\\n5' of table 'holds' threw java.util.NoSuchElementException")
-          .doesNotContain("--stop-before");
+          .contains("a timer of table 'holds' threw java.util.NoSuchElementException")
+          .doesNotContain("--stop-before", "row");
     }
   }
 
