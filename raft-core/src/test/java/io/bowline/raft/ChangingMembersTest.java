@@ -167,7 +167,9 @@ class ChangingMembersTest {
     assertThat(outcome(admin.move(N4, "local:4"))).extracting("reason").isEqualTo(Reason.UNCHANGED);
     GroupSettings fewer =
         new GroupSettings(60_000_000_000L, 7, 16, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1);
-    assertThat(assertDone(admin.set(fewer)).settings()).isEqualTo(fewer);
+    assertThat(assertDone(admin.set(fewer)).settings())
+        .as("the levels stay")
+        .isEqualTo(fewer.withLevels(Membership.FEATURE_LEVEL, 1));
     assertThat(
             outcome(
                 admin.set(new GroupSettings(1, 7, 16, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1))))

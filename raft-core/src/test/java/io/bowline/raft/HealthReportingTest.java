@@ -146,7 +146,7 @@ class HealthReportingTest {
       disk(id).fault = BreakableDisk.Fault.FULL;
       // This large command makes the node allocate a new log segment, which fails on the full
       // disk.
-      three.commit("x".repeat(45_000));
+      three.commit("x".repeat(35_000));
 
       awaitUnhealthy(id, 1);
       disk(id).fault = BreakableDisk.Fault.NONE;

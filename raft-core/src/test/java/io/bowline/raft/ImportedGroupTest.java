@@ -36,8 +36,7 @@ class ImportedGroupTest {
   private static final ClusterId CLUSTER = ClusterId.of("test");
   private static final GroupId GROUP = GroupId.of("g");
   private static final Restoration.Wish OPTIONS =
-      new Restoration.Wish(
-          CLUSTER, GROUP, NodeId.of("n1"), "local:1", GroupSettings.defaults().withLevels(3, 1));
+      new Restoration.Wish(CLUSTER, GROUP, NodeId.of("n1"), "local:1", GroupSettings.defaults());
 
   @TempDir Path root;
   private final LoopbackNetwork network = new LoopbackNetwork();

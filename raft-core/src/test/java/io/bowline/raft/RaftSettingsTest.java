@@ -75,7 +75,10 @@ class RaftSettingsTest {
       String prefix, Function<RaftSettings, Record> section) throws Exception {
     Record defaults = section.apply(parse());
     for (RecordComponent component : defaults.getClass().getRecordComponents()) {
-      Object value = otherValidValue(component.getAccessor().invoke(defaults));
+      Object value =
+          component.getName().equals("blockAlignment")
+              ? 512
+              : otherValidValue(component.getAccessor().invoke(defaults));
       String line = prefix + component.getName() + "=" + value;
 
       assertThat(component.getAccessor().invoke(section.apply(parse(line))))

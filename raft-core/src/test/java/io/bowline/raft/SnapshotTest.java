@@ -118,6 +118,24 @@ class SnapshotTest {
   }
 
   @Test
+  void paddingOfLoneWritesCountsTowardsTheNextSnapshot() throws Exception {
+    RaftNode<String, Long> node = open(true);
+
+    // The entries take under a tenth of the interval, and their blocks almost three intervals.
+    for (int i = 0; i < 70; i++) {
+      committed(node.propose("x"));
+    }
+
+    await().until(() -> node.status().join().snapshots().newest() != null);
+  }
+
+  @Test
+  void groupStartsAtTheHighestFeatureLevel() throws Exception {
+    assertThat(open(true).status().join().membership().settings().featureLevel())
+        .isEqualTo(Membership.FEATURE_LEVEL);
+  }
+
+  @Test
   void restartAfterCompactionRestoresStateAndSessions() throws Exception {
     RaftNode<String, Long> node = open(true);
     RaftSession<String, Long> session = committed(node.openSession());

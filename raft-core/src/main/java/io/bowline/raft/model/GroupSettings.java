@@ -65,12 +65,18 @@ public record GroupSettings(
 
   /**
    * Returns the defaults: a session lifetime of one hour, 10,000 sessions, 4,096 replies per
-   * session, 64 MiB of replies in total, no leases, and feature level 1, which every release can
-   * run.
+   * session, 64 MiB of replies in total, no leases, the {@linkplain Membership#FEATURE_LEVEL
+   * highest feature level}, and application level 1.
    */
   public static GroupSettings defaults() {
     return new GroupSettings(
-        TimeUnit.HOURS.toNanos(1), 10_000, 4_096, DEFAULT_REPLY_BYTES, 0, 1, 1);
+        TimeUnit.HOURS.toNanos(1),
+        10_000,
+        4_096,
+        DEFAULT_REPLY_BYTES,
+        0,
+        Membership.FEATURE_LEVEL,
+        1);
   }
 
   /**

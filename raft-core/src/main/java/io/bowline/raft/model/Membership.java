@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
 public record Membership(
     List<Member> members, GroupSettings settings, List<Removal> removed, Origin origin) {
   /**
-   * The highest feature level that this library supports. A group uses level 1 unless it was
-   * bootstrapped {@linkplain #withFeatureLevel with a higher one} or an operator has raised it.
+   * The highest feature level that this library supports. A new group starts at this level, unless
+   * it is bootstrapped {@linkplain #withFeatureLevel with a lower one}, or an initial member runs
+   * an older release. An existing group keeps its level until an operator raises it.
    */
   public static final int FEATURE_LEVEL = 3;
 

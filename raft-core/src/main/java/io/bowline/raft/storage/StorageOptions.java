@@ -7,8 +7,9 @@ import io.bowline.raft.model.Problems;
  *
  * @param segmentBytes the size at which a segment is sealed, 64 KiB to 1 GiB; a single larger group
  *     commit produces a larger segment
- * @param blockAlignment the alignment of each group commit, 512 or 4096 bytes. On disks with
- *     4096-byte sectors, 4096 keeps a torn write from corrupting the previous block
+ * @param blockAlignment the alignment of each group commit, 512 or 4096 bytes. Use 512 only on a
+ *     disk whose physical sectors have that size, because a power cut can otherwise destroy the
+ *     acknowledged writes that share a sector with the last one
  */
 public record StorageOptions(long segmentBytes, int blockAlignment) {
   private static final long MIN_SEGMENT = 64 << 10;
@@ -27,9 +28,9 @@ public record StorageOptions(long segmentBytes, int blockAlignment) {
     return bytes == 512 || bytes == 4096;
   }
 
-  /** Returns options with 64 MiB segments and 512-byte alignment. */
+  /** Returns options with 64 MiB segments and 4096-byte alignment. */
   public static StorageOptions defaults() {
-    return new StorageOptions(64 << 20, 512);
+    return new StorageOptions(64 << 20, 4096);
   }
 
   /** Returns a copy with the given segment size, 64 KiB to 1 GiB. */

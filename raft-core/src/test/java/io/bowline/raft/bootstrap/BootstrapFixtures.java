@@ -70,7 +70,7 @@ final class BootstrapFixtures {
     for (int node = 1; node <= size; node++) {
       members.add(Member.voter(id(node), "host" + node + ":1"));
     }
-    return Membership.of(members.toArray(Member[]::new));
+    return Membership.of(members.toArray(Member[]::new)).withFeatureLevel(1);
   }
 
   /**

@@ -99,7 +99,9 @@ class BootstrapProtocolTest extends BootstrapTestBase {
 
   @Test
   void initialMembershipKeepsConfiguredPrioritiesAndAttributes() {
-    Membership list = Membership.of(Member.voter(id(1), "host1:1").described(3, List.of("zone a")));
+    Membership list =
+        Membership.of(Member.voter(id(1), "host1:1").described(3, List.of("zone a")))
+            .withFeatureLevel(1);
 
     DirectoryState own =
         new DirectoryState(

@@ -66,9 +66,10 @@ final class RandomCluster {
     boolean learner = size > 2 && random.nextInt(4) == 0;
     Membership initial =
         Membership.of(
-            IntStream.rangeClosed(1, size)
-                .mapToObj(i -> member("n" + i, learner && i == size))
-                .toArray(Member[]::new));
+                IntStream.rangeClosed(1, size)
+                    .mapToObj(i -> member("n" + i, learner && i == size))
+                    .toArray(Member[]::new))
+            .withFeatureLevel(1);
     checker = new RaftSafetyChecker(initial, nodes);
     snapshots = new SnapshotSimulator(initial, checker, random);
     for (Member member : initial.members()) {

@@ -84,9 +84,10 @@ class ReconfigurationPlannerProperties {
     Random random = new Random(seed);
     Membership now =
         Membership.of(
-            IntStream.rangeClosed(1, 3)
-                .mapToObj(i -> Member.voter(id(i), id(i) + ":0").named(newIncarnation(id(i))))
-                .toArray(Member[]::new));
+                IntStream.rangeClosed(1, 3)
+                    .mapToObj(i -> Member.voter(id(i), id(i) + ":0").named(newIncarnation(id(i))))
+                    .toArray(Member[]::new))
+            .withFeatureLevel(1);
     for (int round = 0; round < ROUNDS; round++) {
       newIncarnation(id(1 + random.nextInt(IDS)));
       List<NodeId> unusedIds =

@@ -55,9 +55,10 @@ class ReconfigurationPlannerTest {
 
   private static Membership voters(int count) {
     return Membership.of(
-        IntStream.rangeClosed(1, count)
-            .mapToObj(i -> Member.voter(id(i), "n" + i + ":1").named(new Incarnation(0, i)))
-            .toArray(Member[]::new));
+            IntStream.rangeClosed(1, count)
+                .mapToObj(i -> Member.voter(id(i), "n" + i + ":1").named(new Incarnation(0, i)))
+                .toArray(Member[]::new))
+        .withFeatureLevel(1);
   }
 
   private ReconfigurationPlanner plan(MemberChange... changes) {

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * is {@code id#incarnation}, and a removed replica is {@code -incarnation@index}.
  */
 public final class RecordText {
+  /** The settings of a membership whose text gives none. Level 1 matches its members' default. */
+  public static final GroupSettings IMPLICIT_SETTINGS = GroupSettings.defaults().withLevels(1, 1);
+
   private RecordText() {}
 
   /** Formats a record as one line. */
@@ -180,7 +183,7 @@ public final class RecordText {
       writeIncarnation(out.append(" -"), removed.incarnation());
       out.append('@').append(removed.index());
     }
-    if (!membership.settings().equals(GroupSettings.defaults())) {
+    if (!membership.settings().equals(IMPLICIT_SETTINGS)) {
       out.append(" | ");
       writeValue(out, membership.settings());
     }

@@ -211,7 +211,7 @@ final class RecordTextParser {
   private Membership membership() {
     List<Member> members = new ArrayList<>();
     List<Removal> removed = new ArrayList<>();
-    GroupSettings settings = GroupSettings.defaults();
+    GroupSettings settings = RecordText.IMPLICIT_SETTINGS;
     expect('{');
     for (skipSpaces(); !accept('}'); skipSpaces()) {
       if (accept('|')) {
@@ -224,7 +224,7 @@ final class RecordTextParser {
         members.add(member(memberToken()));
       }
     }
-    GroupSettings given = settings == null ? GroupSettings.defaults() : settings;
+    GroupSettings given = settings == null ? RecordText.IMPLICIT_SETTINGS : settings;
     return new Membership(members, given, removed, Origin.NONE);
   }
 

@@ -91,7 +91,7 @@ class RecordTextTest {
 
   @Test
   void arbitraryRecordRoundTrips() {
-    Membership members = Membership.of(Member.voter(N1, "").named(INCARNATION));
+    Membership members = Membership.of(Member.voter(N1, "").named(INCARNATION)).withFeatureLevel(1);
     CoreStatus status =
         new CoreStatus(
             N1,

@@ -94,7 +94,7 @@ class NodeRuntimeTest {
         .containsEntry("bowline.log.fsync.seconds", 0L)
         .containsEntry("bowline.sessions.open", 0L)
         .containsEntry("bowline.log.bytes", node.runtime.logBytes());
-    assertThat(node.runtime.logBytes()).as("header and two blocks").isEqualTo(3 * 512);
+    assertThat(node.runtime.logBytes()).as("header and two blocks").isEqualTo(3 * 4096);
   }
 
   @Test

@@ -11,7 +11,7 @@ class StorageOptionsTest {
   void theDefaultsAreValid() {
     StorageOptions options = StorageOptions.defaults();
     assertThat(options.segmentBytes()).isEqualTo(64 << 20);
-    assertThat(options.blockAlignment()).isEqualTo(512);
+    assertThat(options.blockAlignment()).isEqualTo(4096);
   }
 
   @Test

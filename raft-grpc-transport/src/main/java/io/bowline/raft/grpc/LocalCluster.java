@@ -183,8 +183,7 @@ public final class LocalCluster<C, R> implements AutoCloseable {
       addresses.put(id, listen(id, "127.0.0.1:0").host.address());
       voters.add(Member.voter(id, address(id)));
     }
-    Membership initial =
-        Membership.of(voters.toArray(Member[]::new)).withFeatureLevel(Membership.FEATURE_LEVEL);
+    Membership initial = Membership.of(voters.toArray(Member[]::new));
     List.copyOf(running.values()).forEach(node -> open(node, initial));
     clientTransport = GrpcClientTransport.plaintext();
     client =

@@ -38,7 +38,8 @@ final class DatabaseTool {
   private static final String LEVELS =
       """
       Give the levels with which the group was bootstrapped:
-        FEATURE_LEVEL      3 under autopilot and 1 without it, unless the service set another
+        FEATURE_LEVEL      3, unless the service set another; but 1 if preview 15 or an
+                           earlier release bootstrapped the group without autopilot
         APPLICATION_LEVEL  the highest level that the version which formed the group named in
                            applicationLevel, since, before or a limit; 1 if it named none
       A wrong application level silently changes how the restored group applies commands.""";

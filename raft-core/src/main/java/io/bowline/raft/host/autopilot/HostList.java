@@ -39,9 +39,6 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
   /** Raise it if {@link #votersOf} changes, so that hosts of different releases disagree. */
   private static final int PLACEMENT_VERSION = 1;
 
-  /** Does not follow later releases, because that would end their rollback by surprise. */
-  private static final int DEFAULT_FEATURE_LEVEL = 3;
-
   private static final Pattern ENTRY = Pattern.compile("([^= ]+)=([^= ]+)(?: (?i:zone)=([^= ]+))?");
   private static final String QUOTE = "[\"'\u2018\u2019\u201C\u201D]";
   private static final Pattern QUOTED = Pattern.compile(QUOTE + "(.+)" + QUOTE);
@@ -180,7 +177,7 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
     List<Member> members =
         ids.stream().map(id -> Member.voter(id, Objects.requireNonNull(address(id)))).toList();
     return new Membership(members, GroupSettings.defaults())
-        .withFeatureLevel(featureLevel == 0 ? DEFAULT_FEATURE_LEVEL : featureLevel);
+        .withFeatureLevel(featureLevel == 0 ? Membership.FEATURE_LEVEL : featureLevel);
   }
 
   /** Hashes what hosts must agree on. Addresses are omitted, because they do not choose voters. */

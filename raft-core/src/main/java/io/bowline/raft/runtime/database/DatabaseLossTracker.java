@@ -39,6 +39,8 @@ final class DatabaseLossTracker {
   /** Whether the replica started with an empty log, and has counted no loss. Guarded by this. */
   private boolean isNewReplica;
 
+  private boolean mayBeTemporary;
+
   DatabaseLossTracker(StateContext context) {
     this.environment = context.environment();
     this.storage = context.storage();
@@ -64,6 +66,15 @@ final class DatabaseLossTracker {
     if (kept.stream().skip(unproven).anyMatch(snapshot -> snapshot.index() > index)) {
       onLost(index);
     }
+    // A database that is lost again soon after its refill leaves no such proof, because the only
+    // snapshot is the leader's. A restored backup looks alike, but only at its first start, which
+    // the counter shows as 2.
+    mayBeTemporary |= index == 0 && storage.identity().startCounter() > 2;
+  }
+
+  /** Whether the database was missing at startup, so that no compaction may rely on it. */
+  boolean mayBeTemporary() {
+    return mayBeTemporary;
   }
 
   /** Without a snapshot, only the age of the replayed commands shows that they had been synced. */
@@ -83,11 +94,12 @@ final class DatabaseLossTracker {
   }
 
   private void onLost(long index) {
+    mayBeTemporary = true;
     environment
         .log(DatabaseStore.class)
         .warn(
             null,
-            "the database lacks writes that it had synced, and will be refilled. Unless you replaced it, check that its volume is mounted and persistent; see "
+            "the database lacks writes that it had synced, and will be refilled. Until the next start, each compaction copies it. Unless you replaced it, check that its volume is mounted and persistent; see "
                 + DatabaseDamage.RUNBOOK
                 + "#lost-databases",
             "index",

@@ -38,6 +38,7 @@ final class DatabaseSnapshots implements SnapshotDatabase {
   private final long maxPinnedLogBytes;
   private final DatabaseDamage damage;
   private final DatabaseSyncer syncer;
+  private final DatabaseLossTracker lossTracker;
   private final BooleanSupplier isAnyDiskFull;
   private final Supplier<SnapshotCreator> creator;
 
@@ -45,6 +46,7 @@ final class DatabaseSnapshots implements SnapshotDatabase {
       StateContext context,
       DatabaseDamage damage,
       DatabaseSyncer syncer,
+      DatabaseLossTracker lossTracker,
       BooleanSupplier isAnyDiskFull,
       Supplier<SnapshotCreator> creator) {
     this.environment = context.environment();
@@ -55,6 +57,7 @@ final class DatabaseSnapshots implements SnapshotDatabase {
     this.maxPinnedLogBytes = context.config().maxPinnedLogBytes();
     this.damage = damage;
     this.syncer = syncer;
+    this.lossTracker = lossTracker;
     this.isAnyDiskFull = isAnyDiskFull;
     this.creator = creator;
   }
@@ -87,6 +90,11 @@ final class DatabaseSnapshots implements SnapshotDatabase {
   @Override
   public void onCopyFailed(Throwable thrown) {
     damage.onReadFailed(thrown);
+  }
+
+  @Override
+  public boolean mayBeTemporary() {
+    return lossTracker.mayBeTemporary();
   }
 
   @Override

@@ -143,7 +143,7 @@ public final class DatabaseStore implements StateStore {
     return new SnapshotStore(
         context,
         new DatabaseSnapshots(
-            context, damage, syncer, isAnyDiskFull, () -> restorable().creator()));
+            context, damage, syncer, lossTracker, isAnyDiskFull, () -> restorable().creator()));
   }
 
   /** For restores, healings and reopenings, which start only if {@link #canRestore}. */

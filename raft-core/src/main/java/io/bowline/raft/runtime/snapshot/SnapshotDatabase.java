@@ -31,6 +31,11 @@ public interface SnapshotDatabase {
   /** Reports an exception from capturing or writing the state. Thread-safe. */
   default void onCopyFailed(Throwable thrown) {}
 
+  /** Whether the database has not outlasted the last stop, and so may not outlast the next. */
+  default boolean mayBeTemporary() {
+    return false;
+  }
+
   /** Whether a failure waits for the apply stage. Thread-safe. */
   default boolean hasFailed() {
     return false;

@@ -9,6 +9,7 @@ import io.bowline.raft.core.ReplicaInfo;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.CatchUp;
 import io.bowline.raft.model.MemberChange;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Reason;
@@ -51,7 +52,9 @@ class AdminRequestsTest {
   private void identifyNewPeer() {
     node.runtime
         .mailbox()
-        .post(new Input.ReplicaIdentified(NEW.id(), new ReplicaInfo(NEW.incarnation(), 1, 1)));
+        .post(
+            new Input.ReplicaIdentified(
+                NEW.id(), new ReplicaInfo(NEW.incarnation(), Membership.FEATURE_LEVEL, 1)));
   }
 
   private void assertRefused(Reason reason) {

@@ -31,7 +31,8 @@ class SnapshotCreatorTest {
   private static final int KILOBYTE = 1_000 - Frame.HEADER_BYTES;
 
   private final ManualEnvironment environment = new ManualEnvironment();
-  private final ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);
+  private final ManuallySteppedNode node =
+      ManuallySteppedNode.startLeaderWithoutPadding(environment);
 
   SnapshotCreatorTest() throws StorageException {}
 

@@ -46,7 +46,7 @@ class EntriesBeforeSnapshotTest {
   void recoveryReplaysALogFromIndexOneWithoutADatabase(
       long snapshot, @Nullable Integer corruptByte, String lost, int kept) throws IOException {
     ForcedRecoveryFixture survivor = new ForcedRecoveryFixture();
-    try (RaftStorage storage = StorageFixture.resume(survivor.disk, StorageFixture.SMALL)) {
+    try (RaftStorage storage = StorageFixture.resume(survivor.disk, StorageFixture.SMALL_PACKED)) {
       storeMetadataSnapshot(storage, new EntryId(snapshot, 3));
     }
     if (corruptByte != null) {
@@ -55,7 +55,7 @@ class EntriesBeforeSnapshotTest {
 
     survivor.recover(survivor.disk, ForcedRecoveryFixture.options(false, lost, 0));
 
-    survivor.assertRecovered(survivor.disk, new EntryId(kept + 1, 5));
+    survivor.assertRecovered(survivor.disk, new EntryId(kept + 1, 1_000_004));
     assertThat(StorageFixture.recovered(StorageFixture.resume(survivor.disk))).hasSize(kept + 1);
   }
 

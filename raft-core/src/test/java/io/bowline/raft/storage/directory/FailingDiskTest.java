@@ -1,7 +1,8 @@
 package io.bowline.raft.storage.directory;
 
+import static io.bowline.raft.storage.directory.StorageFixture.PACKED;
 import static io.bowline.raft.storage.directory.StorageFixture.SELF;
-import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL_PACKED;
 import static io.bowline.raft.storage.directory.StorageFixture.append;
 import static io.bowline.raft.storage.directory.StorageFixture.bootstrap;
 import static io.bowline.raft.storage.directory.StorageFixture.contents;
@@ -38,7 +39,7 @@ class FailingDiskTest {
   @Test
   void failedFsyncFailsAllLaterWrites() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
     disk.failFsync(1);
@@ -54,7 +55,7 @@ class FailingDiskTest {
   void failedTermAndVoteWriteFailsLaterWrites() throws Exception {
     for (int force = 1; force <= 2; force++) {
       CrashDisk disk = new CrashDisk();
-      RaftStorage storage = bootstrap(disk);
+      RaftStorage storage = bootstrap(disk, PACKED);
       disk.failFsync(force);
 
       assertThat(trySaveBallot(storage, new Ballot(1, SELF))).hasMessage("Input/output error");
@@ -81,11 +82,11 @@ class FailingDiskTest {
       for (int second = 0; second < 5; second++) {
         CrashDisk disk = new CrashDisk();
         Disk full = fullAfter(disk, first);
-        assertThatThrownBy(() -> bootstrap(full)).isInstanceOf(StorageException.class);
+        assertThatThrownBy(() -> bootstrap(full, PACKED)).isInstanceOf(StorageException.class);
         Disk fullAgain = fullAfter(disk, second);
-        assertThatThrownBy(() -> bootstrap(fullAgain)).isInstanceOf(StorageException.class);
+        assertThatThrownBy(() -> bootstrap(fullAgain, PACKED)).isInstanceOf(StorageException.class);
 
-        bootstrap(disk).close();
+        bootstrap(disk, PACKED).close();
       }
     }
   }
@@ -94,7 +95,7 @@ class FailingDiskTest {
   void closeReleasesFilesWhenFinalWriteFails() throws Exception {
     CrashDisk disk = new CrashDisk();
     CountingDisk counting = new CountingDisk(disk);
-    RaftStorage storage = bootstrap(counting);
+    RaftStorage storage = bootstrap(counting, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
     disk.failFsync(1);
@@ -107,7 +108,7 @@ class FailingDiskTest {
   @Test
   void recoveryRewritesDataThatAFailedFsyncLeftOnlyInThePageCache() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
     disk.failFsync(1);
@@ -128,7 +129,7 @@ class FailingDiskTest {
   @Test
   void failedFsyncDuringRecoveryLosesNothing() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
     append(storage, Entries.batch(2, 1, 1, 30));
@@ -154,7 +155,7 @@ class FailingDiskTest {
   @ValueSource(ints = {1, 4096})
   void fullDiskDuringPreallocationIsNotFatal(int writeUnit) throws Exception {
     CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     List<@Nullable IOException> spaceEvents = new ArrayList<>();
     storage.onRoom(spaceEvents::add);
     saveBallot(storage, 1);
@@ -183,7 +184,7 @@ class FailingDiskTest {
   @ValueSource(ints = {1, 4096})
   void fullDiskWhileCreatingNextSegmentIsNotFatal(int writeUnit) throws Exception {
     CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
-    RaftStorage storage = bootstrap(disk, SMALL);
+    RaftStorage storage = bootstrap(disk, SMALL_PACKED);
     List<@Nullable IOException> spaceEvents = new ArrayList<>();
     storage.onRoom(spaceEvents::add);
     saveBallot(storage, 1);
@@ -201,7 +202,7 @@ class FailingDiskTest {
 
     append(storage, Entries.batch(16, 1, 10, 3000));
     assertThat(disk.files()).contains(StorageFixture.segment(2));
-    assertThat(recovered(resume(disk.afterPowerCut(false), SMALL))).hasSize(25);
+    assertThat(recovered(resume(disk.afterPowerCut(false), SMALL_PACKED))).hasSize(25);
   }
 
   /**
@@ -211,7 +212,7 @@ class FailingDiskTest {
   @Test
   void failedFsyncWhileRetryingAllocationIsFatal() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk, SMALL);
+    RaftStorage storage = bootstrap(disk, SMALL_PACKED);
     List<@Nullable IOException> spaceEvents = new ArrayList<>();
     storage.onRoom(spaceEvents::add);
     saveBallot(storage, 1);
@@ -235,7 +236,7 @@ class FailingDiskTest {
   @ValueSource(ints = {1, 4096})
   void closeFailsAppendThatWaitsForSpace(int writeUnit) throws Exception {
     CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     disk.limitTo(disk.used());
     List<@Nullable IOException> done = new ArrayList<>();
@@ -284,7 +285,7 @@ class FailingDiskTest {
   @Test
   void startWithoutAReserveReportsFullDisk() throws Exception {
     CrashDisk disk = new CrashDisk();
-    bootstrap(disk).close();
+    bootstrap(disk, PACKED).close();
     disk.lose(StorageFixture.DIRECTORY.resolve(DiskReserve.NAME));
     disk.limitTo(disk.used() + 100);
 
@@ -302,7 +303,7 @@ class FailingDiskTest {
   @Test
   void largeCommitsSkipPreallocationWhenFreeSpaceIsKnown() throws Exception {
     CrashDisk disk = new CrashDisk().withWriteUnit(4096);
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 100, 4000));
     for (int i = 1; i <= 5; i++) {
@@ -326,7 +327,7 @@ class FailingDiskTest {
   @Test
   void idleGroupUsesLittleDiskSpace() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 3, 30));
     storage.close();

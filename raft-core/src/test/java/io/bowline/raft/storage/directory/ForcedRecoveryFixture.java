@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.directory;
 
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
-import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL_PACKED;
 import static io.bowline.raft.storage.directory.StorageFixture.append;
 import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -37,7 +37,7 @@ final class ForcedRecoveryFixture {
   private final SplittableRandom random = new SplittableRandom(19);
 
   ForcedRecoveryFixture() throws StorageException {
-    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL_PACKED)) {
       saveBallot(storage, 3);
       append(storage, 0, Entries.batch(1, 3, 3, 12_000));
       append(storage, 3, Entries.batch(4, 3, 3, 12_000));
@@ -72,7 +72,7 @@ final class ForcedRecoveryFixture {
    * entry}.
    */
   void assertRecovered(CrashDisk on, EntryId entry) throws StorageException {
-    try (RaftStorage storage = StorageFixture.resume(on, SMALL)) {
+    try (RaftStorage storage = StorageFixture.resume(on, SMALL_PACKED)) {
       Identity now = storage.identity();
       Peer self = new Peer(now.node(), now.incarnation());
       Membership record = Objects.requireNonNull(now.founding().record());

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.directory;
 
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
+import static io.bowline.raft.storage.directory.StorageFixture.PACKED;
 import static io.bowline.raft.storage.directory.StorageFixture.append;
 import static io.bowline.raft.storage.directory.StorageFixture.idle;
 import static io.bowline.raft.storage.directory.StorageFixture.recovered;
@@ -65,7 +66,7 @@ class GoldenFilesTest {
     CrashDisk disk = new CrashDisk();
     RandomGenerator random = counter();
     RaftStorage storage =
-        StorageFixture.on(disk)
+        StorageFixture.on(disk, PACKED)
             .bootstrap(
                 StorageFixture.CLUSTER,
                 StorageFixture.GROUP,
@@ -98,7 +99,7 @@ class GoldenFilesTest {
     append(storage, 3, Entries.batch(4, 2, 2, 600));
     idle(storage);
     storage.close();
-    StorageFixture.on(disk)
+    StorageFixture.on(disk, PACKED)
         .resume(StorageFixture.CLUSTER, StorageFixture.GROUP, StorageFixture.NODE, random)
         .close();
     return disk;

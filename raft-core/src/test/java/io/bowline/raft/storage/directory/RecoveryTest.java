@@ -4,7 +4,8 @@ import static io.bowline.raft.storage.directory.ForcedRecoveryFixture.options;
 import static io.bowline.raft.storage.directory.StorageFixture.CLUSTER;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static io.bowline.raft.storage.directory.StorageFixture.GROUP;
-import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.PACKED;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL_PACKED;
 import static io.bowline.raft.storage.directory.StorageFixture.append;
 import static io.bowline.raft.storage.directory.StorageFixture.resume;
 import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
@@ -129,7 +130,7 @@ class RecoveryTest {
     running.close();
     List.copyOf(disk.files()).forEach(disk::lose);
     assertRefused(ALL, Reason.NO_DIRECTORY, "holds no storage");
-    StorageFixture.on(disk)
+    StorageFixture.on(disk, PACKED)
         .bootstrap(
             CLUSTER, GROUP, StorageFixture.NODE, StorageFixture.INITIAL, new SplittableRandom(1))
         .close();
@@ -149,7 +150,7 @@ class RecoveryTest {
 
   @Test
   void intactEntriesCountAsLostIfABlockAfterTheCorruptionOverwroteThem() throws IOException {
-    try (RaftStorage storage = resume(disk, SMALL)) {
+    try (RaftStorage storage = resume(disk, SMALL_PACKED)) {
       append(storage, Entries.batch(6, 4, 1, 100));
     }
     survivor.flip(segment(3), IN_A_PAYLOAD);
@@ -246,7 +247,7 @@ class RecoveryTest {
     RecoveryWish shown =
         new RecoveryWish(
             false, null, 0, null, List.of(OTHER), "by a test", Set.of(), 0, null, false);
-    SegmentedStorage place = new SegmentedStorage(disk, OTHER, SMALL, Runnable::run);
+    SegmentedStorage place = new SegmentedStorage(disk, OTHER, SMALL_PACKED, Runnable::run);
     SplittableRandom random = new SplittableRandom(2);
     place
         .bootstrap(CLUSTER, GROUP, StorageFixture.OTHER.id(), StorageFixture.INITIAL, random)
@@ -329,7 +330,7 @@ class RecoveryTest {
    * error message if opening fails.
    */
   private static String describeStart(CrashDisk on) {
-    try (RaftStorage storage = resume(on, SMALL)) {
+    try (RaftStorage storage = resume(on, SMALL_PACKED)) {
       return storage.identity().founding().id() + " " + storage.ballot() + " " + storage.log();
     } catch (StorageException e) {
       return String.valueOf(e.getMessage());

@@ -66,7 +66,8 @@ final class Disaster {
     /** Each is a node, or {@code NODE:ROLE}. Without any, the source records no members. */
     Files members(String... all) {
       List<Member> list = Stream.of(all).map(Disaster::member).toList();
-      members = list.isEmpty() ? null : new Membership(list, GroupSettings.defaults());
+      members =
+          list.isEmpty() ? null : new Membership(list, GroupSettings.defaults().withLevels(1, 1));
       return this;
     }
 

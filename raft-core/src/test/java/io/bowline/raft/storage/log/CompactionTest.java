@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.log;
 
-import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.PACKED;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL_PACKED;
 import static io.bowline.raft.storage.directory.StorageFixture.append;
 import static io.bowline.raft.storage.directory.StorageFixture.resume;
 import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
@@ -37,7 +38,7 @@ class CompactionTest {
   /** Creates 300 entries in about seven segments, with snapshots at 100 and 200. */
   private static CrashDisk filled() throws StorageException {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL_PACKED)) {
       saveBallot(storage, 3);
       for (int first = 1; first <= ENTRIES; first += 10) {
         append(storage, Entries.batch(first, 3, 10, 1_400));
@@ -81,7 +82,7 @@ class CompactionTest {
   void compactionRemovesCoveredSegmentsAndKeepsTheRest() throws Exception {
     CrashDisk disk = filled();
     long used;
-    try (RaftStorage storage = resume(disk, SMALL)) {
+    try (RaftStorage storage = resume(disk, SMALL_PACKED)) {
       used = disk.used();
       append(storage, Entries.batch(301, 3, 1, 10));
       storage.compact(100);
@@ -92,7 +93,7 @@ class CompactionTest {
     }
     assertThat(disk.used()).isLessThan(used - 100_000);
 
-    RaftStorage again = resume(disk.afterPowerCut(false), SMALL);
+    RaftStorage again = resume(disk.afterPowerCut(false), SMALL_PACKED);
 
     assertThat(again.log().before().index()).isBetween(40L, 100L);
     assertLogRange(again, 101, 301);
@@ -104,7 +105,7 @@ class CompactionTest {
   void logBytesTracksRetainedEntries() throws Exception {
     long payloadBytes = ENTRIES * 1_400L;
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL_PACKED)) {
       saveBallot(storage, 3);
       for (int first = 1; first <= ENTRIES; first += 10) {
         append(storage, Entries.batch(first, 3, 10, 1_400));
@@ -112,7 +113,7 @@ class CompactionTest {
 
       assertThat(storage.logBytes()).isBetween(payloadBytes, 2 * payloadBytes);
     }
-    try (RaftStorage storage = resume(disk, SMALL)) {
+    try (RaftStorage storage = resume(disk, SMALL_PACKED)) {
       assertThat(storage.logBytes()).isBetween(payloadBytes, 2 * payloadBytes);
       long before = storage.logBytes();
       storage.compact(100);
@@ -136,9 +137,9 @@ class CompactionTest {
       } catch (CrashDisk.PowerCut e) {
         for (CrashDisk after : disk.crashStates()) {
           cases++;
-          RaftStorage storage = resume(after, SMALL);
+          RaftStorage storage = resume(after, SMALL_PACKED);
           assertLogRange(storage, 101, Math.max(300, storage.log().last().index()));
-          assertThat(resume(after.afterPowerCut(false), SMALL).log().last())
+          assertThat(resume(after.afterPowerCut(false), SMALL_PACKED).log().last())
               .isEqualTo(storage.log().last());
         }
       }
@@ -147,7 +148,7 @@ class CompactionTest {
   }
 
   private static void compact(CrashDisk disk) throws StorageException {
-    try (RaftStorage storage = resume(disk, SMALL)) {
+    try (RaftStorage storage = resume(disk, SMALL_PACKED)) {
       append(storage, Entries.batch(301, 3, 1, 10));
       storage.compact(100);
       append(storage, Entries.batch(302, 3, 1, 10));
@@ -164,14 +165,14 @@ class CompactionTest {
   @Test
   void staleBlocksInRecycledSegmentAreIgnored() throws Exception {
     CrashDisk disk = filled();
-    RaftStorage storage = resume(disk, SMALL);
+    RaftStorage storage = resume(disk, SMALL_PACKED);
     append(storage, Entries.batch(301, 3, 1, 10));
     storage.compact(100);
     long used = disk.used();
     appendToRecycledFile(storage, 302);
     assertThat(disk.used()).isLessThan(used + 80 * 1_400);
 
-    RaftStorage again = resume(disk.afterPowerCut(false), SMALL);
+    RaftStorage again = resume(disk.afterPowerCut(false), SMALL_PACKED);
 
     assertThat(again.report().tornBytes()).isZero();
     assertLogRange(again, 101, 381);
@@ -181,7 +182,7 @@ class CompactionTest {
   @Test
   void cleanCloseInsideAnOldBlockOfARecycledFileIsNoTornTail() throws Exception {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL_PACKED)) {
       saveBallot(storage, 3);
       append(storage, Entries.batch(1, 3, 1, 50_000));
       Snapshots.publish(snapshots(storage), 100, 0, 30);
@@ -190,7 +191,7 @@ class CompactionTest {
       append(storage, Entries.batch(102, 3, 1, 30_000));
     }
 
-    RaftStorage again = resume(disk, SMALL);
+    RaftStorage again = resume(disk, SMALL_PACKED);
 
     assertThat(again.report().findings()).isEmpty();
     assertLogRange(again, 101, 102);
@@ -212,7 +213,7 @@ class CompactionTest {
         throw new AssertionError("expected a power cut before operation " + cut);
       } catch (CrashDisk.PowerCut e) {
         for (CrashDisk after : disk.sampleCrashStates(random, 8)) {
-          RaftStorage storage = resume(after, SMALL);
+          RaftStorage storage = resume(after, SMALL_PACKED);
           assertThat(storage.log().last().index()).isGreaterThanOrEqualTo(acknowledged[0]);
           assertLogRange(storage, 101, storage.log().last().index());
         }
@@ -222,7 +223,7 @@ class CompactionTest {
 
   private static void compactAndAppend(CrashDisk disk, long[] acknowledged)
       throws StorageException {
-    RaftStorage storage = resume(disk, SMALL);
+    RaftStorage storage = resume(disk, SMALL_PACKED);
     append(storage, Entries.batch(301, 3, 1, 10));
     storage.compact(100);
     for (int first = 302; first < 382; first += 8) {
@@ -235,27 +236,27 @@ class CompactionTest {
   @Test
   void logThatEndsBeforeTheSnapshotIsResetEvenIfRecoveryCrashes() throws Exception {
     CrashDisk start = filled();
-    try (RaftStorage storage = resume(start, SMALL)) {
+    try (RaftStorage storage = resume(start, SMALL_PACKED)) {
       Snapshots.publish(snapshots(storage), 500, 20, 30);
     }
     CrashDisk uninterrupted = start.afterProcessCrash();
-    resume(uninterrupted, SMALL);
+    resume(uninterrupted, SMALL_PACKED);
     int cases = 0;
     for (int cut = 0; cut <= uninterrupted.operations(); cut++) {
       CrashDisk disk = start.afterProcessCrash();
       disk.cutBefore(cut);
       try {
-        resume(disk, SMALL);
+        resume(disk, SMALL_PACKED);
       } catch (CrashDisk.PowerCut e) {
         assertThat(cut).isLessThan(uninterrupted.operations());
       }
       for (CrashDisk after : disk.crashStates()) {
         cases++;
-        RaftStorage storage = resume(after, SMALL);
+        RaftStorage storage = resume(after, SMALL_PACKED);
         assertThat(storage.log().last()).isEqualTo(new EntryId(500, 3));
         assertThat(indexes(storage)).isEmpty();
         append(storage, Entries.batch(501, 3, 1, 10));
-        RaftStorage again = resume(after.afterPowerCut(false), SMALL);
+        RaftStorage again = resume(after.afterPowerCut(false), SMALL_PACKED);
         assertThat(indexes(again)).containsExactly(501L);
       }
     }
@@ -265,13 +266,13 @@ class CompactionTest {
   @Test
   void aLogWithAnotherTermAtTheSnapshotsIndexIsDropped() throws Exception {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL_PACKED)) {
       saveBallot(storage, 3);
       append(storage, Entries.batch(1, 2, 20, 10));
       Snapshots.publish(snapshots(storage), 10, 20, 30);
     }
 
-    assertThat(resume(disk, SMALL).log().last()).isEqualTo(new EntryId(10, 3));
+    assertThat(resume(disk, SMALL_PACKED).log().last()).isEqualTo(new EntryId(10, 3));
   }
 
   /**
@@ -281,7 +282,7 @@ class CompactionTest {
   @Test
   void recoversEntriesThatOverwroteTheEndOfASegmentSinceCompacted() throws Exception {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL_PACKED)) {
       saveBallot(storage, 3);
       append(storage, Entries.batch(1, 1, 50, 1_000));
       append(storage, Entries.batch(41, 3, 15, 1_000));
@@ -292,7 +293,7 @@ class CompactionTest {
       assertThat(storage.read(41, 1).firstIndex()).isEqualTo(41);
     }
 
-    RaftStorage again = resume(disk, SMALL);
+    RaftStorage again = resume(disk, SMALL_PACKED);
 
     assertThat(again.log().before()).isEqualTo(new EntryId(40, 1));
     assertLogRange(again, 41, 115);
@@ -302,7 +303,7 @@ class CompactionTest {
   @Test
   void recoversFinalOverwriteOfCompactedSegmentAfterCrash() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = StorageFixture.bootstrap(disk, SMALL);
+    RaftStorage storage = StorageFixture.bootstrap(disk, SMALL_PACKED);
     saveBallot(storage, 3);
     append(storage, Entries.batch(1, 1, 50, 1_000));
     append(storage, Entries.batch(41, 3, 15, 1_000));
@@ -312,7 +313,7 @@ class CompactionTest {
 
     for (int start = 0; start < 3; start++) {
       disk = disk.afterProcessCrash();
-      RaftStorage again = resume(disk, SMALL);
+      RaftStorage again = resume(disk, SMALL_PACKED);
 
       assertThat(again.log().before()).isEqualTo(new EntryId(40, 1));
       assertLogRange(again, 41, 55);
@@ -323,10 +324,10 @@ class CompactionTest {
   void missingSegmentIsToleratedOnlyIfSnapshotCoversIt() throws Exception {
     CrashDisk disk = filled();
     disk.lose(segment(2));
-    assertLogRange(resume(disk.copy(), SMALL), 201, 300);
+    assertLogRange(resume(disk.copy(), SMALL_PACKED), 201, 300);
 
     disk.lose(segment(6));
-    assertThatThrownBy(() -> resume(disk, SMALL))
+    assertThatThrownBy(() -> resume(disk, SMALL_PACKED))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("the file is missing");
   }
@@ -334,12 +335,12 @@ class CompactionTest {
   @Test
   void snapshotWithAHigherTermThanTheStoredTermPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL_PACKED)) {
       saveBallot(storage, 2);
       Snapshots.publish(snapshots(storage), 10, 20, 30);
     }
 
-    assertThatThrownBy(() -> resume(disk, SMALL))
+    assertThatThrownBy(() -> resume(disk, SMALL_PACKED))
         .hasMessageContaining("the latest term and vote were lost");
   }
 
@@ -350,7 +351,7 @@ class CompactionTest {
   @Test
   void corruptFooterIsToleratedIfSnapshotCoversSegment() throws Exception {
     CrashDisk corrupt = new CrashDisk();
-    try (RaftStorage first = StorageFixture.bootstrap(corrupt)) {
+    try (RaftStorage first = StorageFixture.bootstrap(corrupt, PACKED)) {
       StorageFixture.saveBallot(first, 3);
       StorageFixture.append(first, Entries.batch(1, 3, 5, 10));
       StorageFixture.idle(first);
@@ -368,7 +369,7 @@ class CompactionTest {
 
   @Test
   void compactionDropsTermsAndMembershipsFromMemory() throws Exception {
-    try (RaftStorage storage = StorageFixture.bootstrap(new CrashDisk(), SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(new CrashDisk(), SMALL_PACKED)) {
       saveBallot(storage, 30);
       for (int term = 1; term <= 30; term++) {
         append(storage, Entries.membership(10 * term - 9, term, StorageFixture.INITIAL));
@@ -395,7 +396,7 @@ class CompactionTest {
   void segmentAndBlockNumbersCrossAPowerOfTwo(int bits) throws Exception {
     long number = (1L << bits) - 2;
     CrashDisk disk = new CrashDisk();
-    RaftStorage created = StorageFixture.bootstrap(disk, SMALL);
+    RaftStorage created = StorageFixture.bootstrap(disk, SMALL_PACKED);
     saveBallot(created, 3);
     Snapshots.publish(snapshots(created), 100, 20, 30);
     EntryId base = snapshots(created).kept().get(0);
@@ -408,7 +409,7 @@ class CompactionTest {
             owner.node(),
             owner.incarnation(),
             number,
-            SMALL.blockAlignment(),
+            SMALL_PACKED.blockAlignment(),
             1,
             number,
             101,
@@ -418,7 +419,7 @@ class CompactionTest {
       file.write(aged.encode(), 0);
     }
 
-    try (RaftStorage storage = resume(disk, SMALL)) {
+    try (RaftStorage storage = resume(disk, SMALL_PACKED)) {
       for (int first = 101; first <= ENTRIES; first += 10) {
         append(storage, Entries.batch(first, 3, 10, 1_400));
       }
@@ -427,7 +428,7 @@ class CompactionTest {
     }
 
     assertThat(disk.files()).doesNotContain(segment(number)).contains(segment(number + 3));
-    try (RaftStorage storage = resume(disk, SMALL)) {
+    try (RaftStorage storage = resume(disk, SMALL_PACKED)) {
       assertLogRange(storage, 201, ENTRIES);
     }
   }

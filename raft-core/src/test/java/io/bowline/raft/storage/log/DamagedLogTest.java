@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.log;
 
-import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.PACKED;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL_PACKED;
 import static io.bowline.raft.storage.directory.StorageFixture.append;
 import static io.bowline.raft.storage.directory.StorageFixture.bootstrap;
 import static io.bowline.raft.storage.directory.StorageFixture.idle;
@@ -36,7 +37,7 @@ class DamagedLogTest {
    */
   private static CrashDisk fiveBlocks() throws StorageException {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 2);
     append(storage, Entries.batch(1, 1, 4, 300));
     append(storage, 2, Entries.batch(5, 1, 1, 300));
@@ -49,7 +50,7 @@ class DamagedLogTest {
   /** Three segments, the first two sealed. */
   private static CrashDisk threeSegments() throws StorageException {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk, SMALL);
+    RaftStorage storage = bootstrap(disk, SMALL_PACKED);
     saveBallot(storage, 1);
     for (int i = 0; i < 15; i++) {
       append(storage, i * 10L, Entries.batch(1 + 10L * i, 1, 10, 1000));
@@ -151,7 +152,7 @@ class DamagedLogTest {
   @Test
   void zeroedPageInMiddleOfLogPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     for (int i = 0; i < 30; i++) {
       append(storage, 5, Entries.batch(1 + i, 1, 1, 300));
@@ -178,7 +179,7 @@ class DamagedLogTest {
   @Test
   void missingDurableLastSegmentPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
-    try (RaftStorage storage = bootstrap(disk, SMALL)) {
+    try (RaftStorage storage = bootstrap(disk, SMALL_PACKED)) {
       saveBallot(storage, 1);
       append(storage, Entries.batch(1, 1, 60, 1000));
       append(storage, 60, Entries.batch(61, 1, 10, 1000));
@@ -191,7 +192,7 @@ class DamagedLogTest {
   @Test
   void emptyLogDirectoryPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
-    bootstrap(disk).close();
+    bootstrap(disk, PACKED).close();
     disk.lose(segment(1));
 
     assertRefused(disk, "there is no segment");
@@ -211,7 +212,7 @@ class DamagedLogTest {
   void aSegmentOfAnotherClusterOrIncarnationIsRefused() throws Exception {
     CrashDisk other = new CrashDisk();
     SplittableRandom random = new SplittableRandom(9);
-    StorageFixture.on(other)
+    StorageFixture.on(other, PACKED)
         .bootstrap(
             ClusterId.of("c2"),
             StorageFixture.GROUP,
@@ -224,7 +225,7 @@ class DamagedLogTest {
     assertThatThrownBy(() -> resume(disk)).hasMessageContaining("belongs to cluster 'c2'");
 
     CrashDisk sameNames = new CrashDisk();
-    StorageFixture.on(sameNames)
+    StorageFixture.on(sameNames, PACKED)
         .bootstrap(
             StorageFixture.CLUSTER,
             StorageFixture.GROUP,
@@ -289,7 +290,7 @@ class DamagedLogTest {
   @Test
   void storedTermBelowLogTermPreventsStart() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     byte[] older = disk.content(StorageFixture.BALLOT).clone();
     saveBallot(storage, 7);
@@ -320,7 +321,7 @@ class DamagedLogTest {
     CrashDisk disk = fiveBlocks();
     disk.lose(StorageFixture.IDENTITY);
 
-    assertThatThrownBy(() -> bootstrap(disk)).hasMessageContaining("no identity");
+    assertThatThrownBy(() -> bootstrap(disk, PACKED)).hasMessageContaining("no identity");
     assertThatThrownBy(() -> resume(disk)).hasMessageContaining("holds no storage");
   }
 
@@ -337,7 +338,7 @@ class DamagedLogTest {
   @Test
   void corruptLastEntryIsDetectedOnceTheIdleLogHasRecordedItAsDurable() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
     CrashDisk before = disk.afterPowerCut(false);

@@ -31,7 +31,7 @@ class InconsistentRecordsTest {
 
   @BeforeEach
   void write() throws StorageException {
-    try (RaftStorage storage = StorageFixture.bootstrap(disk, StorageFixture.SMALL)) {
+    try (RaftStorage storage = StorageFixture.bootstrap(disk, StorageFixture.SMALL_PACKED)) {
       StorageFixture.saveBallot(storage, 9);
       StorageFixture.append(storage, Entries.batch(1, 2, 2, 10));
       StorageFixture.append(storage, 2, Entries.batch(3, 3, 2, 10));

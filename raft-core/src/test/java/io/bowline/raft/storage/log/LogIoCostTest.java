@@ -13,7 +13,6 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -62,7 +61,7 @@ class LogIoCostTest {
       new SegmentedStorage(
           disk,
           StorageFixture.DIRECTORY,
-          StorageOptions.defaults().withSegmentBytes(1024 * KIB),
+          StorageFixture.PACKED.withSegmentBytes(1024 * KIB),
           background::add);
   private RaftStorage storage =
       StorageFixture.completeBootstrap(

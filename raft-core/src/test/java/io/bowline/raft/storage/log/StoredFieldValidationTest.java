@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.log;
 
 import static io.bowline.raft.storage.directory.StorageFixture.LOG;
+import static io.bowline.raft.storage.directory.StorageFixture.PACKED;
 import static io.bowline.raft.storage.directory.StorageFixture.append;
 import static io.bowline.raft.storage.directory.StorageFixture.bootstrap;
 import static io.bowline.raft.storage.directory.StorageFixture.contents;
@@ -40,7 +41,7 @@ class StoredFieldValidationTest {
 
   private static CrashDisk oneEntry() throws StorageException {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
     append(storage, Entries.batch(2, 1, 1, 30));
@@ -133,7 +134,7 @@ class StoredFieldValidationTest {
   @Test
   void invalidEntriesAreRejectedBeforeWriting() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 5);
     append(storage, entry(1, 2, 100), entry(2, 2, 200), entry(3, 3, 300));
     for (List<EntryBatch> group :
@@ -165,7 +166,7 @@ class StoredFieldValidationTest {
   /** Writes a log directly, bypassing append validation. */
   private static CrashDisk writeUnvalidated(EntryBatch... groups) throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 9);
     storage.close();
     Identity identity = storage.identity();

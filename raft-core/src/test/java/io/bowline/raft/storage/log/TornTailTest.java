@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.log;
 
-import static io.bowline.raft.storage.directory.StorageFixture.SMALL;
+import static io.bowline.raft.storage.directory.StorageFixture.PACKED;
+import static io.bowline.raft.storage.directory.StorageFixture.SMALL_PACKED;
 import static io.bowline.raft.storage.directory.StorageFixture.append;
 import static io.bowline.raft.storage.directory.StorageFixture.bootstrap;
 import static io.bowline.raft.storage.directory.StorageFixture.recovered;
@@ -27,7 +28,7 @@ class TornTailTest {
   /** Writes three blocks. The last has one entry and records the first two as durable. */
   private static CrashDisk threeBlocks(int lastBytes) throws StorageException {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 2, 30));
     append(storage, Entries.batch(3, 1, 1, 30));
@@ -163,7 +164,7 @@ class TornTailTest {
   @Test
   void anOverwrittenSuffixStaysGone() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 8, 30));
     saveBallot(storage, 2);
@@ -178,7 +179,7 @@ class TornTailTest {
   @Test
   void overwriteThatShortensLogIsNotCorruption() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 3);
     append(storage, Entries.batch(1, 1, 50, 30));
     append(storage, Entries.batch(51, 1, 50, 30));
@@ -191,7 +192,7 @@ class TornTailTest {
   @Test
   void entriesRecoveredAfterKillSurvivePowerCut() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk);
+    RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
     disk.cutBefore(disk.operations() + 1); // Cut the power after the next write, before its fsync.
@@ -212,7 +213,7 @@ class TornTailTest {
   @Test
   void recoversWhenTheLastSegmentIsSealedButTheNextFileIsMissing() throws Exception {
     CrashDisk disk = new CrashDisk();
-    RaftStorage storage = bootstrap(disk, SMALL);
+    RaftStorage storage = bootstrap(disk, SMALL_PACKED);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 60, 1000));
     append(storage, Entries.batch(61, 1, 10, 1000));
@@ -221,8 +222,8 @@ class TornTailTest {
     cut.lose(segment(2));
 
     CrashDisk killed = cut.afterPowerCut(false);
-    assertThat(recovered(resume(killed, SMALL))).hasSize(60);
-    assertThat(recovered(resume(killed.afterPowerCut(false), SMALL))).hasSize(60);
+    assertThat(recovered(resume(killed, SMALL_PACKED))).hasSize(60);
+    assertThat(recovered(resume(killed.afterPowerCut(false), SMALL_PACKED))).hasSize(60);
   }
 
   @Test

@@ -294,11 +294,17 @@ public final class Cluster {
     nodes.get(slot).powerCut(survival, corruption);
   }
 
+  /**
+   * Cuts the power of all machines, and tears the pages that they are writing. A log that packs
+   * several writes into a page is spared, because it needs a disk that tears only sectors.
+   */
   public void powerCutAll(double survival) {
     if (faultsSuppressed()) {
       return;
     }
-    nodes.forEach(node -> node.powerCut(survival, 0));
+    for (SimulatedNode node : nodes) {
+      node.powerCut(survival, layout().alignsBlocksToPages(node.options()) ? 0.5 : 0);
+    }
     simulation.marks().cutsOfAll += size() > 1 ? 1 : 0;
   }
 

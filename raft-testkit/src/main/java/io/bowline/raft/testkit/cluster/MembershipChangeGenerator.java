@@ -247,7 +247,9 @@ public final class MembershipChangeGenerator {
     if (changes.stream().noneMatch(MemberChange.Settings.class::isInstance)) {
       boolean loosens =
           random.nextInt(4) == 0
-              && !base.settings().withLevels(1, 1).equals(GroupSettings.defaults());
+              && !base.settings()
+                  .withLevels(1, 1)
+                  .equals(GroupSettings.defaults().withLevels(1, 1));
       GroupSettings next =
           loosens ? GroupSettings.defaults() : ClusterSettings.tightSessions(random);
       Prng leases = random.split("leases " + next);

@@ -11,7 +11,7 @@ public final class DiskCounts {
   long directoryChangesLost;
   long sectorsLost;
   long sectorsKept;
-  long sectorsCorrupted;
+  public long sectorsCorrupted;
   long lengthsLost;
   long evicted;
   public long seals;

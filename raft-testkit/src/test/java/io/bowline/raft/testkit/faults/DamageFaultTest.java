@@ -4,6 +4,7 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolati
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
@@ -13,6 +14,7 @@ import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -64,6 +66,47 @@ class DamageFaultTest {
     assertThat(cluster.node(1).isUp()).isTrue();
     assertThat(cluster.protocol().isCorrupted(1)).isFalse();
     cluster.node(1).requireCommittedOnDisk();
+  }
+
+  @Test
+  void defaultLogSurvivesAPowerCutThatTearsTheLastBlockOfAllReplicas() {
+    int alignment = StorageOptions.defaults().blockAlignment();
+    Cluster torn = new Cluster(new Simulation(6), settings(alignment), new Ledger());
+    torn.start();
+    for (int round = 0; round < 4; round++) {
+      stallAllInAWrite(torn);
+      injectFor(torn, new NodeFault.PowerCutOfAll(0.5), 1);
+    }
+
+    assertThat(runAndCountCommits(torn, 5)).isPositive();
+    for (int slot = 0; slot < torn.size(); slot++) {
+      assertThat(torn.node(slot).disk().counts().sectorsCorrupted).isPositive();
+      torn.node(slot).requireCommittedOnDisk();
+    }
+  }
+
+  @Test
+  void checksFailIfAPowerCutTearsTheLastPageOfAllPackedLogs() {
+    Cluster packed = new Cluster(new Simulation(6), settings(512), new Ledger());
+    packed.start();
+
+    assertViolation(
+        "RECOVERY",
+        () -> {
+          for (int round = 0; round < 4; round++) {
+            stallAllInAWrite(packed);
+            IntStream.range(0, packed.size()).forEach(slot -> packed.powerCut(slot, 0.5, 0.5));
+            IntStream.range(0, packed.size()).forEach(packed::restart);
+          }
+        });
+  }
+
+  private void stallAllInAWrite(Cluster target) {
+    assertThat(runAndCountCommits(target, 5)).isPositive();
+    for (int slot = 0; slot < target.size(); slot++) {
+      target.stallDisk(slot, 300_000_000);
+    }
+    target.simulation().run(Duration.ofMillis(250));
   }
 
   @Test

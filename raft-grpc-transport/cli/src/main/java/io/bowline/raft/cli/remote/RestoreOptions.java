@@ -43,8 +43,8 @@ public final class RestoreOptions {
   @Nullable Duration lease;
 
   public GroupSettings settings() {
-    // The restored group keeps the levels of the backup. Every server accepts the default ones.
-    return override(GroupSettings.defaults());
+    // The restored group keeps the levels of the backup. Every server accepts the lowest ones.
+    return override(GroupSettings.defaults().withLevels(1, 1));
   }
 
   /** Replaces those settings for which an option was given. */

@@ -13,7 +13,6 @@ import io.bowline.raft.examples.recipes.MetadataApi.Status;
 import io.bowline.raft.examples.recipes.MetadataService;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import java.io.IOException;
@@ -47,8 +46,7 @@ public record BowlineStore(KeySpace keys) implements Adapter {
             .commands(MetadataApi.COMMANDS)
             .replies(MetadataApi.RESULTS)
             .directory(directory.resolve("raft"))
-            .bootstrapOrResume(
-                BowlineCounter.members(endpoints).withFeatureLevel(Membership.FEATURE_LEVEL));
+            .bootstrapOrResume(BowlineCounter.members(endpoints));
     return new BowlineServer(
         number,
         node,
