@@ -138,8 +138,18 @@ public final class DoctorCommand implements Callable<Integer> {
                     member.getId()
                         + " was not checked, because this command did not reach it at "
                         + member.getAddress()
-                        + ": add an address for it to --nodes"))
+                        + ": "
+                        + remedyFor(member, group.survey())))
         .toList();
+  }
+
+  private static String remedyFor(MemberView member, Survey survey) {
+    for (Survey.Answer answer : survey.answers()) {
+      if (answer.host() != null && answer.address().equals(member.getAddress())) {
+        return "node '" + answer.host().getNode() + "' answers there, so check that node's ID";
+      }
+    }
+    return "add an address for it to --nodes";
   }
 
   private static boolean concerns(Survey.Answer answer, MemberView member) {

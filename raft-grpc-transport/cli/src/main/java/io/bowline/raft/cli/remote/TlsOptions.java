@@ -163,7 +163,7 @@ final class TlsOptions {
     } else {
       throw new IllegalArgumentException("no admin certificate: pass --tls, --cert or --keystore");
     }
-    variable("BOWLINE_KEY_PASSWORD").map(String::toCharArray).ifPresent(builder::keyPassword);
+    exactVariable("BOWLINE_KEY_PASSWORD").map(String::toCharArray).ifPresent(builder::keyPassword);
   }
 
   private void addTrust(Tls.Builder builder) {
@@ -199,7 +199,12 @@ final class TlsOptions {
     }
   }
 
+  /** Ignores surrounding whitespace, such as the CR that a sourced Windows file leaves. */
   private Optional<String> variable(String name) {
+    return exactVariable(name).map(String::strip).filter(value -> !value.isEmpty());
+  }
+
+  private Optional<String> exactVariable(String name) {
     return Optional.ofNullable(environment.get(name)).filter(value -> !value.isEmpty());
   }
 
@@ -208,6 +213,6 @@ final class TlsOptions {
   }
 
   private char[] password(String name) {
-    return variable(name).orElse("").toCharArray();
+    return exactVariable(name).orElse("").toCharArray();
   }
 }

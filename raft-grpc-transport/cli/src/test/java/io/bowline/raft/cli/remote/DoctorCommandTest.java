@@ -23,6 +23,16 @@ class DoctorCommandTest {
   }
 
   @Test
+  void namesTheNodeThatAnswersAtAMembersAddress() {
+    cluster.host("n3").setNode("N3").clearGroups();
+
+    assertThat(new DoctorCommand().missedChecks(cluster.survey()))
+        .singleElement()
+        .asString()
+        .contains("n3 was not checked", "'N3' answers", "n3:1");
+  }
+
+  @Test
   void hostsWithoutAnOpenGroupAreAFindingOnlyUnderAutopilot() {
     List.of("n1", "n2", "n3").forEach(node -> cluster.host(node).clearGroups());
     assertThat(new DoctorCommand().missedChecks(cluster.survey())).isEmpty();

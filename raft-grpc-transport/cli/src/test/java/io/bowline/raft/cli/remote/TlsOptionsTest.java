@@ -35,6 +35,14 @@ class TlsOptionsTest {
         .hasMessageContaining("no trusted CA");
   }
 
+  /** A sourced file with CRLF line ends leaves the CR in each value. */
+  @Test
+  void whitespaceAroundAVariableIsIgnored() {
+    assertThat(resolve(Map.of("BOWLINE_PLAINTEXT", "true\r", "BOWLINE_TLS", "\r"))).isEmpty();
+    assertThatThrownBy(() -> resolve(Map.of("BOWLINE_TLS", "missing\r")))
+        .hasMessageContaining(Path.of("missing", "tls.crt").toString());
+  }
+
   @Test
   @Tag("slow")
   void loadsEncryptedKeyAndKeyStore(@TempDir Path directory) throws Exception {
