@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.disaster;
 
+import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toMap;
 
 import io.bowline.raft.model.Member;
@@ -10,9 +11,11 @@ import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.disaster.Source.Flag;
 import io.bowline.raft.storage.disaster.Source.Kind;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +24,37 @@ import org.jspecify.annotations.Nullable;
 final class Startup {
   private final Map<Directory, Report> reports;
 
+  /** The directories with a log that looks whole, but ends before its own database. */
+  private final Set<Directory> shortened = new HashSet<>();
+
   Startup(List<Report> reports) {
     this.reports = reports.stream().collect(toMap(Report::directory, report -> report));
+    for (Report report : reports) {
+      for (List<Source> all :
+          report.sources().stream().collect(groupingBy(Source::group)).values()) {
+        if (all.stream().anyMatch(one -> endsBefore(one, databaseOf(one, all)))) {
+          shortened.add(report.directory());
+        }
+      }
+    }
+  }
+
+  private static boolean endsBefore(Source log, @Nullable Source database) {
+    return log.kind() == Kind.LOG
+        && log.isInPlace()
+        && !log.is(Flag.OPEN_ENDED)
+        && database != null
+        && Objects.equals(database.bootstrapId(), log.bootstrapId())
+        && (database.last().index() > log.entries().seenIndex()
+            || database.last().term() > log.entries().seenTerm());
+  }
+
+  /**
+   * Returns whether a database shows that the log has lost its end, because none gets ahead of its
+   * log (durability.md rule O5). That also concerns the other groups of a host directory.
+   */
+  boolean isShortened(Source log) {
+    return log.kind() == Kind.LOG && log.isInPlace() && shortened.contains(log.directory());
   }
 
   boolean needsSalvage(Directory directory) {

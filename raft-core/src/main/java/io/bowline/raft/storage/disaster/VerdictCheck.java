@@ -98,8 +98,11 @@ record VerdictCheck(History history, Startup startup, Set<NodeId> lost) {
   }
 
   /** Returns whether damage hides where the source ended, or whose it is. */
-  private static boolean isDamaged(Source source) {
-    return source.is(Flag.OPEN_ENDED) || source.is(Flag.UNREADABLE) || source.is(Flag.UNVERIFIED);
+  private boolean isDamaged(Source source) {
+    return source.is(Flag.OPEN_ENDED)
+        || source.is(Flag.UNREADABLE)
+        || source.is(Flag.UNVERIFIED)
+        || startup.isShortened(source);
   }
 
   /** Returns whether the source was more up to date, in entries that may have committed. */

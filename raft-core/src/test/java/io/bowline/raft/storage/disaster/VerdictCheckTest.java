@@ -14,6 +14,7 @@ import io.bowline.raft.storage.disaster.Report.Replacement;
 import io.bowline.raft.storage.disaster.Source.Flag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks rule 11 of docs/design/disaster.md. */
@@ -58,6 +59,16 @@ class VerdictCheckTest {
     left.log("n2", "0@0 7@1");
 
     assertThat(verdict("n3")).isEqualTo(KEEPS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0@0 9@1, 8@1", "0@0 4@1 9@2, 5@2"})
+  void logThatEndsBeforeItsOwnDatabaseDoesNotCount(String best, String applied) {
+    left.log("n1", best);
+    left.log("n2", "0@0 7@1");
+    left.add(DATABASE, "n2", applied);
+
+    assertThat(verdict("n3")).isEqualTo(MAY_LOSE + "n2 (damaged log), n3 (lost)");
   }
 
   @Test
@@ -160,7 +171,8 @@ class VerdictCheckTest {
     left.log("n1", "0@0 3@1").onceHeld("3@1").members("n1");
     left.add(DATABASE, "n1", "9@1").members();
 
-    assertThat(verdict()).isEqualTo(MAY_LOSE + "those members that no file names");
+    assertThat(verdict())
+        .isEqualTo(MAY_LOSE + "n1 (damaged log), those members that no file names");
   }
 
   @Test

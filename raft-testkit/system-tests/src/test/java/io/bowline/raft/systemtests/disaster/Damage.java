@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
@@ -32,7 +33,7 @@ final class Damage {
   final List<String> steps = new ArrayList<>();
 
   private final List<Range> ranges = new ArrayList<>();
-  private final List<Path> zeroedFiles = new ArrayList<>();
+  private final List<Block> firstZeroedBlocks = new ArrayList<>();
 
   Damage(History history, Path root) throws IOException {
     this.history = history;
@@ -74,7 +75,7 @@ final class Damage {
     Arrays.fill(bytes, block.start(), bytes.length, (byte) 0);
     Files.write(root.resolve(block.file()), bytes);
     ranges.add(new Range(block.file(), block.start(), bytes.length));
-    zeroedFiles.add(block.file());
+    firstZeroedBlocks.add(block);
   }
 
   /** Renews all replicas, as an operator may have tried first. That loses no entry. */
@@ -113,9 +114,9 @@ final class Damage {
     return hits(block.file(), block.start(), block.end());
   }
 
-  /** Returns whether a file in the directory has been zeroed up to its end. */
-  boolean hasZeroedIn(Path directory) {
-    return zeroedFiles.stream().anyMatch(file -> file.startsWith(directory));
+  /** Returns the block from which a file in the directory has been zeroed, if there is one. */
+  Optional<Block> firstZeroedIn(Path directory) {
+    return firstZeroedBlocks.stream().filter(one -> one.file().startsWith(directory)).findFirst();
   }
 
   boolean hitsHeaderOf(Block block) {

@@ -10,7 +10,6 @@ import io.bowline.raft.storage.disaster.Decision;
 import io.bowline.raft.storage.disaster.LossVerdict;
 import io.bowline.raft.storage.disaster.Plan;
 import io.bowline.raft.storage.disaster.Recipe;
-import io.bowline.raft.storage.disaster.Report;
 import io.bowline.raft.storage.disaster.Source;
 import io.bowline.raft.systemtests.disaster.Rows.Row;
 import java.io.IOException;
@@ -32,7 +31,8 @@ import java.util.TreeSet;
  * <p>The recovery must not fail, or change or delete old data. Each group must then have a prefix
  * of its committed writes, each applied once, and must accept a write. If it has less than the
  * runbook promises, the plan's verdict must name the file at fault. If that verdict says that it
- * keeps every acknowledged write, it must. Both are excused if the files deceive the plan.
+ * keeps every acknowledged write, it must. Both are excused if the oracle finds a log that was
+ * shortened without a trace.
  */
 final class Disaster {
   /**
@@ -85,7 +85,7 @@ final class Disaster {
 
   private void checkForecast(String group, Result result) {
     boolean isSaidToKeepAll = result.isForecast(LossVerdict.Kind.KEEPS);
-    if (isSaidToKeepAll && mayDeceiveThePlan(group)) {
+    if (isSaidToKeepAll && oracles.get(group).hasUntraceableCut()) {
       return;
     }
     assertThat(result.verdict.keepsPromise() || result.wasWarned())
@@ -94,25 +94,6 @@ final class Disaster {
     if (isSaidToKeepAll) {
       assertThat(result.lostWrites).as("the lost writes of %s, said to keep all", group).isZero();
     }
-  }
-
-  /** Returns whether a log that looks whole has lost its end, or is an old copy (rule 11). */
-  private boolean mayDeceiveThePlan(String group) {
-    for (Report report : operator.appliedPlans().get(0).reports()) {
-      String node = report.directory().node().value();
-      Path log = topology.directory(node, group).log();
-      // A damaged backup, archive or database says nothing about the log's end.
-      String damagedLog = report.directory().path() + " is damaged";
-      boolean looksWhole =
-          report.problems().stream().noneMatch(problem -> problem.startsWith(damagedLog))
-              && report.sources().stream()
-                  .filter(one -> one.kind() == Source.Kind.LOG && one.group().value().equals(group))
-                  .anyMatch(one -> !one.is(Source.Flag.OPEN_ENDED));
-      if (looksWhole && (damage.hasZeroedIn(log) || damage.history.oldCopies().contains(node))) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private void recoverAndCheckOldData() throws IOException {

@@ -11,7 +11,6 @@ import java.util.Set;
  *
  * @param root never changes, because each {@link Disaster} works on a copy
  * @param writes the committed writes of each group, in order
- * @param oldCopies the nodes whose files were replaced by an earlier copy, and never fenced
  * @param changingGroups those whose last entry is a change of voters that has not committed
  * @param steps what happened, for the report of a failure
  */
@@ -20,7 +19,6 @@ record History(
     Path root,
     Map<String, List<Row>> writes,
     List<Backup> backups,
-    Set<String> oldCopies,
     Set<String> changingGroups,
     List<String> steps) {
 

@@ -54,7 +54,6 @@ final class HistoryWriter implements AutoCloseable {
   private final Hosts hosts;
   private final List<String> steps = new ArrayList<>();
   private final List<Backup> backups = new ArrayList<>();
-  private final Set<String> oldCopies = new TreeSet<>();
   private final Set<String> changingGroups = new TreeSet<>();
   private final Map<String, Archiver> archivers = new TreeMap<>();
 
@@ -312,14 +311,12 @@ final class HistoryWriter implements AutoCloseable {
     write(group, 2);
     stop(node, Stop.GRACEFUL);
     FileTrees.replace(root.resolve(node), copy);
-    oldCopies.add(node);
     steps.add("restore the old copy of " + node);
   }
 
   /** Runs a host that has an old copy until its peers have fenced it. */
   void fence(String node, String group) throws IOException, RaftException {
     steps.add("fence " + node);
-    oldCopies.remove(node);
     hosts.start(node);
     await(node + " to be fenced")
         .until(
@@ -401,7 +398,7 @@ final class HistoryWriter implements AutoCloseable {
       stopNow(node, how);
     }
     close();
-    return new History(topology, root, writes, backups, oldCopies, changingGroups, steps);
+    return new History(topology, root, writes, backups, changingGroups, steps);
   }
 
   List<String> steps() {

@@ -17,6 +17,7 @@ import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -73,6 +74,8 @@ final class Oracle {
    */
   private final List<String> doubtfulTermChanges = new ArrayList<>();
 
+  private boolean hasUntraceableCut;
+
   Oracle(Damage damage, String group) throws IOException {
     this.damage = damage;
     this.history = damage.history;
@@ -97,6 +100,8 @@ final class Oracle {
       StoredReplica replica = StoredReplica.readAll(history.root(), directory).get(group);
       if (replica != null) {
         logs.add(readReplica(directory, replica));
+        Optional<Block> cut = damage.firstZeroedIn(directory.log());
+        hasUntraceableCut |= cut.isPresent() && !leavesTrace(directory, cut.get());
       }
     }
     for (long state : states) {
@@ -105,6 +110,31 @@ final class Oracle {
     }
     logs.add(archive);
     requireAll(logs);
+  }
+
+  /** Returns whether any file of the host shows that its log went on from the zeroed block. */
+  private boolean leavesTrace(Directory directory, Block cut) throws IOException {
+    for (var stored : StoredReplica.readAll(history.root(), directory).entrySet()) {
+      StoredReplica replica = stored.getValue();
+      // Even a corrupt snapshot has its index in its name.
+      long reached = appliedIndex(damage.root.resolve(directory.database(stored.getKey())));
+      for (Snapshot snapshot : replica.snapshots) {
+        reached = Math.max(reached, snapshot.index());
+      }
+      if (reached > replica.highestIndexBefore(cut)) {
+        return true;
+      }
+    }
+    return StoredReplica.isProvenElsewhere(history.root(), directory, cut);
+  }
+
+  /**
+   * Returns whether a surviving log of the group has lost its end without a trace, which deceives
+   * any plan (disaster.md rule 11). An old copy cannot deceive one here, because a history always
+   * writes to a majority of other members too.
+   */
+  boolean hasUntraceableCut() {
+    return hasUntraceableCut;
   }
 
   /** Also pairs the replica's full snapshots with its log. */

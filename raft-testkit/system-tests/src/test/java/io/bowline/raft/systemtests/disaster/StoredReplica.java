@@ -26,6 +26,8 @@ final class StoredReplica {
   static final int PAGE = 4096;
 
   private static final int EPOCH_IN_SEGMENT = 24;
+  private static final int NUMBER_IN_BLOCK = 24;
+  private static final int DURABLE_BLOCK_HINT = 48;
   private static final int OWN_BLOCK_HEADER = 128;
   private static final int SHARED_BLOCK_HEADER = 48;
   private static final int RECORD_HEADER = 24;
@@ -69,6 +71,9 @@ final class StoredReplica {
   /** The blocks of a group's own directory, in the order in which they were written. */
   final List<Block> blocks = new ArrayList<>();
 
+  /** Every entry that was written, including overwritten and compacted ones. */
+  private final List<Entry> written = new ArrayList<>();
+
   private String group = "";
   private long compactedUpTo;
 
@@ -99,6 +104,29 @@ final class StoredReplica {
     }
     byGroup.keySet().retainAll(directory.groups());
     return byGroup;
+  }
+
+  /** Returns an upper bound of the log's end, if the given block and all later ones are lost. */
+  long highestIndexBefore(Block cut) {
+    return written.stream()
+        .filter(entry -> entry.block().precedes(cut.file(), cut.start()))
+        .mapToLong(Entry::index)
+        .reduce(compactedUpTo, Math::max);
+  }
+
+  /** Returns whether the vote, the manifest or a later segment says that the block was durable. */
+  static boolean isProvenElsewhere(Path root, Directory directory, Block block) throws IOException {
+    Path home = root.resolve(directory.log());
+    Path segment = root.resolve(block.file());
+    long number = read(segment).getLong(block.start() + NUMBER_IN_BLOCK);
+    for (Path later : FileTrees.files(home.resolve("log"), ".log")) {
+      if (later.compareTo(segment) > 0 && text(read(later), 0, 3).equals("BOW")) {
+        return true;
+      }
+    }
+    ByteBuffer hints = read(home.resolve(directory.isShared() ? "identity" : "ballot"));
+    return hints.getLong(DURABLE_BLOCK_HINT) >= number
+        || (!directory.isShared() && hints.getLong(PAGE + DURABLE_BLOCK_HINT) >= number);
   }
 
   /** The only replica of a group's own directory gets the empty incarnation. */
@@ -154,6 +182,7 @@ final class StoredReplica {
       long index = in.getLong(at + 16);
       String payload = text(in, at + FRAME_HEADER, in.getInt(at));
       entries.put(index, new Entry(index, in.getLong(at + 8), payload, block, at));
+      written.add(entries.get(index));
     }
   }
 
