@@ -13,6 +13,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
@@ -312,6 +313,8 @@ public final class DirectorySnapshot implements StateSnapshot {
       return children
           .sorted(Comparator.comparing(DirectorySnapshot::nameOf, Arrays::compareUnsigned))
           .toList();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
   }
 

@@ -24,7 +24,7 @@ public interface Disk {
   /** Returns the sorted names in the directory, or an empty list if it does not exist. */
   List<String> list(Path directory) throws IOException;
 
-  /** Returns whether the file or directory exists. */
+  /** Returns whether the file or directory exists. Throws if the path cannot be examined. */
   boolean exists(Path file) throws IOException;
 
   /** Opens an existing file for reading and writing. */

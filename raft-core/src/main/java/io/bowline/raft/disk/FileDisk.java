@@ -2,16 +2,20 @@ package io.bowline.raft.disk;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileStore;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashSet;
@@ -91,11 +95,13 @@ public final class FileDisk implements Disk {
   @Override
   public List<String> list(Path directory) throws IOException {
     requireNoLink(directory);
-    if (!Files.isDirectory(directory)) {
+    if (!exists(directory) || !Files.isDirectory(directory)) {
       return List.of();
     }
     try (Stream<Path> names = Files.list(directory)) {
       return names.map(path -> String.valueOf(path.getFileName())).sorted().toList();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     } catch (IOException e) {
       throw ShortageException.diagnoseOpenDirectory(directory, e);
     }
@@ -103,7 +109,21 @@ public final class FileDisk implements Disk {
 
   @Override
   public boolean exists(Path file) throws IOException {
-    return Files.exists(file, LinkOption.NOFOLLOW_LINKS);
+    // Files.exists is also false if it cannot tell, as without a permission or on a failing disk.
+    try {
+      Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+      return true;
+    } catch (NoSuchFileException e) {
+      return false;
+    } catch (FileSystemException e) {
+      // A path below a regular file is missing too, but has no exception of its own.
+      for (Path above = file.getParent(); above != null; above = above.getParent()) {
+        if (Files.isRegularFile(above)) {
+          return false;
+        }
+      }
+      throw e;
+    }
   }
 
   @Override

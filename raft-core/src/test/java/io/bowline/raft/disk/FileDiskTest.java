@@ -1,5 +1,6 @@
 package io.bowline.raft.disk;
 
+import static io.bowline.raft.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,6 +23,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests positional I/O, directory operations and locks on the real file system. */
@@ -51,6 +54,35 @@ class FileDiskTest {
 
     assertThat(directory.resolve("releases/data/lock")).exists();
     assertThat(directory.resolve("data")).doesNotExist();
+  }
+
+  /** A loop of links stands in for a missing permission, which does not stop root. */
+  @Test
+  void pathThatCannotBeExaminedIsNotTakenForAMissingOne() throws Exception {
+    Path loop = Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
+    Path file = Files.createFile(directory.resolve("file"));
+
+    assertThatThrownBy(() -> disk.exists(loop.resolve("a"))).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> disk.list(loop.resolve("a"))).isInstanceOf(IOException.class);
+    assertThat(disk.exists(loop)).isTrue();
+    assertThat(disk.exists(directory.resolve("missing/a"))).isFalse();
+    assertThat(disk.exists(file.resolve("a/b"))).isFalse();
+    assertThat(disk.list(file.resolve("."))).isEmpty();
+  }
+
+  /** Linux opens this directory of a zombie process, and then fails to read it. */
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void errorDuringAListingIsAnIoException() throws Exception {
+    Process parent = new ProcessBuilder("sh", "-c", "sleep 1 & echo $!; exec sleep 600").start();
+    try {
+      Path net = Path.of("/proc", parent.inputReader(UTF_8).readLine(), "net");
+      await()
+          .untilAsserted(
+              () -> assertThatThrownBy(() -> disk.list(net)).isInstanceOf(IOException.class));
+    } finally {
+      parent.destroyForcibly();
+    }
   }
 
   @Test

@@ -2,6 +2,8 @@ package io.bowline.raft.rocksdb;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.ReadOnlyDatabase;
@@ -10,10 +12,8 @@ import io.bowline.raft.runtime.state.Applier;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.spi.ToolProvider;
-import java.util.stream.Stream;
 
 /**
  * The {@link DatabaseProgram} for RocksDB, which opens databases read-only. The CLI brings this
@@ -40,29 +40,22 @@ final class DisasterTool implements ToolProvider, DatabaseProgram.Opener {
   @Override
   public void read(Path database, DatabaseProgram.Reader reader) throws Exception {
     requireRocksDb(database);
-    try {
-      ReadOnlyDatabase.read(
-          database, new byte[0], (records, rows) -> reader.read(records, () -> snapshotOf(rows)));
-    } catch (StorageException e) {
-      // RocksDB reports a lost table file or manifest as an I/O error.
-      boolean lacksFile = String.valueOf(e.getMessage()).contains("No such file");
-      throw lacksFile ? StorageException.corrupt(String.valueOf(e.getMessage())) : e;
-    }
+    ReadOnlyDatabase.read(
+        database, new byte[0], (records, rows) -> reader.read(records, () -> snapshotOf(rows)));
   }
 
   /** A wrong path must not pass for a corrupt database, because the right one would be ignored. */
   private static void requireRocksDb(Path database) throws IOException {
-    if (Files.exists(database.resolve("CURRENT"))) {
+    Disk disk = FileDisk.forReading();
+    if (disk.exists(database.resolve("CURRENT"))) {
       return;
     }
     Path inner = database.resolve("database"); // where a RocksService keeps it
-    if (Files.exists(inner)) {
+    if (disk.exists(inner)) {
       throw new IllegalArgumentException(database + " holds no database, but " + inner + " does");
     }
-    try (Stream<Path> files = Files.list(database)) {
-      if (files.noneMatch(file -> file.getFileName().toString().matches(OWN_FILE))) {
-        throw new IllegalArgumentException(database + " holds no RocksDB database");
-      }
+    if (disk.list(database.toRealPath()).stream().noneMatch(name -> name.matches(OWN_FILE))) {
+      throw new IllegalArgumentException(database + " holds no RocksDB database");
     }
     throw StorageException.corrupt("its file CURRENT is missing");
   }

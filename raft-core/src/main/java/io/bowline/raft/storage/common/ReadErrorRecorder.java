@@ -38,14 +38,12 @@ public final class ReadErrorRecorder extends ForwardingDisk {
 
   @Override
   public List<String> list(Path directory) throws IOException {
-    List<String> names = recording(directory, () -> super.list(directory));
-    for (String name : names) {
-      // The JDK reports a file whose inode it cannot read as missing.
-      if (!exists(directory.resolve(name))) {
-        record(directory.resolve(name), new IOException("it is listed, but cannot be examined"));
-      }
-    }
-    return names;
+    return recording(directory, () -> super.list(directory));
+  }
+
+  @Override
+  public boolean exists(Path file) throws IOException {
+    return recording(file, () -> super.exists(file));
   }
 
   @Override

@@ -29,11 +29,19 @@ final class DirectoryInspector {
     return identity;
   }
 
+  private static boolean exists(Path path) throws StorageException {
+    try {
+      return FileDisk.forReading().exists(path);
+    } catch (IOException e) {
+      throw StorageException.of(path + " cannot be examined", e);
+    }
+  }
+
   private static Identity read(Path directory) throws StorageException {
     Path file = directory.resolve(IdentityFile.NAME);
-    if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+    if (!exists(file)) {
       Path log = ServiceDirectory.log(directory);
-      String remedy = Files.exists(log) ? "specify " + log : file + " does not exist";
+      String remedy = exists(log) ? "specify " + log : file + " does not exist";
       throw new StorageException(directory + " holds no storage: " + remedy);
     }
     DirectoryLock.requireNotHeld(directory);

@@ -6,11 +6,14 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how {@code disaster} treats the files and options that operators give it. */
@@ -43,12 +46,66 @@ class DisasterCommandTest {
     assertThat(output.err()).contains("shop.Tool", "-Djarmode=tools");
   }
 
+  @Test
+  @Tag("slow")
+  void childStartsWithTheJvmOptionsOfTheEnvironment() throws Exception {
+    Files.writeString(Files.createDirectory(temp.resolve("database")).resolve("CURRENT"), "");
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    command.add(BowlineMain.class.getName());
+    command.addAll(List.of(arguments("--classpath", "a.jar", "--database-main", "shop.Tool")));
+    ProcessBuilder cli = new ProcessBuilder(command).redirectErrorStream(true);
+    cli.environment().put("JAVA_TOOL_OPTIONS", "-XX:+UseParallelGC -Xms64m -Xmx64m");
+
+    byte[] output = cli.start().getInputStream().readAllBytes();
+
+    assertThat(output).asString().contains("ClassNotFoundException: shop.Tool");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, database-wal", "true, database.trace", "false, database.mv.db"})
+  void fileThatMayBelongToTheDatabaseIsRefused(boolean isFile, String name) throws IOException {
+    if (isFile) {
+      Files.writeString(temp.resolve("database"), "rows");
+    } else {
+      Files.createDirectory(temp.resolve("database"));
+    }
+    Files.writeString(temp.resolve(name), "more rows");
+
+    CommandOutput output = report();
+
+    assertThat(output.exit()).isEqualTo(1);
+    assertThat(output.err()).contains(name + " may belong to the database");
+  }
+
+  @Test
+  void databaseThatCannotBeExaminedFailsTheReport() throws IOException {
+    Files.createSymbolicLink(temp.resolve("database"), Path.of("database"));
+
+    CommandOutput output = report("--database", "none");
+
+    assertThat(output.exit()).isEqualTo(2);
+    assertThat(output.err()).contains(temp.resolve("database").toString());
+  }
+
+  @Test
+  void copyThatAnInterruptedReportHasLeftIsIgnored() throws IOException {
+    Files.createDirectory(temp.resolve("database"));
+    Files.createDirectories(temp.resolve("disaster+00000000/databases/+copy"));
+
+    assertThat(report().exit()).isZero();
+  }
+
   private CommandOutput report(String... options) throws IOException {
+    return CommandOutput.of(arguments(options));
+  }
+
+  private String[] arguments(String... options) throws IOException {
     String log = Files.createDirectory(temp.resolve("raft")).toString();
     String names = "--cluster shop --group orders --node n1 --address host1:7000";
-    return CommandOutput.of(
-        Stream.of(new String[] {"disaster", "report", log}, names.split(" "), options)
-            .flatMap(Stream::of)
-            .toArray(String[]::new));
+    return Stream.of(new String[] {"disaster", "report", log}, names.split(" "), options)
+        .flatMap(Stream::of)
+        .toArray(String[]::new);
   }
 }

@@ -11,6 +11,7 @@ import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.examples.lab.LocalCluster;
 import io.bowline.raft.examples.lab.Ports;
@@ -145,6 +146,23 @@ class CustomDatabaseDisasterTest {
     try (RaftHost host = openHost()) {
       assertThat(append(describe(host).resume(), "new")).isEqualTo("kept, new");
     }
+  }
+
+  @Test
+  void fileThatTheDatabaseCreatesBesideItselfIsRefusedWhateverItsName() throws Exception {
+    Path database = Files.writeString(temp.resolve("notes"), "");
+    Files.writeString(temp.resolve("unrelated"), "text");
+    Path journal = temp.resolve("redo");
+    StateMachineFactory<String, String> factory =
+        file -> {
+          Files.writeString(file.resolveSibling(journal.getFileName()), "");
+          return new Notes(file);
+        };
+    assertThat(DurableState.runDatabaseTool(factory, "describe", database.toString())).isZero();
+
+    Files.writeString(journal, "writes");
+
+    assertThat(DurableState.runDatabaseTool(factory, "describe", database.toString())).isOne();
   }
 
   private String run(String step) {

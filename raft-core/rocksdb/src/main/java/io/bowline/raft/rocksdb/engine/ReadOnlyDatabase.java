@@ -1,13 +1,18 @@
 package io.bowline.raft.rocksdb.engine;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.StateRecord;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -20,6 +25,7 @@ import org.rocksdb.RocksIterator;
 /** Reads the database of a stopped node without changing any of its files. */
 public final class ReadOnlyDatabase {
   private static final int MAX_OPEN_FILES = 256;
+  private static final Pattern TABLE_FILE = Pattern.compile("\\d+\\.sst(?=:)");
 
   /** Receives Bowline's records and the rows, which are valid only during the call. */
   public interface Visitor {
@@ -33,6 +39,7 @@ public final class ReadOnlyDatabase {
    */
   public static void read(Path directory, byte[] start, Visitor visitor) throws Exception {
     requireStopped(directory);
+    ManifestVerifier.verifyBeforeOpen(FileDisk.forReading(), directory.toRealPath());
     NativeLibrary.load();
     List<ColumnFamilyHandle> families = new ArrayList<>();
     try (DBOptions options = new DBOptions();
@@ -65,7 +72,7 @@ public final class ReadOnlyDatabase {
   /** A read-only open ignores RocksDB's lock, and would miss a running node's unflushed writes. */
   private static void requireStopped(Path directory) throws IOException {
     Path lock = directory.resolve("LOCK");
-    if (!Files.exists(lock)) {
+    if (!FileDisk.forReading().exists(lock)) {
       return;
     }
     try (FileChannel file = FileChannel.open(lock)) {
@@ -92,8 +99,18 @@ public final class ReadOnlyDatabase {
     };
   }
 
-  private static IOException failure(Path directory, RocksDBException e) {
-    return RocksErrors.translate(
-        "cannot read the database in " + directory + ": " + e.getMessage(), e);
+  private static IOException failure(Path directory, RocksDBException e) throws IOException {
+    String what = "cannot read the database in " + directory + ": ";
+    String text = String.valueOf(e.getMessage());
+    // RocksDB may report a lost table file as an I/O error, in the operating system's language.
+    Matcher table = TABLE_FILE.matcher(text);
+    if (table.find() && !FileDisk.forReading().exists(directory.resolve(table.group()))) {
+      return StorageException.corrupt(what + table.group() + " is missing");
+    }
+    // RocksDB names the first missing family, so another program's database does not match.
+    if (text.endsWith("not found: " + new String(GuardedDatabase.TABLES, US_ASCII))) {
+      return StorageException.corrupt(what + "an interrupted restore has dropped its tables");
+    }
+    return RocksErrors.translate(what + text, e);
   }
 }

@@ -30,7 +30,9 @@ record DirectoryResolver(Disk disk, Path path) {
       return;
     }
     for (String name : disk.list(path)) {
-      if (name.equals("raft") || disk.exists(path.resolve(name).resolve("identity"))) {
+      Path identity = path.resolve(name).resolve("identity");
+      // Only root may enter a volume's lost+found.
+      if (name.equals("raft") || (!name.equals("lost+found") && disk.exists(identity))) {
         throw new IllegalArgumentException(path + " holds no log: specify " + path.resolve(name));
       }
     }

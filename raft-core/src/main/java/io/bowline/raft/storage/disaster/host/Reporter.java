@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -163,8 +164,16 @@ public final class Reporter {
   }
 
   private void addDatabases(Directory directory, Logs current) throws IOException {
-    List<Found> found = new DatabaseFolders(disk, directory).findAll();
-    List<Description> descriptions = databases.describe(found.stream().map(Found::path).toList());
+    DatabaseFolders folders = new DatabaseFolders(disk, directory);
+    List<Found> found = folders.findAll();
+    List<Path> paths = found.stream().map(Found::path).toList();
+    Set<Path> known = Set.copyOf(paths);
+    Set<GroupId> groups = new TreeSet<>(folders.candidates());
+    sources.forEach(source -> groups.add(source.group()));
+    for (GroupId group : groups) {
+      folders.requireNoFileBeside(group, known);
+    }
+    List<Description> descriptions = databases.describe(paths);
     for (int i = 0; i < found.size(); i++) {
       GroupId group = found.get(i).group();
       String plan = found.get(i).plan();

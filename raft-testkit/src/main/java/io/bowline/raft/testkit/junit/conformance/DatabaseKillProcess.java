@@ -36,7 +36,6 @@ final class DatabaseKillProcess {
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
-            "-XX:+UseSerialGC",
             "-XX:-UsePerfData",
             "-Djava.io.tmpdir=" + root, // A killed JVM leaves its unpacked native libraries.
             DatabaseKillProcess.class.getName(),

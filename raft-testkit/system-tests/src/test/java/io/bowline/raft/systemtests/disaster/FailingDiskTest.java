@@ -92,7 +92,6 @@ class FailingDiskTest {
     assertThat(lastIndexes(disk)).isEqualTo(lastIndexes(new FileDisk()));
   }
 
-  /** The JDK reports a file whose inode cannot be read as missing. */
   @Test
   void folderThatIsListedButCannotBeExaminedFailsTheReport() throws Exception {
     writeHistory(Layout.OWN_DIRECTORY);
@@ -100,7 +99,10 @@ class FailingDiskTest {
         new ForwardingDisk(new FileDisk()) {
           @Override
           public boolean exists(Path file) throws IOException {
-            return !file.startsWith(log.resolve("log")) && super.exists(file);
+            if (file.startsWith(log.resolve("log"))) {
+              throw new FileSystemException(file.toString(), null, EIO);
+            }
+            return super.exists(file);
           }
 
           @Override

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Recovers from a few chosen disasters, after which no intact write may be missing. */
@@ -173,6 +174,34 @@ class FixedDisastersTest {
     damage.zeroFrom(entryOfWrite(damage.history, "n2", 3));
 
     assertThat(forecast(damage)).contains("may lose", "n2 (damaged log)");
+  }
+
+  /** The groups of a host directory share one log, so a file of g1 also tells about g0. */
+  @ParameterizedTest
+  @CsvSource({"OWN_DIRECTORY, g0", "HOST_DIRECTORY, g0", "HOST_DIRECTORY, g1"})
+  void logThatEndsBeforeASnapshotOfTheSameTermDoesNotShowItsEnd(Layout layout, String group)
+      throws Exception {
+    bootstrap(new Topology(layout, State.MEMORY, 3, 3).withoutCleaning());
+    cluster.write("g0", 3);
+    cluster.write(group, 2);
+    cluster.snapshot("n2", group);
+    Damage damage = stopAll(Stop.CRASH);
+    damage.lose("n1");
+    damage.zeroFrom(entryOfWrite(damage.history, "n2", 3));
+
+    assertThat(forecast(damage)).contains("may lose", "n2 (damaged log)");
+  }
+
+  @Test
+  void replicaWithoutTheFolderOfItsSegmentsIsRecoveredFromItsSnapshot() throws Exception {
+    bootstrap(new Topology(Layout.OWN_DIRECTORY, State.MEMORY, 3, 3));
+    cluster.write("g0", 3);
+    cluster.snapshot("n3", "g0");
+    Damage damage = stopAll(Stop.GRACEFUL);
+    damage.lose("n1", "n2");
+    damage.delete(damage.history.topology().directory("n3", "g0").log().resolve("log"));
+
+    assertKeepsAllIntactWrites(damage, 4);
   }
 
   @Test
