@@ -100,7 +100,7 @@ public final class RocksTransaction extends RocksView {
   public <K, V> void put(Table<K, V> table, K key, V value) {
     requireUsable(table);
     byte[] storedKey = table.encodeKey(key);
-    write(storedKey, Optional.of(encodeChecked(table, storedKey, value)));
+    write(storedKey, Optional.of(encodeChecked(table, key, storedKey, value)));
   }
 
   /**

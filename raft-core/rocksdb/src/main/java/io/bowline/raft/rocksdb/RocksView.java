@@ -207,11 +207,11 @@ public sealed class RocksView permits RocksTransaction {
     }
   }
 
-  final <V> byte[] encodeChecked(Table<?, V> table, byte[] storedKey, V value) {
+  final <K, V> byte[] encodeChecked(Table<K, V> table, K key, byte[] storedKey, V value) {
     byte[] encoded = table.encodeValue(value);
     if (checker != null) {
       try {
-        checker.onWrite(table, storedKey, encoded);
+        checker.onWrite(table, key, storedKey, value, encoded);
       } catch (IllegalStateException e) {
         failure = e;
         throw e;

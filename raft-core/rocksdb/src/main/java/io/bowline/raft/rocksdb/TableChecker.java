@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.logging.ControlCharacters;
@@ -35,9 +36,9 @@ import java.util.stream.Collectors;
  *       cut.
  *   <li>A handler uses an undeclared table. On disk this is only reported, because throwing on the
  *       upgraded members alone would make them diverge. In memory it fails the test.
- *   <li>A handler writes a value that does not decode. This is checked only in memory, where it
- *       fails the test. Without declared tables it is only reported, because a correct service may
- *       never read a table with the codec that wrote it.
+ *   <li>A handler writes a value that does not decode, or a string that UTF-8 changes. This is
+ *       checked only in memory, where it fails the test. Without declared tables the former is only
+ *       reported, because a correct service may never read a table with the codec that wrote it.
  * </ol>
  *
  * <p>All of its own reads are {@linkplain Engine#probe probes}, so the work depends on the number
@@ -86,17 +87,24 @@ final class TableChecker {
   }
 
   /** Called for every row that a handler writes. */
-  void onWrite(Table<?, ?> table, byte[] key, byte[] value) {
+  <K, V> void onWrite(Table<K, V> table, K key, byte[] storedKey, V value, byte[] storedValue) {
     if (failsOnUse && !reportedUndecodable.contains(table.id)) {
-      checkDecoding(table, "key", () -> table.decodeKey(key));
-      checkDecoding(table, "value", () -> table.decodeValue(value));
+      checkDecoding(table, "key", key, () -> table.decodeKey(storedKey));
+      checkDecoding(table, "value", value, () -> table.decodeValue(storedValue));
     }
   }
 
-  private void checkDecoding(Table<?, ?> table, String part, Supplier<?> decoding) {
+  private void checkDecoding(Table<?, ?> table, String part, Object written, Supplier<?> decoding) {
     Throwable thrown =
         UserCodeGuard.attempt(() -> requireNonNull(decoding.get(), Table.DECODED_NULL));
     if (thrown == null) {
+      // A composite key shows its strings in its text. A value's text may be large or cyclic.
+      boolean hasText = part.equals("key") || written instanceof String;
+      if (hasText && !isValidUnicode(written) && isValidUnicode(decoding.get())) {
+        throw new IllegalStateException(
+            "%s would store half a surrogate pair in a %s as '?'. Cut strings only between code points"
+                .formatted(table, part));
+      }
       return;
     }
     String problem =
@@ -107,6 +115,10 @@ final class TableChecker {
     }
     reportedUndecodable.add(table.id);
     LOG.warn(thrown, problem);
+  }
+
+  private static boolean isValidUnicode(Object value) {
+    return UTF_8.newEncoder().canEncode(value.toString());
   }
 
   private static String describeUse(Collection<TableId> tables) {

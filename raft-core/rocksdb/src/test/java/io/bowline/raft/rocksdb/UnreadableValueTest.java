@@ -51,6 +51,32 @@ class UnreadableValueTest {
   }
 
   @Test
+  void stringThatAHandlerCutsWithinASurrogatePairFailsAtTheWrite() {
+    record Name(String text) {}
+    Table<Name, String> names =
+        Table.of("names", KeyCodec.utf8().map(Name::new, Name::text), Codec.utf8());
+    RocksService cuttingKeys =
+        RocksService.of(names)
+            .command(
+                STORE,
+                (text, tx) ->
+                    tx.merge(names, new Name(text.substring(0, 4)), text, String::concat));
+    RocksService cuttingValues =
+        RocksService.of(names)
+            .command(
+                STORE,
+                (text, tx) ->
+                    tx.merge(names, new Name(text), text.substring(0, 4), String::concat));
+    var simulated = SimulatedCluster.of(1).serve(ServiceUnderTest.of(cuttingKeys::inMemory));
+    assertThat(simulated.write(STORE, "an🎁")).isEqualTo("an🎁");
+
+    assertThatThrownBy(() -> simulated.write(STORE, "ann🎁"))
+        .hasStackTraceContaining("table 'names' would store half a surrogate pair in a key");
+    assertThatThrownBy(() -> cuttingValues.inMemory().call(STORE, "ann🎁"))
+        .hasStackTraceContaining("table 'names' would store half a surrogate pair in a value");
+  }
+
+  @Test
   void serviceWithoutDeclaredTablesOnlyWarnsOnceForEachTable() throws Exception {
     Table<Long, String> copies = Table.of("copies", KeyCodec.int64(), DIGITS);
     var machine =

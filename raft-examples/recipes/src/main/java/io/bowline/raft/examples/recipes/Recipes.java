@@ -39,7 +39,7 @@ final class Recipes {
   }
 
   static <T> Codec<T> json(Class<T> type) {
-    return JacksonCodec.of(type).withStableDecoding();
+    return JacksonCodec.stable(type);
   }
 
   /**
