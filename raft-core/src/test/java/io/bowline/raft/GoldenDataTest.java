@@ -54,7 +54,9 @@ import org.junit.jupiter.params.provider.CsvSource;
   "bf041975, 3",
   "8074054a, 3",
   "848ca5ec, 3",
-  "4eb4bbc8, 3"
+  "4eb4bbc8, 3",
+  "712cc152, 3",
+  "e1caec45, 3"
 })
 class GoldenDataTest {
   private static final NodeId N1 = NodeId.of("n1");

@@ -28,7 +28,17 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ParameterizedClass
 @ValueSource(
-    strings = {"459a0d35", "33adec5a", "fd01f100", "bf041975", "8074054a", "848ca5ec", "4eb4bbc8"})
+    strings = {
+      "459a0d35",
+      "33adec5a",
+      "fd01f100",
+      "bf041975",
+      "8074054a",
+      "848ca5ec",
+      "4eb4bbc8",
+      "712cc152",
+      "e1caec45"
+    })
 class GoldenJournalsTest {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final GoldenDataHost n1;

@@ -15,12 +15,12 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Opens the node and the archive that {@link GoldenArchiveWriter} wrote with the latest release. A
+ * Opens the node and the archive that {@link GoldenArchiveWriter} wrote with each release. A
  * failure means that users could not upgrade or restore, so never regenerate the data.
  */
 @Tag("slow")
 @ParameterizedClass
-@ValueSource(strings = "4eb4bbc8")
+@ValueSource(strings = {"bf041975", "8074054a", "848ca5ec", "4eb4bbc8", "712cc152", "e1caec45"})
 class GoldenArchiveTest {
   private final String release;
   @TempDir Path data;

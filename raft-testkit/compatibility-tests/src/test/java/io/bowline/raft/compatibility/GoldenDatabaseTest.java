@@ -29,12 +29,22 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 
 /**
- * Opens the RocksDB databases that {@link GoldenDatabaseWriter} wrote with the latest release. A
- * failure means that users could not upgrade or roll back, so never regenerate the data.
+ * Opens the RocksDB databases that {@link GoldenDatabaseWriter} wrote with each release. A failure
+ * means that users could not upgrade or roll back, so never regenerate the data.
  */
 @Tag("slow")
 @ParameterizedClass
-@ValueSource(strings = "4eb4bbc8")
+@ValueSource(
+    strings = {
+      "33adec5a",
+      "fd01f100",
+      "bf041975",
+      "8074054a",
+      "848ca5ec",
+      "4eb4bbc8",
+      "712cc152",
+      "e1caec45"
+    })
 class GoldenDatabaseTest {
   /** A table file ends with a checksum type, 40 bytes, the format version and a magic number. */
   private static final int FOOTER_BYTES = 53;
@@ -53,6 +63,10 @@ class GoldenDatabaseTest {
 
   @Test
   void groupContinuesWithItsSessionsAndTimers() throws Exception {
+    assertGroupContinues(data);
+  }
+
+  static void assertGroupContinues(Path data) throws Exception {
     long session = Long.parseLong(Files.readString(data.resolve("session.txt")));
     try (GoldenDatabaseGroup group = new GoldenDatabaseGroup(data)) {
       group.start(false);

@@ -19,20 +19,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class GoldenShardsTest {
   @ParameterizedTest
-  @ValueSource(strings = "4eb4bbc8")
+  @ValueSource(
+      strings = {
+        "fd01f100",
+        "bf041975",
+        "8074054a",
+        "848ca5ec",
+        "4eb4bbc8",
+        "712cc152",
+        "e1caec45"
+      })
   void placedGroupsContinueWithTheirTypedCommandsAndTimers(String release, @TempDir Path data)
       throws Exception {
-    assertContinues(release, data);
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"fd01f100", "bf041975", "8074054a", "848ca5ec"})
-  @Tag("long")
-  void placedGroupsOfAnOlderReleaseContinue(String release, @TempDir Path data) throws Exception {
-    assertContinues(release, data);
-  }
-
-  private static void assertContinues(String release, Path data) throws Exception {
     ReleasedBuild.unzip(Path.of("src/test/resources/golden", release + "-shards.zip"), data);
     try (GoldenShards cluster = new GoldenShards()) {
       cluster.start(data);

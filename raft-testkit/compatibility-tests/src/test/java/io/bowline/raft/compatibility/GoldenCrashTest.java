@@ -1,0 +1,22 @@
+package io.bowline.raft.compatibility;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Opens the files that {@link GoldenDatabaseWriter} left in both layouts when it was killed. As
+ * with {@link GoldenDatabaseTest}, never regenerate the data.
+ */
+@Tag("slow")
+class GoldenCrashTest {
+  @ParameterizedTest
+  @ValueSource(strings = {"712cc152", "e1caec45"})
+  void killedGroupKeepsEveryAcknowledgedWrite(String release, @TempDir Path data) throws Exception {
+    ReleasedBuild.unzip(Path.of("src/test/resources/golden", release + "-killed.zip"), data);
+
+    GoldenDatabaseTest.assertGroupContinues(data);
+  }
+}
