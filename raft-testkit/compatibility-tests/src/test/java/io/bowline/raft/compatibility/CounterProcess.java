@@ -13,6 +13,7 @@ import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.codec.JacksonCodec;
 import io.bowline.raft.compatibility.JsonCounters.Increment;
 import io.bowline.raft.compatibility.JsonCounters.Reply;
 import io.bowline.raft.grpc.GrpcClientTransport;
@@ -42,9 +43,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /**
- * A node or client process of {@link MixedClusterTest}. Apart from autopilot, it uses only the
- * released API, so the same class file runs on both versions. It answers each line of standard
- * input with one line.
+ * A node or client process of {@link MixedClusterTest}. It uses only the released API, so the same
+ * class file runs on both versions. It answers each line of standard input with one line.
  */
 final class CounterProcess {
   static final String CLUSTER = "mixed";
@@ -68,9 +68,7 @@ final class CounterProcess {
 
   /** The features that a cluster uses. */
   enum Setup {
-    /** Plaintext, group directories and Gson, because 988f9c4d has no {@code JacksonCodec}. */
-    BASIC,
-    /** TLS, host directories on the nodes with odd numbers, and {@code JacksonCodec}. */
+    /** TLS, host directories on the nodes with odd numbers, and {@link JsonCounters}. */
     FULL,
     /** Like {@code FULL}, but plaintext, and with {@link RocksCounters} at feature level 3. */
     DATABASE
@@ -79,7 +77,7 @@ final class CounterProcess {
   private final Setup setup;
   private final List<String> addresses;
   private final Path directory;
-  private final JsonCounters counters;
+  private final JsonCounters counters = new JsonCounters();
   private final AtomicLong databaseRestores = new AtomicLong();
 
   /** Set only on a node with {@link Setup#DATABASE}. */
@@ -87,12 +85,13 @@ final class CounterProcess {
 
   private CompletableFuture<Outcome<StateHash>> hash;
 
+  /** Set once the test has created the second group. */
+  private RaftNode<Increment, Reply> secondGroup;
+
   private CounterProcess(Setup setup, List<String> addresses, Path directory) {
     this.setup = setup;
     this.addresses = addresses;
     this.directory = directory;
-    this.counters =
-        setup == Setup.FULL ? WatchedCounters.create() : new JsonCounters(setup != Setup.BASIC);
   }
 
   /**
@@ -127,9 +126,15 @@ final class CounterProcess {
                 (setup == Setup.FULL ? transport.tls(tls(number)) : transport.plaintext()).build())
             .open()) {
       RaftNode<Increment, Reply> node = open(host, number);
+      Path secondDirectory = directory.resolve(id(number) + "-second");
+      if (Files.exists(secondDirectory)) {
+        openSecondGroup(host, secondDirectory);
+      }
       serve(
           request ->
               switch (request[0]) {
+                case "createSecond" -> openSecondGroup(host, secondDirectory);
+                case "incrementSecond" -> incrementSecondGroup();
                 case "count" -> count(request[1]);
                 case "state" -> counters.describe();
                 case "restores" -> database == null ? counters.restores() : databaseRestores.get();
@@ -153,6 +158,33 @@ final class CounterProcess {
         database.close();
       }
     }
+  }
+
+  /** Leaves the group's settings to the defaults, which may differ between the versions. */
+  private String openSecondGroup(RaftHost host, Path data) {
+    try {
+      secondGroup =
+          host.group(GroupId.of("second"), new JsonCounters())
+              .commands(JacksonCodec.of(Increment.class))
+              .replies(JacksonCodec.of(Reply.class))
+              .directory(data)
+              .bootstrapOrResume(initialMembers());
+      return "opened";
+    } catch (RaftException e) {
+      throw new IllegalStateException("cannot open the second group", e);
+    }
+  }
+
+  private long incrementSecondGroup() {
+    try (var client = secondGroup.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+      return client.submit(Increment.numbered("second", 1)).join().orElseThrow().count();
+    }
+  }
+
+  private Membership initialMembers() {
+    Member[] members = new Member[INITIAL_NODES];
+    Arrays.setAll(members, i -> Member.voter(id(i), addresses.get(i)));
+    return Membership.of(members);
   }
 
   /** Whether this very replica votes and serves, and not only an earlier one with its ID. */
@@ -186,7 +218,7 @@ final class CounterProcess {
               .build());
     }
     HostDirectory shared = null;
-    if (setup != Setup.BASIC && number % 2 == 1) {
+    if (number % 2 == 1) {
       shared = host.directory(data, STORAGE, (unused, id) -> describe(host));
       group.storage(shared.place(GROUP));
     } else {
@@ -199,10 +231,7 @@ final class CounterProcess {
       }
       return node;
     }
-    Member[] members = new Member[INITIAL_NODES];
-    Arrays.setAll(members, i -> Member.voter(id(i), addresses.get(i)));
-    Membership initial =
-        database == null ? Membership.of(members) : Membership.of(members).withFeatureLevel(3);
+    Membership initial = database == null ? initialMembers() : initialMembers().withFeatureLevel(3);
     if (number < INITIAL_NODES) {
       return group.bootstrapOrResume(initial);
     }
@@ -212,14 +241,13 @@ final class CounterProcess {
 
   private GroupBuilder<Increment, Reply> describe(RaftHost host) {
     return (database == null ? host.group(GROUP, counters) : describeDatabase(host))
-        .commands(counters.codec(Increment.class))
-        .replies(counters.codec(Reply.class))
+        .commands(JacksonCodec.of(Increment.class))
+        .replies(JacksonCodec.of(Reply.class))
         .storageOptions(STORAGE);
   }
 
   private GroupBuilder<Increment, Reply> describeDatabase(RaftHost host) {
-    // Old releases lack the class, and a direct assignment would make the verifier load it.
-    return host.group(GROUP, RocksCounters.asStateMachine(database))
+    return host.group(GROUP, database)
         .snapshots(SnapshotConfig.defaults().withEveryLogBytes(16 << 10))
         .listener(
             new RaftListener() {
@@ -256,8 +284,8 @@ final class CounterProcess {
             RaftClient.builder()
                 .cluster(ClusterId.of(CLUSTER))
                 .group(GROUP)
-                .commands(counters.codec(Increment.class))
-                .replies(counters.codec(Reply.class))
+                .commands(JacksonCodec.of(Increment.class))
+                .replies(JacksonCodec.of(Reply.class))
                 .addresses(addresses.subList(0, INITIAL_NODES))
                 .timeout(Duration.ofMinutes(IS_RELAXED ? 3 : 1))
                 .transport(transport)
@@ -284,7 +312,10 @@ final class CounterProcess {
               load.join();
             }
             return switch (request[0]) {
-              case "await" -> WatchedCounters.awaitCount(client, acknowledged.get() + 5);
+              case "await" ->
+                  client
+                      .await(JsonCounters.REACHES, acknowledged.get() + 5, Duration.ofMinutes(5))
+                      .join();
               case "watch" ->
                   client
                       .await(RocksCounters.REACHES, key + " " + request[1], Duration.ofMinutes(5))

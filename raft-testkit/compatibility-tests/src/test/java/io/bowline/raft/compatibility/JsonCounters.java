@@ -1,19 +1,17 @@
 package io.bowline.raft.compatibility;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.google.gson.Gson;
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.Snapshottable;
-import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.codec.JacksonCodec;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.QueryType;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -25,8 +23,8 @@ import java.util.TreeSet;
  *
  * <p>Synchronized, because the test inspects the state from another thread.
  */
-class JsonCounters
-    implements StateMachine<JsonCounters.Increment, JsonCounters.Reply>, Snapshottable {
+final class JsonCounters
+    implements QueryableStateMachine<JsonCounters.Increment, JsonCounters.Reply>, Snapshottable {
   /** Increments the counter {@code key}, toggles the tags and adds the amounts to their totals. */
   record Increment(String key, Set<String> tags, Map<String, Long> amounts) {
     static Increment numbered(String key, long number) {
@@ -46,23 +44,13 @@ class JsonCounters
     }
   }
 
-  private final boolean useJackson;
+  /** Returns the count of this build's client. A watch waits for the requested count. */
+  static final QueryType<Long, Long> REACHES =
+      QueryType.of("count", Codec.int64(), Codec.int64())
+          .waitingOn(wanted -> "", (wanted, count) -> count >= wanted);
+
   private State state = new State(Map.of(), Set.of(), Map.of()).copy();
   private int restores;
-
-  JsonCounters(boolean useJackson) {
-    this.useJackson = useJackson;
-  }
-
-  <T> Codec<T> codec(Class<T> type) {
-    if (useJackson) {
-      return JacksonCodec.of(type);
-    }
-    Gson gson = new Gson();
-    return Codec.of(
-        value -> gson.toJson(value).getBytes(UTF_8),
-        bytes -> gson.fromJson(UTF_8.decode(bytes).toString(), type));
-  }
 
   @Override
   public synchronized void apply(CommittedBatch<Increment, Reply> batch) {
@@ -77,6 +65,12 @@ class JsonCounters
       increment.amounts().forEach((name, amount) -> state.totals().merge(name, amount, Long::sum));
       batch.reply(query(increment));
     }
+    batch.signal("");
+  }
+
+  @Override
+  public List<QueryType.Handler<?, ?>> queryHandlers() {
+    return List.of(REACHES.handledBy(wanted -> count("CURRENT")));
   }
 
   @Override
@@ -86,18 +80,12 @@ class JsonCounters
 
   @Override
   public synchronized StateSnapshot snapshot() {
-    State copy = state.copy();
-    return useJackson
-        ? JacksonCodec.of(State.class).snapshotOf(copy)
-        : out -> out.write(codec(State.class).encode(copy));
+    return JacksonCodec.of(State.class).snapshotOf(state.copy());
   }
 
   @Override
   public synchronized void restore(InputStream json) throws IOException {
-    state =
-        useJackson
-            ? JacksonCodec.of(State.class).read(json)
-            : codec(State.class).decode(ByteBuffer.wrap(json.readAllBytes()));
+    state = JacksonCodec.of(State.class).read(json);
     restores++;
   }
 

@@ -73,15 +73,26 @@ class MixedClusterTest {
     assertThat(ask(clients.get(Version.CURRENT), "await")).startsWith("Committed");
 
     restart(0, Version.CURRENT);
+    nodes.values().forEach(node -> ask(node, "createSecond"));
+    assertSecondGroupCountsFrom(1);
     // Each version sends a snapshot to the other, and changes the membership of a mixed cluster.
     addAndRemove(3, Version.RELEASED, 0, 1);
     addAndRemove(4, Version.CURRENT, 1, 0);
     restart(1, Version.CURRENT);
     restart(2, Version.CURRENT);
     assertThat(ask(clients.get(Version.CURRENT), "await")).startsWith("Committed");
+    assertSecondGroupCountsFrom(4);
     rollTo(Version.RELEASED);
 
+    assertSecondGroupCountsFrom(7);
     assertEveryWriteAppliedOnce();
+  }
+
+  /** Writes through each node to the group that was created during the upgrade. */
+  private void assertSecondGroupCountsFrom(long first) {
+    for (int id = 0; id < INITIAL_NODES; id++) {
+      assertThat(number(nodes.get(id), "incrementSecond")).isEqualTo(first + id);
+    }
   }
 
   @Test

@@ -51,7 +51,6 @@ class MixedPlacementTest {
   private final Map<Version, NodeProcess> clis = new EnumMap<>(Version.class);
   private final List<String> groups = new ArrayList<>();
   private MixedProcesses processes;
-  private boolean hasOrders;
   private Process archiver;
 
   @AfterEach
@@ -65,7 +64,6 @@ class MixedPlacementTest {
   @Test
   void operatorUpgradesAndRollsBackWithEitherCliWhileAnArchiverRuns() throws Exception {
     processes = new MixedProcesses(directory);
-    hasOrders = true;
     for (Version version : Version.values()) {
       clis.put(version, processes.start(version, "cli-" + version, CliProcess.class.getName()));
     }
@@ -105,18 +103,28 @@ class MixedPlacementTest {
     awaitSettled("the move");
 
     // Hosts 0 and 3 now run this build, and hosts 1 and 2 the release.
-    create(0, "created-by-current");
-    create(1, "created-by-released");
+    List<String> created = List.of("created-by-current", "created-by-released");
+    create(0, created.get(0));
+    create(1, created.get(1));
+    awaitSettled("creating groups");
+    created.forEach(group -> incrementTo(1, group));
     loseDisk(0, CURRENT);
     loseDisk(1, RELEASED);
 
     restart(1, CURRENT);
     restart(2, CURRENT);
+    created.forEach(group -> incrementTo(2, group));
     for (int id = 0; id < addresses.size(); id++) {
       restart(id, RELEASED);
     }
 
+    created.forEach(group -> incrementTo(3, group));
     assertEveryWriteAppliedOnce();
+  }
+
+  private void incrementTo(long expected, String group) {
+    assertThat(number(holders(group).get(0), "add " + group + " writes")).isEqualTo(expected);
+    awaitCount(group, "writes", expected);
   }
 
   private void startReleasedCluster() throws IOException {
@@ -130,15 +138,7 @@ class MixedPlacementTest {
       String key = version.name();
       String all = String.join(",", addresses);
       clients.put(
-          version,
-          processes.start(
-              version,
-              key,
-              "-Dorders=" + hasOrders,
-              ShardProcess.class.getName(),
-              "client",
-              key,
-              all));
+          version, processes.start(version, key, ShardProcess.class.getName(), "client", key, all));
     }
     awaitSettled("the first start");
   }
@@ -241,14 +241,7 @@ class MixedPlacementTest {
     hosts.put(
         id,
         processes.start(
-            version,
-            name,
-            "-Dorders=" + hasOrders,
-            main,
-            "host",
-            name,
-            addresses.get(id),
-            directory.toString()));
+            version, name, main, "host", name, addresses.get(id), directory.toString()));
   }
 
   /** Waits until each group has just the replicas that every host wants, and accepts writes. */

@@ -1,6 +1,5 @@
 package io.bowline.raft.compatibility;
 
-import io.bowline.raft.StateMachine;
 import io.bowline.raft.compatibility.JsonCounters.Increment;
 import io.bowline.raft.compatibility.JsonCounters.Reply;
 import io.bowline.raft.model.Codec;
@@ -53,10 +52,6 @@ final class RocksCounters implements TimedRocksApplication<Increment, Reply> {
 
   static RocksStateMachine<Increment, Reply> open(Path directory) throws IOException {
     return RocksStateMachine.open(directory, new RocksCounters(), 8 << 20);
-  }
-
-  static StateMachine<Increment, Reply> asStateMachine(RocksStateMachine<Increment, Reply> state) {
-    return state;
   }
 
   static long count(RocksView view, String key) {

@@ -168,6 +168,13 @@ final class ShardHost implements AutoCloseable {
     return host.groups().get(GroupId.of(group));
   }
 
+  /** Increments a counter of a group that has a replica here, and returns its new value. */
+  long add(String group, String key) {
+    try (var client = replica(group).clientBuilder().timeout(Duration.ofMinutes(2)).open()) {
+      return client.submit(ADD, key).join().orElseThrow();
+    }
+  }
+
   /** Reads a counter from the local replica, or returns -1 if the replica refuses. */
   long count(String group, String key) {
     return replica(group).readStale(COUNT, key).join().orElse(-1L);

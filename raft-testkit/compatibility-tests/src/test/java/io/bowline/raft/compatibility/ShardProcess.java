@@ -25,9 +25,6 @@ final class ShardProcess {
   /** The groups that the clients write to. */
   static final List<String> SHARDS = List.of("s0", "s1", "s2", "s3");
 
-  /** Whether to use {@link Orders} too, which needs at least bf041975. */
-  private static final boolean HAS_ORDERS = Boolean.getBoolean("orders");
-
   private static final Duration PAUSE_BETWEEN_ROUNDS = Duration.ofMillis(200);
 
   private ShardProcess() {}
@@ -48,7 +45,7 @@ final class ShardProcess {
             directory.resolve(id),
             GrpcTransport.builder().plaintext().listen(address).build(),
             AutopilotConfig.watching(directory.resolve("hosts")),
-            HAS_ORDERS ? Orders.addTo(ShardHost.SERVICE) : ShardHost.SERVICE)) {
+            Orders.addTo(ShardHost.SERVICE))) {
       CounterProcess.serve(
           request ->
               switch (request[0]) {
@@ -56,6 +53,7 @@ final class ShardProcess {
                 case "create" -> host.create(request[1]);
                 case "shards" -> String.join(" ", host.shards());
                 case "unsettled" -> host.unsettled().toString().replace('\n', ' ');
+                case "add" -> host.add(request[1], request[2]);
                 case "count" -> host.count(request[1], request[2]);
                 default -> throw new IllegalArgumentException("unknown request " + request[0]);
               });
@@ -67,10 +65,7 @@ final class ShardProcess {
    * client writes this counter, so a lost or repeated write shows in the reply.
    */
   private static void runClient(String key, List<String> addresses) {
-    List<CommandType<?, ?>> types = new ArrayList<>(List.of(ShardHost.ADD, ShardHost.REMIND));
-    if (HAS_ORDERS) {
-      types.add(Orders.PLACE);
-    }
+    List<CommandType<?, ?>> types = List.of(ShardHost.ADD, ShardHost.REMIND, Orders.PLACE);
     List<RaftClient<Command, Reply>> clients = new ArrayList<>();
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext()) {
       for (String shard : SHARDS) {
@@ -115,14 +110,12 @@ final class ShardProcess {
       throw new AssertionError("expected count " + expected + ", but got " + outcome);
     }
     client.submit(ShardHost.REMIND, 100L).join().orElseThrow();
-    if (HAS_ORDERS) {
-      client.submit(Orders.PLACE, Orders.VALID).join().orElseThrow();
-      Outcome<Long> rejected = client.submit(Orders.PLACE, Orders.INVALID).join();
-      if (!(rejected instanceof Outcome.NotCommitted<Long> refused
-          && refused.refusal() instanceof Refusal.Invalid invalid
-          && invalid.detail().equals(Orders.REASON))) {
-        throw new AssertionError("expected a rejection, but got " + rejected);
-      }
+    client.submit(Orders.PLACE, Orders.VALID).join().orElseThrow();
+    Outcome<Long> rejected = client.submit(Orders.PLACE, Orders.INVALID).join();
+    if (!(rejected instanceof Outcome.NotCommitted<Long> refused
+        && refused.refusal() instanceof Refusal.Invalid invalid
+        && invalid.detail().equals(Orders.REASON))) {
+      throw new AssertionError("expected a rejection, but got " + rejected);
     }
   }
 }
