@@ -56,6 +56,10 @@ check_release() {
   fi
 }
 
+is_outvoted() {
+  [[ $($bowline doctor || true) =~ " $1 of group "[^\ ]+" is outvoted" ]]
+}
+
 # A pod without its volume refills its database and becomes ready. Only the second loss is a finding.
 check_databases() {
   local report
@@ -101,7 +105,8 @@ while true; do
     elif $bowline admin can-stop "n${pod##*-}" --wait --within 10s "$@"; then
       kubectl delete pod "$pod"
       echo "waiting until $pod is ready"
-      until kubectl wait pod "$pod" --for=condition=Ready > /dev/null 2>&1; do sleep 1; done
+      # An outvoted replica stays unready after its rollback, but can-stop counts its vote.
+      until kubectl wait pod "$pod" --for=condition=Ready > /dev/null 2>&1 || is_outvoted "n${pod##*-}"; do sleep 1; done
       break
     elif [ $? = 2 ]; then
       exit 2 # wrong usage

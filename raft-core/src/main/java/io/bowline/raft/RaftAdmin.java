@@ -490,9 +490,27 @@ public final class RaftAdmin {
    * the end stalls the log, and can cause an election.
    *
    * @param sink written and flushed on a host thread; it may block, and it is not closed
-   * @return the outcome of the backup
+   * @return the outcome of the backup; {@code NO_SNAPSHOT} if this replica is outvoted
    */
   public CompletableFuture<BackupOutcome> backup(OutputStream sink) {
+    BackupOutcome outvoted =
+        new BackupOutcome.NotWritten(
+            BackupOutcome.Reason.NO_SNAPSHOT,
+            "this replica is outvoted, so its state may be wrong: back up another member, or name"
+                + " this one with --only. See docs/operations/diverged.md");
+    return runtime.isOutvoted()
+        ? CompletableFuture.completedFuture(outvoted)
+        : backup(sink, null).thenApply(outcome -> runtime.isOutvoted() ? outvoted : outcome);
+  }
+
+  /**
+   * Like {@link #backup}, but also takes the state of an outvoted replica, which differs from the
+   * majority's (docs/operations/diverged.md). Do not use it for regular backups.
+   *
+   * @param sink receives the backup, as in {@link #backup}
+   * @return the outcome of the backup
+   */
+  public CompletableFuture<BackupOutcome> backupEvenIfOutvoted(OutputStream sink) {
     return backup(sink, null);
   }
 

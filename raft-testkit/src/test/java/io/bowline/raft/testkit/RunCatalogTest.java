@@ -68,6 +68,15 @@ class RunCatalogTest {
         .containsAll(Stream.of(LivenessCoverage.values()).map(LivenessCoverage::text).toList());
   }
 
+  @Test
+  void outvotedLeaderGivesWayAndIsClearedAfterTheFault() {
+    for (long seed : seedsOf("outvoted_leader").limit(2).toArray()) {
+      RunReport report = new SimulatedRun(RunPlan.of(seed), RunObserver.NONE).run();
+
+      assertThatNoException().isThrownBy(report::requirePassed);
+    }
+  }
+
   /** A follower has caught up even if the last entries never reach its state machine. */
   @Test
   void slowReplicasCaseAllowsATransferToAFollowerThatHasCaughtUp() {

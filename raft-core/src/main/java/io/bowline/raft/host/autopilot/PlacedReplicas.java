@@ -252,6 +252,8 @@ final class PlacedReplicas implements ReplacementService.Placement {
     FoundingId bootstrapId = replica == null ? null : replica.runtime.bootstrapId();
     if (replica == null || bootstrapId == null || hasLeader(replica) || host.isPaused()) {
       poll.stop();
+    } else if (replica.runtime.isOutvoted()) {
+      poll.stop(); // it may hold the only right state
     } else if (poll.provesRemoval(group, bootstrapId, replica.runtime.observer().incarnation())) {
       destroy(group, bootstrapId, replica.runtime.observer().incarnation());
       poll.stop();

@@ -106,6 +106,17 @@ sealed interface LivenessFault extends Fault {
   }
 
   /**
+   * Makes the leader believe that it is outvoted. It must give way ({@code OUTVOTED_GIVES_WAY}),
+   * and not serve after a restart ({@code OUTVOTED_STAYS}).
+   */
+  record OutvotedLeader() implements LivenessFault {
+    @Override
+    public Runnable strike(Cluster cluster) {
+      return OutvotedLeaderScenario.inject(cluster);
+    }
+  }
+
+  /**
    * Limits all links, and writes a command that takes eight election timeouts to cross one. It must
    * commit without an election, and other calls must succeed ({@code LARGE_COMMAND_COMMITS}).
    *

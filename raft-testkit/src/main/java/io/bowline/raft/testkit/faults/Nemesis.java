@@ -88,7 +88,8 @@ public final class Nemesis {
                 fault instanceof SnapshotFault.CorruptDatabase
                     || fault instanceof SnapshotFault.UnreadableDatabases
                     || fault instanceof SnapshotFault.StarvedDatabase
-                    || fault instanceof SnapshotFault.FullDatabase);
+                    || fault instanceof SnapshotFault.FullDatabase
+                    || fault instanceof LivenessFault.OutvotedLeader);
   }
 
   /** Returns whether the schedule has a fault during which every call must succeed. */

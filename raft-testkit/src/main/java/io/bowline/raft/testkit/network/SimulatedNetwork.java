@@ -6,6 +6,7 @@ import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.simulation.Life;
 import io.bowline.raft.testkit.simulation.Names;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,6 +117,7 @@ public final class SimulatedNetwork {
   private long messages;
   private boolean healed;
   boolean dropsCopies;
+  BiFunction<Integer, Payload, Payload> hostMessageFilter = (to, message) -> message;
 
   final RecordCodec<Envelope> envelopes = RecordCodec.of(Envelope.class);
   final RecordCodec<GroupWord> handshakes = RecordCodec.of(GroupWord.class);
@@ -396,9 +399,15 @@ public final class SimulatedNetwork {
     return invalidNumbers;
   }
 
+  /** Passes each host message, with its receiver's slot, through a function before delivery. */
+  public void alterHostMessages(BiFunction<Integer, Payload, Payload> filter) {
+    hostMessageFilter = filter;
+  }
+
   /** Clears all network faults. */
   public void heal() {
     healed = true;
+    hostMessageFilter = (to, message) -> message;
     invalidNumbers.clear();
     rates.clear();
     for (int slot = 0; slot < holding.length; slot++) {

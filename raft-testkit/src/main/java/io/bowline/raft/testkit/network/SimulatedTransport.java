@@ -215,7 +215,8 @@ final class SimulatedTransport implements Transport {
   }
 
   void deliverHostMessage(NodeId from, Payload content) {
-    runIfOpen(() -> handler().onHostMessage(from, content));
+    runIfOpen(
+        () -> handler().onHostMessage(from, network.hostMessageFilter.apply(slot(), content)));
   }
 
   @Override

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.ComparableState;
+import io.bowline.raft.RaftAdmin;
 import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
@@ -52,6 +54,7 @@ class OutvotedReplicaTest {
   private IntToLongFunction replyError = slot -> 0;
   private int scans;
   private int openViews;
+  private int hashedViews;
 
   private final class Counter
       implements StateMachine<String, Long>, Snapshottable, ComparableState {
@@ -88,6 +91,7 @@ class OutvotedReplicaTest {
         public void writeTo(OutputStream out) throws IOException {
           new DataOutputStream(out).writeLong(captured[0]);
           new DataOutputStream(out).writeLong(captured[1]);
+          hashedViews++;
         }
 
         @Override
@@ -196,6 +200,11 @@ class OutvotedReplicaTest {
     RaftClient<String, Long> client = cluster.openClient();
     Machine odd = outvoteLeader();
     assertRefusesCalls(odd);
+    RaftAdmin admin = odd.node(GROUP).admin();
+    assertThat(cluster.get(() -> admin.backup(OutputStream.nullOutputStream())).toString())
+        .contains("NotWritten", "outvoted");
+    assertThat(cluster.get(() -> admin.backupEvenIfOutvoted(OutputStream.nullOutputStream())))
+        .isInstanceOf(BackupOutcome.Written.class);
     RaftNode<String, Long> leader = cluster.leader(GROUP).node(GROUP);
     assertThat(cluster.get(() -> leader.admin().transfer(odd.id)))
         .isInstanceOf(TransferOutcome.Refused.class);
@@ -235,6 +244,38 @@ class OutvotedReplicaTest {
     assertThat(cluster.get(leader::status).service().divergedFrom()).isEmpty();
     assertThat(cluster.get(() -> leader.admin().transfer(odd.id)))
         .isNotInstanceOf(TransferOutcome.Refused.class);
+  }
+
+  @Test
+  void leaderWithholdsTheRepliesInFlightAndEndsItsTask() {
+    List<String> tasks = new ArrayList<>();
+    cluster.groupOptions = builder -> builder.whileLeader(leadership -> () -> tasks.add("closed"));
+    start();
+    Machine odd = cluster.leader(GROUP);
+    RaftNode<String, Long> node = odd.node(GROUP);
+    fee = slot -> slot == odd.slot ? 30 : 0;
+    List<Outcome<Long>> late = new ArrayList<>();
+    boolean[] isOutvoted = {false};
+    node.admin().events(event -> isOutvoted[0] |= event.text().contains("a majority of the"));
+
+    for (int millis = 0; millis < 10_000 && node.isLeader(); millis++) {
+      cluster.simulation.run(
+          () -> {
+            var unused =
+                node.propose("add")
+                    .thenAccept(
+                        outcome -> {
+                          if (isOutvoted[0]) {
+                            late.add(outcome);
+                          }
+                        });
+          });
+      cluster.simulation.run(Duration.ofMillis(1));
+    }
+    run(1);
+
+    assertThat(late).noneMatch(Outcome::hasReply).anyMatch(Outcome.Unknown.class::isInstance);
+    assertThat(tasks).containsExactly("closed");
   }
 
   @Test
@@ -378,6 +419,35 @@ class OutvotedReplicaTest {
 
     assertThat(outvoted()).containsExactly(cluster.machines.get(2));
     assertThat(scans).isBetween(3, 6);
+    assertThat(openViews).isZero();
+  }
+
+  @Test
+  void idleGroupsAreNeverScannedAndABurstComparesEveryGroup() {
+    cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, 50);
+    cluster.groupOptions = builder -> builder.config(SLOW_TIMERS);
+    start();
+    run(3_600);
+    scans = 0;
+    hashedViews = 0;
+
+    run(86_400);
+    assertThat(scans).isZero();
+
+    cluster.simulation.run(
+        () ->
+            cluster.machines.forEach(
+                machine ->
+                    cluster
+                        .groups
+                        .keySet()
+                        .forEach(
+                            group -> {
+                              var unused = machine.node(group).propose("add");
+                            })));
+    run(60);
+    assertThat(scans).isEqualTo(3 * 50);
+    assertThat(hashedViews).isEqualTo(3 * 50);
     assertThat(openViews).isZero();
   }
 }

@@ -13,6 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,7 +27,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Deploys each mistaken release of {@link ReleaseHost} on three processes, and checks that it is
- * stopped before the raise, and that a rollback loses no row.
+ * stopped before the raise, and that neither a rollback nor the runbooks lose a row.
  */
 @Tag("long")
 @Isolated
@@ -46,6 +49,14 @@ class MistakenReleaseTest {
   void start() throws Exception {
     nodes = new LocalCluster(directory.resolve("hosts"), HOSTS, this::commandLine);
     transport = GrpcClientTransport.builder().plaintext().build();
+    openClient();
+    nodes.startAll();
+    awaitSuccess("admin", "bootstrap", "--within", "2m");
+    client.submitAndWait(ReleaseHost.BAN, "mallory").orElseThrow();
+    assertNoRowIsLost();
+  }
+
+  private void openClient() {
     client =
         RaftClient.builder()
             .cluster(ClusterId.of("shop"))
@@ -54,10 +65,6 @@ class MistakenReleaseTest {
             .timeout(TIMEOUT)
             .transport(transport)
             .open();
-    nodes.startAll();
-    awaitSuccess("admin", "bootstrap", "--within", "2m");
-    client.submitAndWait(ReleaseHost.BAN, "mallory").orElseThrow();
-    assertNoRowIsLost();
   }
 
   @AfterEach
@@ -107,11 +114,22 @@ class MistakenReleaseTest {
     deploy(0, Release.UNGUARDED_INDEX);
     assertNoRowIsLost();
     assertThat(bowline("doctor", "--compare-state").output()).contains("diverged.md");
+    awaitOutvoted("n1");
+    awaitSuccess("admin", "can-stop", "n1");
     assertRefused(0, Release.FIRST, "table 'by-item'");
     allowsUndeclaredTables = true;
-    rollBack(0);
+    deploy(0, Release.FIRST);
+    assertNoRowIsLost();
+    assertNoSnapshotWasRestored(0);
+    awaitOutvoted("n1");
 
     allowsUndeclaredTables = false;
+    backUp(1);
+    awaitSuccess("admin", "can-stop", "n1");
+    stopAndEmpty(0);
+    nodes.start(0);
+    awaitThreeEqualVoters();
+
     for (int host = 0; host < HOSTS; host++) {
       deploy(host, Release.UNGUARDED_INDEX);
       assertNoRowIsLost();
@@ -130,6 +148,110 @@ class MistakenReleaseTest {
     rollBack(2);
   }
 
+  @Test
+  void groupStartsOverFromARightReplicaThatIsOutvoted() throws Exception {
+    restart(1, Release.UNGUARDED_INDEX);
+    awaitSuccess("admin", "can-stop", "n3");
+    restart(2, Release.UNGUARDED_INDEX);
+    assertNoRowIsLost();
+    assertThat(follow("diverged.md", "Remedy", 0, Map.of()).output()).contains("n1 differs");
+    awaitOutvoted("n1");
+
+    Path backup = backUp(0);
+    for (int host = 0; host < HOSTS; host++) {
+      stopAndEmpty(host);
+    }
+    Map<String, String> names =
+        Map.of(
+            "orders.backup", backup.toString(),
+            "data/n1/raft", nodes.data(0).resolve("raft").toString(),
+            "orders", ReleaseHost.GROUP.value());
+    assertSucceeded(follow("recover.md", "Restore a backup", 0, names));
+    release = Release.FIRST;
+    startNewGroup();
+  }
+
+  @Test
+  void outvotedSurvivorOfALostMajorityServesAfterTheRecovery() throws Exception {
+    deploy(1, Release.UNGUARDED_INDEX);
+    assertNoRowIsLost();
+    assertThat(follow("diverged.md", "Remedy", 0, Map.of()).output()).contains("n2 differs");
+    awaitOutvoted("n2");
+    for (int host : List.of(0, 2)) {
+      stopAndEmpty(host);
+    }
+    stop(1);
+
+    Path report = directory.resolve("n2.report");
+    Map<String, String> names =
+        Map.of(
+            "data/n2/raft", nodes.data(1).resolve("raft").toString(),
+            "'service/lib/*'", System.getProperty("java.class.path"),
+            "*.report", report.toString(),
+            "n1", "n1,n3",
+            "shop.plan", directory.resolve("shop.plan").toString());
+    Files.writeString(report, follow("recover.md", "2. Report each directory", 1, names).output());
+    assertSucceeded(follow("recover.md", "3. Make the plan", 1, names));
+    assertSucceeded(follow("recover.md", "4. Apply the plan", 1, names));
+    startNewGroup();
+  }
+
+  /** Runs the first command of a runbook's section, with this cluster's names and addresses. */
+  private BowlineCli.Result follow(String page, String heading, int host, Map<String, String> names)
+      throws Exception {
+    Matcher command =
+        Pattern.compile("(?m)^ *bowline ([^>\n]+)").matcher(RunbookShell.section(page, heading));
+    assertThat(command.find()).as(heading).isTrue();
+    String[] words =
+        Stream.of(command.group(1).strip().split(" "))
+            .map(word -> word.equals("host1:7000") ? nodes.addresses().get(host) : word)
+            .map(word -> names.getOrDefault(word, word))
+            .toArray(String[]::new);
+    if (words[0].equals("doctor")) {
+      return bowline(words);
+    }
+    Stream<String> security = words[0].equals("admin") ? Stream.of("--plaintext") : Stream.empty();
+    return BowlineCli.run(Stream.concat(Stream.of(words), security).toArray(String[]::new));
+  }
+
+  private static void assertSucceeded(BowlineCli.Result result) {
+    assertThat(result.exitCode()).as(result.output()).isZero();
+  }
+
+  private Path backUp(int host) throws Exception {
+    Path file = directory.resolve("right.backup");
+    Map<String, String> names = Map.of("right.backup", file.toString());
+    assertSucceeded(follow("diverged.md", "Replace the wrong replicas", host, names));
+    return file;
+  }
+
+  private void awaitOutvoted(String node) {
+    awaitFinding(node + " of group shop is outvoted", "[diverged]");
+  }
+
+  private void stop(int host) throws Exception {
+    nodes.process(host).terminate();
+    assertThat(nodes.process(host).awaitExit(TIMEOUT.toSeconds())).isTrue();
+  }
+
+  private void stopAndEmpty(int host) throws Exception {
+    stop(host);
+    LocalCluster.wipe(nodes.data(host));
+  }
+
+  private void startNewGroup() throws Exception {
+    client.close();
+    nodes.startAll();
+    openClient();
+    awaitThreeEqualVoters();
+  }
+
+  private void awaitThreeEqualVoters() throws Exception {
+    assertNoRowIsLost();
+    awaitSuccess("doctor", "--compare-state");
+    assertThat(bowline("admin", "members").output()).doesNotContain("learner");
+  }
+
   private List<String> commandLine(LocalCluster cluster, int host) {
     return LocalCluster.java(
         List.of(
@@ -144,12 +266,15 @@ class MistakenReleaseTest {
   }
 
   private void deploy(int host, Release next) throws Exception {
-    nodes.process(host).terminate();
-    assertThat(nodes.process(host).awaitExit(TIMEOUT.toSeconds())).isTrue();
+    restart(host, next);
+    placeOrders();
+  }
+
+  private void restart(int host, Release next) throws Exception {
+    stop(host);
     Files.delete(nodes.log(host));
     release = next;
     nodes.start(host);
-    placeOrders();
   }
 
   private void assertRefused(int host, Release next, String table) throws Exception {

@@ -39,6 +39,7 @@ class RolloutScriptTest {
           *creationTimestamp*) echo "2026-01-0${2#*/}T00:00:00Z" ;;
           *'hash!='*) for pod in seats-*; do [ "$(< $pod)" = "$TARGET" ] || echo "True:$pod"; done ;;
           'get pods'*) for pod in seats-*; do printf '%s ' "$(< $pod)"; done ;;
+          'wait pod'*) [ ! -e "unready-$3" ] ;;
           delete*) printf "$TARGET" > "$3" ;;
           exec*doctor*) cat "report-$(cat seats-*)" 2> /dev/null || echo "$REPORT"; return 1 ;;
           exec*request-backup*) echo "no backup from $2"; return 1 ;;
@@ -126,6 +127,14 @@ class RolloutScriptTest {
     doctorFinds("not_compared");
     assertThat(rollOut("3")).isEqualTo("exit 0, pods 333");
     assertThat(output).containsSubsequence(report, "incomplete", report);
+  }
+
+  @Test
+  void doesNotWaitForAnOutvotedPod() throws Exception {
+    Files.createFile(directory.resolve("unready-seats-1"));
+    report = "- n1 of group seats is outvoted, and serves no client";
+
+    assertThat(rollOut("2", "--skip-checks")).isEqualTo("exit 0, pods 222");
   }
 
   @Test

@@ -351,6 +351,16 @@ public final class ClusterDiagnosis {
         .filter(member -> member.hasReplication() && !alreadyExplained.contains(member.getId()))
         .filter(member -> !group.isClosed(member))
         .forEach(member -> checkReplication(id, member));
+    for (MemberView member : best.getMembersList()) {
+      reportIf(
+          Kind.DIVERGED,
+          StatusCodes.needsSnapshot(member.getReplication())
+              && (StatusCodes.isOutvoted(best) || group.isOutvoted(member)),
+          "%s of group %s waits for a snapshot, but an outvoted replica neither sends nor accepts"
+              + " one: start any stopped voter, and see docs/operations/diverged.md#a-member-waits-for-a-snapshot",
+          member.getId(),
+          id);
+    }
   }
 
   private void checkGroup(GroupCondition group) {
@@ -507,8 +517,13 @@ public final class ClusterDiagnosis {
           label + " is running but is not a member: " + lostData.orElse(remedy));
     }
     reportIf(
+        Kind.DIVERGED,
+        isRunning && StatusCodes.isOutvoted(own),
+        "%s is outvoted, and serves no client: before you replace it, read docs/operations/diverged.md",
+        label);
+    reportIf(
         Kind.NOT_SERVING,
-        isRunning && isMember && !own.getTrouble().isEmpty(),
+        isRunning && isMember && !own.getTrouble().isEmpty() && !StatusCodes.isOutvoted(own),
         "%s is not serving (%s): see docs/operations/health.md",
         label,
         StatusNotes.formatTrouble(own));

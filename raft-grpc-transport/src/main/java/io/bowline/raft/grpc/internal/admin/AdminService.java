@@ -30,6 +30,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -282,7 +283,9 @@ public final class AdminService {
     }
 
     private CompletableFuture<AdminOutcome.Builder> backUp(RaftAdmin admin) {
-      return admin.backup(stream.backupOutput(0)).thenApply(AdminCodec::toProto);
+      OutputStream sink = stream.backupOutput(0);
+      return (request.getBackupIfOutvoted() ? admin.backupEvenIfOutvoted(sink) : admin.backup(sink))
+          .thenApply(AdminCodec::toProto);
     }
 
     private CompletableFuture<AdminOutcome.Builder> confirmAndBackUp(RaftAdmin admin) {

@@ -229,7 +229,7 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
 
   private void requireReason(int from, int to, LeaderState lead, Message message) {
     boolean isTimeoutNow = message instanceof Message.TimeoutNow;
-    if (lead.hadReasonAt >= transferCutoff(from)) {
+    if (lead.hadReasonAt >= transferCutoff(from) || protocol.mayBeOutvoted(from)) {
       simulation
           .marks()
           .hitIf(
