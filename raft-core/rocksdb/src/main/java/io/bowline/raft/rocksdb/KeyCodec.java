@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes the keys of a {@link Table} so that their bytes sort in the keys' natural order. A plain
@@ -44,8 +45,21 @@ public final class KeyCodec<K> {
   /** Names the encoding. Codecs with equal shapes read each other's keys. */
   final String shape;
 
+  /** The codec of the first part, or null unless the keys are pairs. */
+  private final @Nullable KeyCodec<?> firstPart;
+
   private KeyCodec(
       String shape, Function<K, byte[]> encoder, Function<ByteBuffer, K> decoder, int length) {
+    this(shape, encoder, decoder, length, null);
+  }
+
+  private KeyCodec(
+      String shape,
+      Function<K, byte[]> encoder,
+      Function<ByteBuffer, K> decoder,
+      int length,
+      @Nullable KeyCodec<?> firstPart) {
+    this.firstPart = firstPart;
     this.shape = shape;
     this.encoder = encoder;
     this.decoder = decoder;
@@ -121,7 +135,7 @@ public final class KeyCodec<K> {
   /**
    * Returns a codec for keys with two parts, ordered by the first and then by the second. Either
    * part may itself be a pair. A key is a prefix of another if their first parts are equal and its
-   * second part is a prefix of the other's.
+   * second part is a prefix of the other's. {@link Table.Range#withFirst} scans one first part.
    *
    * @param constructor creates a key from its parts
    * @param first returns a key's first part
@@ -140,7 +154,8 @@ public final class KeyCodec<K> {
                 firstCodec.encodeDelimited(first.apply(key)),
                 secondCodec.encode(second.apply(key))),
         in -> constructor.apply(firstCodec.decodeDelimited(in), secondCodec.decode(in)),
-        VARIABLE_LENGTH);
+        VARIABLE_LENGTH,
+        firstCodec);
   }
 
   /**
@@ -167,7 +182,8 @@ public final class KeyCodec<K> {
         shape,
         key -> encode(requireNonNull(toStored.apply(key), "toStored returned null")),
         in -> requireNonNull(fromStored.apply(decode(in)), "fromStored returned null"),
-        length);
+        length,
+        firstPart);
   }
 
   /** The result may be the caller's own array, so it must be copied before it is kept. */
@@ -177,6 +193,17 @@ public final class KeyCodec<K> {
 
   K decode(ByteBuffer in) {
     return decoder.apply(in);
+  }
+
+  /**
+   * Returns the bytes with which exactly the keys of this first part start, or null unless the keys
+   * are pairs.
+   *
+   * @throws ClassCastException if the first part has another type
+   */
+  @SuppressWarnings("unchecked") // Every encoder casts its argument.
+  byte @Nullable [] encodeFirstPart(Object first) {
+    return firstPart == null ? null : ((KeyCodec<Object>) firstPart).encodeDelimited(first);
   }
 
   private byte[] encodeDelimited(K key) {

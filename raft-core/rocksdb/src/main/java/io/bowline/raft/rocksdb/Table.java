@@ -71,6 +71,27 @@ public final class Table<K, V> {
     return KeyCodec.concat(keyPrefix, keys.encode(key));
   }
 
+  private byte[] encodeFirstPart(Object first) {
+    byte[] encoded;
+    try {
+      encoded = keys.encodeFirstPart(requireNonNull(first, "first"));
+    } catch (ClassCastException e) {
+      throw new IllegalArgumentException(
+          ("withFirst got a " + first.getClass().getName() + ", but the keys of " + this)
+              + (" are " + keyShape() + ": pass a value of the first part's type"),
+          e);
+    }
+    if (encoded == null) {
+      throw new IllegalArgumentException(
+          "withFirst needs a pair, but the keys of "
+              + this
+              + " are "
+              + keyShape()
+              + ": use withPrefix");
+    }
+    return KeyCodec.concat(keyPrefix, encoded);
+  }
+
   byte[] encodeValue(V value) {
     return requireNonNull(
         values.encode(requireNonNull(value, "value")), "the table's codec returned null");
@@ -126,7 +147,28 @@ public final class Table<K, V> {
 
     /** Keeps the keys that start with the prefix. A number is a prefix only of itself. */
     public Range<K, V> withPrefix(K prefix) {
-      KeySpan matching = KeySpan.startingWith(table.encodeKey(prefix));
+      return startingWith(table.encodeKey(prefix));
+    }
+
+    /**
+     * Keeps the keys whose first part equals {@code first}. Without it, a bound such as {@link
+     * #after} lets a scan run on into the next first part.
+     *
+     * <pre>{@code
+     * view.scan(POSTINGS.range().withFirst("ada").after(lastSeen)).limit(100).toList();
+     * }</pre>
+     *
+     * @param first a key of the first codec that was passed to {@link KeyCodec#pair}
+     * @return the narrower range
+     * @throws IllegalArgumentException if the keys are not pairs, or if their first part has
+     *     another type
+     */
+    public Range<K, V> withFirst(Object first) {
+      return startingWith(table.encodeFirstPart(first));
+    }
+
+    private Range<K, V> startingWith(byte[] prefix) {
+      KeySpan matching = KeySpan.startingWith(prefix);
       return new Range<>(table, span.from(matching.start).before(matching.end));
     }
 

@@ -254,12 +254,12 @@ class RocksServiceTest {
         tx -> {
           List.of("ad", "ada", "adam")
               .forEach(name -> tx.put(postings, new Posting(name, -1), name));
-          var ofAda =
-              postings
-                  .range()
-                  .from(new Posting("ada", Long.MIN_VALUE))
-                  .through(new Posting("ada", Long.MAX_VALUE));
-          assertThat(tx.scan(ofAda).map(Map.Entry::getValue)).containsExactly("ada");
+          var ofAda = postings.range().withFirst("ada");
+          var newer = ofAda.after(new Posting("ada", -2));
+          var newestFirst = ofAda.reversed();
+          for (var range : List.of(ofAda, newer, newestFirst)) {
+            assertThat(tx.scan(range).map(Map.Entry::getValue)).containsExactly("ada");
+          }
         });
   }
 

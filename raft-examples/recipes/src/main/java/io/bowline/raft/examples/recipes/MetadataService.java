@@ -206,11 +206,8 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
     if (since.directory().isEmpty()) {
       return view.scan(HISTORY.range().after(since.revision())).map(Map.Entry::getValue);
     }
-    return view.scan(
-            INDEX
-                .range()
-                .after(new IndexKey(since.directory(), since.revision()))
-                .through(new IndexKey(since.directory(), Long.MAX_VALUE)))
+    IndexKey seen = new IndexKey(since.directory(), since.revision());
+    return view.scan(INDEX.range().withFirst(since.directory()).after(seen))
         .map(entry -> view.get(HISTORY, entry.getValue()).orElseThrow());
   }
 

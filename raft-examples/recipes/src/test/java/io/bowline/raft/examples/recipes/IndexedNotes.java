@@ -69,7 +69,7 @@ final class IndexedNotes {
 
   static long count(RocksView view, String author) {
     return view.get(FILLED, "by-author").isPresent()
-        ? view.scan(BY_AUTHOR, new Authored(author, "")).count()
+        ? view.scan(BY_AUTHOR.range().withFirst(author)).count()
         : view.scan(NOTES).filter(row -> row.getValue().author().equals(author)).count();
   }
 }
