@@ -7,11 +7,13 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.testkit.checks.model.LateReadCheck;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.jqwik.RaftProperty;
 import java.io.Closeable;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -190,6 +192,67 @@ class LateReadTest {
             Kind.LOOKUP,
             (any, left) -> new Status(left > 0 ? "free" : "stale", 0),
             hold -> new Status("free", 0)));
+  }
+
+  /** The model's timer hands the seat to a waiter, so it is held before and after that timer. */
+  private static Hold handOver(Hold hold, long nanos) {
+    return new Hold(nanos, hold.deadline(), hold.isHeld());
+  }
+
+  @Test
+  void overdueHoldMayReadAsAbsentAlthoughAWaiterWillGetIt() {
+    var check =
+        new LateReadCheck<>(new Hold(0, 0, false), new Hold(1, 5, true), LateReadTest::handOver, 1);
+    Function<String, LateReadCheck.Mismatch> findIfOverdueIs =
+        state ->
+            check.find(
+                9,
+                hold -> hold.status(0),
+                nanos -> new Status(nanos < 5 ? "held" : state, 0),
+                () -> true);
+
+    assertThat(findIfOverdueIs.apply("free")).isNull();
+    assertThat(findIfOverdueIs.apply("booked")).isNotNull();
+  }
+
+  @Test
+  void replyWithItsOwnEqualsMayCombineTwoStates() {
+    record Bean(boolean isValid, long expired) {
+      @Override
+      public boolean equals(Object other) {
+        return other instanceof Bean that && isValid == that.isValid && expired == that.expired;
+      }
+
+      @Override
+      public int hashCode() {
+        return Objects.hash(isValid, expired);
+      }
+    }
+    var check =
+        new LateReadCheck<>(new Bean(false, 0), new Bean(true, 1), (b, t) -> new Bean(false, 2), 1);
+
+    assertThat(check.find(9, bean -> bean, nanos -> new Bean(nanos < 5, 1), () -> true)).isNull();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void modelThatStatesTheLateReplyFailsAQueryThatIgnoresItsDeadline(Kind kind) {
+    // A command renews the hold, so only a late read sees the difference.
+    Function<BiFunction<Long, Long, Status>, Application<?, ?>> stated =
+        answer ->
+            seat(
+                    kind,
+                    answer,
+                    hold ->
+                        new Status(
+                            hold.deadline() == 0 ? "free" : hold.isHeld() ? "held" : "expired", 0))
+                .advancingTime(LateReadTest::handOver, Hold::at);
+
+    assertPasses(stated.apply((any, left) -> new Status(left > 0 ? "held" : "expired", 0)));
+    assertThatThrownBy(
+            () -> RaftProperty.run(PLAN, stated.apply((any, left) -> new Status("held", 0))))
+        .hasMessageStartingWith("MODEL broken")
+        .hasMessageFindingMatch("the model expects .*state=expired");
   }
 
   @Test

@@ -10,16 +10,26 @@ import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.jqwik.RaftProperty;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.Request;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.Serializable;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import java.util.stream.LongStream;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
-/** Tests which commands and replies a model sees, and the warning for a codec that changes one. */
+/** Tests which commands and replies a model sees, and the failure for a codec that changes one. */
 class ModelValuesTest {
   private static final RunPlan PLAN =
       RunPlan.of(1)
@@ -47,15 +57,14 @@ class ModelValuesTest {
   /** Has neither {@code equals} nor {@code toString}. */
   private static final class Payment {
     private final long[] cents;
-    private final AtomicLong uses = new AtomicLong();
 
     Payment(long cents) {
       this.cents = new long[] {cents};
     }
 
-    static Codec<Payment> codec(long factor) {
+    static Codec<Payment> codec() {
       return Codec.of(
-          payment -> Codec.int64().encode(payment.cents[0] * factor),
+          payment -> Codec.int64().encode(payment.cents[0]),
           bytes -> new Payment(Codec.int64().decode(bytes)));
     }
   }
@@ -65,27 +74,43 @@ class ModelValuesTest {
     return ServiceUnderTest.of(() -> new Stateless<>(handler), commands, replies);
   }
 
-  private static List<String> warningsOf(Application<?, ?> service) {
-    return StandardError.of(
-            () ->
-                LongStream.rangeClosed(1, 2)
-                    .forEach(seed -> RaftProperty.run(PLAN.withSeed(seed), service)))
-        .lines()
-        .filter(line -> line.contains("codec"))
-        .toList();
+  private static <C> void runWith(Codec<C> codec, Supplier<C> commands) {
+    RaftProperty.run(PLAN, service(codec, Codec.int64(), any -> 1L).asking(r -> commands.get()));
+  }
+
+  /** Keeps shared parts shared, and decodes a lambda to an instance of another class. */
+  private static Codec<Object> serialized() {
+    return Codec.of(
+        value -> {
+          ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+          try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
+            out.writeObject(value);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          return bytes.toByteArray();
+        },
+        bytes -> {
+          try {
+            return new ObjectInputStream(new ByteArrayInputStream(Codec.bytes().decode(bytes)))
+                .readObject();
+          } catch (IOException | ClassNotFoundException e) {
+            throw new IllegalArgumentException(e);
+          }
+        });
   }
 
   @Test
   void repliesWithoutEqualsAreComparedByTheirBytes() {
-    var echo =
-        service(Codec.bytes(), Codec.bytes(), bytes -> bytes)
-            .asking(random -> new byte[] {1})
-            .querying(random -> new byte[] {2});
+    Function<Function<byte[], byte[]>, Application<?, ?>> echo =
+        expected ->
+            service(Codec.bytes(), Codec.bytes(), bytes -> bytes)
+                .asking(random -> new byte[] {1})
+                .querying(random -> new byte[] {2})
+                .explainedBy(0, (n, any) -> n, (n, bytes) -> expected.apply(bytes));
 
-    assertThat(warningsOf(echo.explainedBy(0, (n, any) -> n, (n, bytes) -> bytes.clone())))
-        .isEmpty();
-    assertThatThrownBy(
-            () -> RaftProperty.run(PLAN, echo.explainedBy(0, (n, any) -> n, (n, b) -> new byte[1])))
+    RaftProperty.run(PLAN, echo.apply(bytes -> bytes.clone()));
+    assertThatThrownBy(() -> RaftProperty.run(PLAN, echo.apply(bytes -> new byte[1])))
         .hasMessageContaining("but the model expects bytes '\\x00'");
   }
 
@@ -110,42 +135,67 @@ class ModelValuesTest {
   void modelSeesACommandAsItWasBeforeTheHandlerChangedIt() {
     RaftProperty.run(
         PLAN,
-        service(Payment.codec(1), Codec.int64(), payment -> ++payment.cents[0])
+        service(Payment.codec(), Codec.int64(), payment -> ++payment.cents[0])
             .asking(random -> new Payment(5))
             .explainedBy(0, (n, any) -> n, (n, payment) -> payment.cents[0] + 1));
   }
 
   @Test
-  void codecThatTrimsANamePassesWithOneWarning() {
-    var names =
-        service(TRIMMED, Codec.int64(), name -> 1L)
-            .asking(random -> " ada" + random.nextInt(5))
-            .querying(random -> "bob ")
-            .explainedBy(0, (n, any) -> n, (n, name) -> 1L);
-
-    assertThat(warningsOf(names))
-        .singleElement()
-        .asString()
-        .matches("WARNING: .*a codec turns '( ada\\d|bob )' into '(ada\\d|bob)'.*");
+  void codecThatTrimsANameFailsUnlessTheRequestsAreNormalized() {
+    assertThatThrownBy(() -> runWith(TRIMMED, () -> " ada"))
+        .hasMessageStartingWith("CODEC broken")
+        .hasMessageContainingAll(
+            "turns ' ada' into 'ada'", "generate normalized requests", "suspect  your service");
+    runWith(TRIMMED, () -> "ada");
   }
 
   @Test
-  void classWithoutEqualsIsComparedByItsFields() {
-    Function<Codec<Payment>, List<String>> warnings =
-        codec ->
-            warningsOf(
-                service(codec, Codec.int64(), payment -> payment.uses.incrementAndGet())
-                    .asking(random -> new Payment(5)));
+  void codecThatChangesACommandFailsAScript() {
+    var names = SimulatedCluster.of(1).serve(service(TRIMMED, Codec.int64(), name -> 1L));
 
-    assertThat(warnings.apply(Payment.codec(1))).isEmpty();
-    assertThat(warnings.apply(Payment.codec(0)))
-        .singleElement()
-        .asString()
-        .contains("cents={0=5}", "cents={0=0}");
+    assertThatThrownBy(() -> names.tryToWrite(" ada")).hasMessageStartingWith("CODEC broken");
   }
 
   @Test
-  void warningRespectsAToStringThatHidesTheChangedField() {
+  void partWithoutEqualsIsNotComparedButTheRestOfTheRequestIs() {
+    record Order(long count, Map<Payment, Long> payments) {}
+    Function<Long, Codec<Order>> scaling =
+        factor ->
+            Codec.of(
+                order -> Codec.int64().encode(order.count() * factor),
+                bytes ->
+                    new Order(
+                        Codec.int64().decode(bytes),
+                        Map.of(new Payment(0), 1L, new Payment(1), 2L)));
+    Supplier<Order> orders = () -> new Order(3, Map.of(new Payment(5), 1L, new Payment(6), 2L));
+
+    runWith(scaling.apply(1L), orders);
+    assertThatThrownBy(() -> runWith(scaling.apply(0L), orders))
+        .hasMessageContainingAll("CODEC broken", "count=3", "count=0");
+  }
+
+  @Test
+  void lambdaPassesInSilence() {
+    Object command = (LongUnaryOperator & Serializable) n -> n + 1;
+
+    assertThat(StandardError.of(() -> runWith(serialized(), () -> command))).isEmpty();
+  }
+
+  @Test
+  @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void commandWhosePartsAreSharedPasses() {
+    record Step(List<Step> needs) implements Serializable {}
+    Step last = new Step(List.of());
+    for (int stage = 0; stage < 50; stage++) {
+      last = new Step(List.of(last, last));
+    }
+    var jobs = SimulatedCluster.of(1).serve(service(serialized(), Codec.int64(), job -> 1L));
+
+    assertThat(jobs.tryToWrite(last).orElseThrow()).isEqualTo(1);
+  }
+
+  @Test
+  void failureRespectsAToStringThatHidesTheChangedField() {
     record Login(String password) {
       @Override
       public String toString() {
@@ -155,14 +205,12 @@ class ModelValuesTest {
     Codec<Login> codec =
         Codec.of(in -> TRIMMED.encode(in.password()), bytes -> new Login(TRIMMED.decode(bytes)));
 
-    assertThat(warningsOf(service(codec, Codec.int64(), in -> 1L).asking(r -> new Login(" pw"))))
-        .singleElement()
-        .asString()
-        .contains("turns 'login' into 'login', in a field that toString() omits");
+    assertThatThrownBy(() -> runWith(codec, () -> new Login(" pw")))
+        .hasMessageContaining("turns 'login' into 'login', in a field that toString() omits");
   }
 
   @Test
-  void codecThatConsumesItsCommandStillEncodesItOnce() {
+  void codecThatConsumesItsCommandSendsAllOfIt() {
     AtomicLong lengths = new AtomicLong();
     Codec<ByteBuffer> consuming =
         Codec.of(
@@ -173,16 +221,5 @@ class ModelValuesTest {
         cluster.serve(service(consuming, Codec.int64(), in -> lengths.addAndGet(in.remaining())));
 
     assertThat(sizes.write(ByteBuffer.allocate(3))).isEqualTo(3);
-  }
-
-  @Test
-  void reportShowsTheChangedCommandBeforeTheSuspect() {
-    var names =
-        service(TRIMMED, Codec.int64(), name -> 1L)
-            .asking(random -> " ada")
-            .explainedBy(0, (n, any) -> n, (n, name) -> 2L);
-
-    assertThatThrownBy(() -> RaftProperty.run(PLAN, names))
-        .hasMessageFindingMatch("expects 2\ncodec    turns ' ada' into 'ada'.*\nsuspect");
   }
 }

@@ -11,6 +11,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -68,6 +71,28 @@ final class ShrinkTimerExamples {
     @Property(tries = 1)
     void fails(@ForAll boolean unused) {
       RaftProperty.run(PLAN, service(false));
+    }
+  }
+
+  /** Its first replay outlasts jqwik's limit for shrinking, and the property itself. */
+  static class SlowlyShrinkingProperty {
+    static final AtomicInteger TRIES = new AtomicInteger();
+    static final CountDownLatch PROPERTY_ENDED = new CountDownLatch(1);
+    static final CountDownLatch REPLAY_ENDED = new CountDownLatch(1);
+
+    @Property(tries = 1, seed = "1", edgeCases = EdgeCasesMode.NONE)
+    void fails(@ForAll long unused) throws InterruptedException {
+      int attempt = TRIES.incrementAndGet();
+      if (attempt == 1) {
+        RaftProperty.run(PLAN, service(false));
+      } else if (attempt == 2) {
+        PROPERTY_ENDED.await();
+        try {
+          RaftProperty.run(PLAN, service(false));
+        } finally {
+          REPLAY_ENDED.countDown();
+        }
+      }
     }
   }
 

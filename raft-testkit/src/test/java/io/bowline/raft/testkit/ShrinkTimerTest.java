@@ -8,7 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.testkit.ShrinkTimerExamples.FailingProperty;
 import io.bowline.raft.testkit.ShrinkTimerExamples.FailingSimTest;
+import io.bowline.raft.testkit.ShrinkTimerExamples.SlowlyShrinkingProperty;
 import io.bowline.raft.testkit.jqwik.RaftProperty;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,6 +31,18 @@ class ShrinkTimerTest {
     assertThat(NestedTestRun.run(test).message()).contains("2 -> 2");
 
     assertThat(TIMERS).isNotEmpty().noneMatch(Thread::isAlive);
+  }
+
+  @Test
+  void replayAfterThePropertyHasEndedStartsNoTimer() throws InterruptedException {
+    NestedTestRun.run(
+        SlowlyShrinkingProperty.class, Map.of("jqwik.shrinking.bounded.seconds", "1"));
+    SlowlyShrinkingProperty.PROPERTY_ENDED.countDown();
+
+    assertThat(SlowlyShrinkingProperty.REPLAY_ENDED.await(2, TimeUnit.MINUTES)).isTrue();
+    assertThat(Thread.getAllStackTraces().keySet())
+        .map(Thread::getName)
+        .doesNotContain("bowline-shrink-timer");
   }
 
   @Test

@@ -3,12 +3,25 @@ package io.bowline.raft.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.QueryableStateMachine;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.QueryType;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.testkit.SampleStore.Bug;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
+import io.bowline.raft.testkit.service.ClientCall;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a {@link SimTest} reports which faults its runs had. */
@@ -63,6 +76,72 @@ class SimTestSummaryTest {
             prefix + "config.fixed.parallelism", "8");
 
     assertThat(outputOf(TooShort.class, parallel)).isEqualTo(outputOf(TooShort.class));
+  }
+
+  static class TypedCommands {
+    private static final List<CommandType<Long, Long>> TYPES =
+        Stream.of("put", "delete", "unused")
+            .map(name -> CommandType.of(name, Codec.int64(), Codec.int64()))
+            .toList();
+
+    /** The acknowledged commands of all seeds. */
+    static final List<String> SENT = new ArrayList<>();
+
+    /** Rejects each command whose request is 0. */
+    private static final class RejectsZero implements QueryableStateMachine<Command, Reply> {
+      @Override
+      public void apply(CommittedBatch<Command, Reply> batch) {
+        while (batch.next()) {
+          Command command = batch.command();
+          var type = TYPES.get(command.is(TYPES.get(0)) ? 0 : 1);
+          batch.reply(command.request(type) == 0 ? type.rejection("zero") : type.reply(1L));
+        }
+      }
+
+      @Override
+      public List<CommandType<?, ?>> commandTypes() {
+        return List.copyOf(TYPES);
+      }
+
+      @Override
+      public List<QueryType.Handler<?, ?>> queryHandlers() {
+        return List.of();
+      }
+    }
+
+    @SimTest(
+        seeds = 2,
+        nodes = 3,
+        clients = 1,
+        seconds = 3,
+        operations = 30,
+        schedule = "# no faults")
+    void store(SimCluster cluster) {
+      var put = TYPES.get(0);
+      cluster.run(
+          ServiceUnderTest.of(RejectsZero::new)
+              .asking(
+                  List.of(
+                      put.command(1L), put.command(1L), put.command(0L), TYPES.get(1).command(0L)))
+              .endingWith(
+                  end ->
+                      end.calls().stream()
+                          .filter(ClientCall::isAcknowledgedCommand)
+                          .forEach(call -> SENT.add(call.request().value().toString()))));
+    }
+  }
+
+  @Test
+  void summaryCountsEachCommandOnceAndNamesThoseNeverAccepted() {
+    String output = outputOf(TypedCommands.class);
+    ToIntFunction<String> sent = command -> Collections.frequency(TypedCommands.SENT, command);
+
+    assertThat(TypedCommands.SENT).contains("put 1", "put 0", "delete 0");
+    assertThat(output.lines())
+        .contains(
+            "  delete: accepted=0 rejected=" + sent.applyAsInt("delete 0") + " (never accepted)",
+            "  put: accepted=" + sent.applyAsInt("put 1") + " rejected=" + sent.applyAsInt("put 0"),
+            "  unused: accepted=0 rejected=0 (never accepted)");
   }
 
   static class DefaultLength {

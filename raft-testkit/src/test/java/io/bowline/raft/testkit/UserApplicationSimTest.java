@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.StateMachine;
@@ -15,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** Tests the simulator with a user-supplied state machine. */
@@ -49,13 +52,43 @@ class UserApplicationSimTest {
     return new SimulatedRun(plan, RunObserver.NONE, service).run();
   }
 
-  private static ServiceUnderTest<Long, Long, Bank> service(
-      java.util.function.Supplier<Bank> bank) {
+  private static ServiceUnderTest<Long, Long, Bank> service(Supplier<Bank> bank) {
+    return withoutInvariant(bank).holding(state -> assertThat(state.left + state.right).isZero());
+  }
+
+  private static ServiceUnderTest<Long, Long, Bank> withoutInvariant(Supplier<Bank> bank) {
     return ServiceUnderTest.<Long, Long, Bank>of(bank, Codec.int64(), Codec.int64())
         .asking(random -> random.nextLong(1, 100))
         .querying(random -> 0L)
-        .hashedBy(state -> Prng.mix(state.left) + state.right)
-        .holding(state -> assertThat(state.left + state.right).isZero());
+        .hashedBy(state -> Prng.mix(state.left) + state.right);
+  }
+
+  @Test
+  void laterCallsKeepTheEarlierChecks() {
+    AtomicInteger hashes = new AtomicInteger();
+    Consumer<Object> fails = any -> assertThat("state").isEmpty();
+
+    assertThat(
+            List.of(
+                service(Bank::new).holding(fails).holding(any -> {}),
+                service(Bank::new).endingWith(fails).endingWith(any -> {}),
+                service(Bank::new).hashedBy(any -> hashes.incrementAndGet()).hashedBy(any -> 0)))
+        .map(service -> run(service).failure())
+        .map(failure -> failure == null ? "passed" : failure.check())
+        .containsExactly("INVARIANT", "END", "STATE_MACHINE_EQUALITY");
+  }
+
+  @Test
+  void secondModelOrOlderVersionIsRefused() {
+    var service =
+        service(Bank::new)
+            .explainedBy(0L, Long::sum, (sum, any) -> sum)
+            .upgradedFrom(service(Bank::new));
+
+    assertThatThrownBy(() -> service.explainedBy(0L, Long::sum, (sum, any) -> sum))
+        .hasMessageContaining("explainedBy was called twice");
+    assertThatThrownBy(() -> service.upgradedFrom(service(Bank::new)))
+        .hasMessageContaining("upgradedFrom was called twice");
   }
 
   @Test
@@ -88,18 +121,17 @@ class UserApplicationSimTest {
     AtomicInteger machines = new AtomicInteger();
     RunReport report =
         run(
-            service(
-                    () -> {
-                      int which = machines.incrementAndGet();
-                      return new Bank() {
-                        @Override
-                        long credit(long amount) {
-                          // Deliberately return a different reply on each replica.
-                          return amount + which;
-                        }
-                      };
-                    })
-                .holding(state -> {}));
+            withoutInvariant(
+                () -> {
+                  int which = machines.incrementAndGet();
+                  return new Bank() {
+                    @Override
+                    long credit(long amount) {
+                      // Deliberately return a different reply on each replica.
+                      return amount + which;
+                    }
+                  };
+                }));
 
     assertThat(report.failure())
         .isNotNull()

@@ -22,11 +22,7 @@ final class PropertyFailure extends AssertionError {
   private static final long serialVersionUID = 1L;
 
   private record Run(
-      RunPlan plan,
-      Application<?, ?> application,
-      SimulationFailure violation,
-      String codecs,
-      String replay) {
+      RunPlan plan, Application<?, ?> application, SimulationFailure violation, String replay) {
     String suspect() {
       return "\n" + ReportLines.suspect(violation);
     }
@@ -59,9 +55,9 @@ final class PropertyFailure extends AssertionError {
       SimulationFailure violation,
       CommandRecorder recorder) {
     String replay = "\nreplay   " + ReportLines.source(recorded);
-    Run run = new Run(plan, application, violation, ReportLines.codecChanges(recorder), replay);
+    Run run = new Run(plan, application, violation, replay);
     return new PropertyFailure(
-        violation.getMessage() + run.codecs + run.suspect() + replay,
+        violation.getMessage() + run.suspect() + replay,
         run,
         CommandReport.of(application, violation, recorder).orElse(null));
   }
@@ -105,14 +101,13 @@ final class PropertyFailure extends AssertionError {
 
   private String describeUnrepeatable() {
     return search(false, "\n" + Repetition.DOES_NOT_REPEAT)
-        .orElse(Repetition.DOES_NOT_REPEAT + "\nthis time " + summary() + run.codecs);
+        .orElse(Repetition.DOES_NOT_REPEAT + "\nthis time " + summary());
   }
 
   private Optional<String> search(boolean repeats, String diagnosis) {
     Optional<CommandReport<?, ?>> report = Optional.ofNullable(commands);
     commands = null;
-    return Replays.silently(
-        () -> report.flatMap(one -> one.search(repeats, run.codecs + diagnosis)));
+    return Replays.silently(() -> report.flatMap(one -> one.search(repeats, diagnosis)));
   }
 
   private String summary() {

@@ -1,10 +1,13 @@
 package io.bowline.raft.testkit.junit;
 
+import static java.util.stream.Collectors.joining;
+
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.StateCalls;
 import io.bowline.raft.testkit.checks.coverage.ElectionCoverage;
 import io.bowline.raft.testkit.checks.coverage.NodeCoverage;
+import io.bowline.raft.testkit.checks.model.CommandRecorder.Counts;
 import io.bowline.raft.testkit.faults.CalmFault;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.network.NetworkCoverage;
@@ -12,6 +15,8 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Mark;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Sums up what the runs of one {@link SimTest} method have exercised. Thread-safe. */
 final class RunTotals {
@@ -28,7 +33,11 @@ final class RunTotals {
   /** The runs that asked for random faults, but whose calm period covered their whole length. */
   private long calmRuns;
 
-  synchronized void add(RunPlan plan, Duration length, RunReport report) {
+  private final Map<String, Counts> commands = new TreeMap<>();
+
+  synchronized void add(
+      RunPlan plan, Duration length, RunReport report, Map<String, Counts> commandsOfRun) {
+    commandsOfRun.forEach((name, counts) -> commands.merge(name, counts, Counts::plus));
     StateCalls calls = report.stateCalls();
     runs++;
     snapshots += calls.snapshots();
@@ -68,7 +77,7 @@ final class RunTotals {
       System.out.printf(
           Locale.ROOT,
           "%s: runs=%d snapshots=%d restores=%d stores=%d recoveries=%d roundTrips=%d"
-              + " runsWithCrash=%d runsWithPartition=%d runsWithLeaderChange=%d%n",
+              + " runsWithCrash=%d runsWithPartition=%d runsWithLeaderChange=%d%s%n",
           test,
           runs,
           snapshots,
@@ -78,8 +87,20 @@ final class RunTotals {
           roundTrips,
           runsWithCrash,
           runsWithPartition,
-          runsWithLeaderChange);
+          runsWithLeaderChange,
+          commands.entrySet().stream().map(RunTotals::commandLine).collect(joining()));
     }
+  }
+
+  private static String commandLine(Map.Entry<String, Counts> command) {
+    Counts counts = command.getValue();
+    return String.format(
+        Locale.ROOT,
+        "%n  %s: accepted=%d rejected=%d%s",
+        command.getKey(),
+        counts.accepted(),
+        counts.rejected(),
+        counts.accepted() == 0 ? " (never accepted)" : "");
   }
 
   synchronized void warnIfAllCalm(String test) {

@@ -74,7 +74,8 @@ public final class SimCluster {
     try {
       SimulatedRun run = new SimulatedRun(customPlan, recorder, application);
       report = run.run();
-      totals.add(customPlan, requireNonNull(run.recordedPlan().length()), report);
+      totals.add(
+          customPlan, requireNonNull(run.recordedPlan().length()), report, recorder.counts());
       run.timeUntilPendingTimer().ifPresent(timers::onPendingTimer);
     } catch (RuntimeException | AssertionError thrown) {
       throw failure.of(customPlan, application, FailureReport.UNCAUGHT, 0, thrown, recorder);

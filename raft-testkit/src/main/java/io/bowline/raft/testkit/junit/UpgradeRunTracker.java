@@ -15,7 +15,7 @@ final class UpgradeRunTracker {
     if (application.previousVersion() == null) {
       return;
     }
-    // A service without a declaration of its tables gets only the warning (docs/guide/testing.md).
+    // A service without a declaration of its tables gets only the warning.
     if (!plan.upgrade() && DeclarationCheck.declaresTables(application)) {
       throw new AssertionError(
           "this test would never run the version given to upgradedFrom: add upgrade = true to"

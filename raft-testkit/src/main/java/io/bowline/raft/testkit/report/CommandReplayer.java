@@ -204,7 +204,8 @@ final class CommandReplayer<C, R> {
         Read<Q, A> read, QueryType.Handler<?, ?> handler, Object state) throws Exception {
       boolean isOverdue = hasTimerDueAt(read.lateNanos());
       LateReadCheck.Mismatch wrong =
-          new LateReadCheck<>(state, requireNonNull(transition()), timeNanos())
+          new LateReadCheck<>(
+                  requireNonNull(model).initial(), state, requireNonNull(transition()), timeNanos())
               .find(
                   read.lateNanos(),
                   read::expectedIn,

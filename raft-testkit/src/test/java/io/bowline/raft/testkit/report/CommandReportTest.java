@@ -317,8 +317,12 @@ class CommandReportTest {
       }
     }
 
-    assertThat(failure(PLAN, counter(SharesItsIds::new).explainedBy(1L, (n, a) -> n, (n, a) -> n)))
-        .hasMessageContainingAll("2 -> 2", "static state");
+    var service =
+        ServiceUnderTest.of(SharesItsIds::new, Codec.int64(), Codec.int64())
+            .asking(random -> 2L)
+            .explainedBy(1L, (n, a) -> n, (n, a) -> n);
+
+    assertThat(failure(PLAN, service)).hasMessageContainingAll("2 -> 2", "static state");
   }
 
   @Test

@@ -65,7 +65,8 @@ public final class CheckedCallHistory<C, R> {
     this.pauses = new PauseTracker(simulation);
     this.order = new ReplyOrderChecks<>(simulation, referenceLog, pauses);
     this.inFlight = new InFlightCallCounter(simulation);
-    this.requestGenerator = new ClientRequestGenerator<>(service.application());
+    this.requestGenerator =
+        new ClientRequestGenerator<>(service.application(), service.generatorModel());
     this.readModes =
         new ReadModeGenerator(
             simulation.random("read modes of " + service.group()),

@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.checks.calls;
 
+import io.bowline.raft.testkit.checks.model.GeneratorModel;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.simulation.Prng;
@@ -9,23 +10,22 @@ import org.jspecify.annotations.Nullable;
 /** Generates random commands and queries for simulated clients. */
 public final class ClientRequestGenerator<C> {
   private final Served<C, ?> application;
+  private final GeneratorModel<C, ?> model;
   private BiFunction<Prng, Long, C> commands;
   private boolean onlyCommands;
   private boolean onlyQueries;
   private boolean writesStopped;
 
-  ClientRequestGenerator(Served<C, ?> application) {
+  ClientRequestGenerator(Served<C, ?> application, GeneratorModel<C, ?> model) {
     this.application = application;
-    this.commands = application::command;
+    this.model = model;
+    this.commands = (random, serial) -> model.generate(() -> application.command(random, serial));
   }
 
   /** Takes half of all further commands from another generator. */
   void mixWith(BiFunction<Prng, Long, C> other) {
-    commands =
-        (random, serial) ->
-            random.nextBoolean()
-                ? other.apply(random, serial)
-                : application.command(random, serial);
+    BiFunction<Prng, Long, C> own = commands;
+    commands = (random, serial) -> (random.nextBoolean() ? other : own).apply(random, serial);
   }
 
   /** Replaces all further queries with commands. */
@@ -46,7 +46,8 @@ public final class ClientRequestGenerator<C> {
   /** Returns the next request. Falls back to a command if the service has no queries. */
   Request<C> next(boolean query, Prng random, long serial) {
     boolean asksQuery = writesStopped || ((query || onlyQueries) && !onlyCommands);
-    @Nullable C asked = asksQuery ? application.query(random) : null;
+    @Nullable C asked =
+        asksQuery ? model.<@Nullable C>generate(() -> application.query(random)) : null;
     return asked == null
         ? new Request<>(commands.apply(random, serial), false)
         : new Request<>(asked, true);

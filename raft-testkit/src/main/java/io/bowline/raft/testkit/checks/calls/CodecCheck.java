@@ -4,81 +4,69 @@ import static io.bowline.raft.testkit.values.ValueText.difference;
 import static io.bowline.raft.testkit.values.ValueText.printable;
 
 import io.bowline.raft.model.Codec;
-import io.bowline.raft.model.Command;
 import io.bowline.raft.model.QueryType;
-import io.bowline.raft.testkit.checks.CallingTest;
+import io.bowline.raft.testkit.checks.FailureKind;
+import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.values.Fields;
 import java.nio.ByteBuffer;
-import java.util.HashSet;
-import java.util.List;
+import java.util.Arrays;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Notices a request that its codec changes. No model can, because it sees decoded commands, as the
- * handlers do. A codec may normalize on purpose, so this warns once in a test, and never fails it.
+ * Enforces {@code CODEC}: a request must equal its decoded copy. No model can check that, because
+ * it sees decoded commands, as the handlers do.
+ *
+ * <p>Only a certain difference counts. A class without {@code equals} does not say which of its
+ * fields belong to its value, so such a part of a request is not compared.
  */
 public final class CodecCheck {
-  private static final Set<List<String>> WARNED_TESTS = ConcurrentHashMap.newKeySet();
+  private final Simulation simulation;
 
-  private final Consumer<String> onChange;
-
-  /** The commands and queries whose codec has changed a request in this run. */
-  private final Set<String> changed = new HashSet<>();
-
-  /** The listener receives the first change that each codec makes. */
-  CodecCheck(Consumer<String> onChange) {
-    this.onChange = onChange;
+  CodecCheck(Simulation simulation) {
+    this.simulation = simulation;
   }
 
   /** Checks a command or a plain query, which the codec has encoded to these bytes. */
   <C> void onCommand(Codec<C> codec, C command, byte[] bytes) {
-    check(
-        command instanceof Command typed ? typed.type().name() : "",
-        "",
-        codec,
-        command,
-        () -> bytes);
+    check("", codec, command, () -> bytes);
   }
 
   /** Checks the request of a typed read or watch. */
   public <Q> void onRequest(QueryType<Q, ?> type, Q request) {
-    String prefix = type.name() + " ";
-    check(prefix, prefix, type.requests(), request, () -> type.requests().encode(request));
+    check(type.name() + " ", type.requests(), request, () -> type.requests().encode(request));
   }
 
-  private <T> void check(
-      String kind, String prefix, Codec<T> codec, T request, Supplier<byte[]> encoder) {
+  private <T> void check(String prefix, Codec<T> codec, T request, Supplier<byte[]> encoder) {
     String change;
     try {
-      ByteBuffer bytes = ByteBuffer.wrap(encoder.get());
-      T copy = codec.decode(bytes.asReadOnlyBuffer());
-      if (changed.contains(kind)
-          || isSame(request, copy)
-          // If two decoded copies differ, their class cannot be compared.
-          || !isSame(copy, codec.decode(bytes.asReadOnlyBuffer()))) {
+      byte[] bytes = encoder.get();
+      T copy = codec.decode(ByteBuffer.wrap(bytes).asReadOnlyBuffer());
+      if (!differ(request, copy)
+          // If two decoded copies differ, their equals compares something other than their value.
+          || differ(copy, codec.decode(ByteBuffer.wrap(bytes).asReadOnlyBuffer()))
+          // The codec may have consumed the request, such as a buffer.
+          || !Arrays.equals(bytes, codec.encode(request))) {
         return;
       }
-      change = "turns " + prefix + "'" + printable(request) + "' into '" + printable(copy) + "'";
+      change = prefix + "'" + printable(request) + "' into '" + printable(copy) + "'";
       boolean isHidden = request.toString().equals(copy.toString());
       change += isHidden ? ", in a field that toString() omits" : difference(request, copy);
-    } catch (Exception | Error unusable) {
-      return; // A warning must not fail a test, whatever the codec or the request throws.
+    } catch (Exception | Error uncertain) {
+      return; // The request is too large to compare, or the node will refuse it.
     }
-    changed.add(kind);
-    onChange.accept(change);
-    String test = CallingTest.name();
-    if (WARNED_TESTS.add(List.of(test, kind))) {
-      System.err.println(
-          ("WARNING: in " + test + ", a codec " + change)
-              + ". Unless that is intended, fix the codec, because no model can detect the loss");
-    }
+    // A client would take a thrown failure for the codec's own. The run ends after this event.
+    FailureKind.SERVICE.mark(
+        simulation.failure(
+            "CODEC",
+            "a codec turns "
+                + change
+                + ". Fix the codec, or generate normalized requests if it normalizes on purpose"));
   }
 
-  private static boolean isSame(Object a, Object b) {
-    return Objects.deepEquals(a, b) || Objects.equals(Fields.forEquals(a), Fields.forEquals(b));
+  /** Compares the fields first, because only that work is bounded. */
+  private static boolean differ(Object a, Object b) {
+    return !Objects.equals(Fields.forCertainEquals(a), Fields.forCertainEquals(b))
+        && !Objects.deepEquals(a, b);
   }
 }

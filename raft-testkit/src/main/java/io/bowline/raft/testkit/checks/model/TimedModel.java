@@ -60,7 +60,8 @@ public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
   @SuppressWarnings("unchecked") // The check passes only this model's states to its functions.
   public LateReadCheck<Object> lateReadsAfter(long command, long nanos) {
     S state = states.containsKey(command) ? states.get(command) : initial();
-    return new LateReadCheck<>(state, (BiFunction<Object, Long, Object>) transition, nanos);
+    return new LateReadCheck<>(
+        initial(), state, (BiFunction<Object, Long, Object>) transition, nanos);
   }
 
   @Override

@@ -170,7 +170,7 @@ public final class TypedQueryWorkload {
     BiFunction<Q, A, Q> next = workload.next();
     Q request =
         next == null || last == null || random.nextInt(16) == 0
-            ? workload.first().apply(random)
+            ? service.generatorModel().generate(() -> workload.first().apply(random))
             : next.apply(last.request(), last.reply());
     // Most watches wait for longer than the run lasts, so that a last read cannot hide a lost
     // notice.

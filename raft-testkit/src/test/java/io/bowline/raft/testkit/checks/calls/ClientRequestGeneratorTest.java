@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.checks.calls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.testkit.checks.model.GeneratorModel;
 import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.simulation.Prng;
 import org.junit.jupiter.api.Test;
@@ -9,7 +10,8 @@ import org.junit.jupiter.api.Test;
 class ClientRequestGeneratorTest {
   @Test
   void stopsWritesEvenInARunWithoutQueries() {
-    var generator = new ClientRequestGenerator<>(new Ledger());
+    Ledger ledger = new Ledger();
+    var generator = new ClientRequestGenerator<>(ledger, new GeneratorModel<>(ledger));
     Prng random = new Prng(1);
     generator.onlyCommands();
 

@@ -1,0 +1,108 @@
+package io.bowline.raft.testkit.checks.model;
+
+import static java.util.Objects.requireNonNull;
+
+import io.bowline.raft.testkit.linearizability.Model;
+import io.bowline.raft.testkit.service.Request;
+import io.bowline.raft.testkit.service.Served;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The model's state as the generators of one version of a service see it: after the last command
+ * that any node has applied.
+ *
+ * <p>It checks nothing. During an upgrade, a model meets the commands and replies of another
+ * version, so it ignores a reply that it rejects, and skips a command that it cannot handle.
+ *
+ * <p>It applies the commands only when a generator asks, so other tests run none of their code for
+ * it. It serves one run, and is not thread-safe.
+ */
+public final class GeneratorModel<C, R> {
+  /** Reaches a generator however the user has wrapped it. Set only during {@link #generate}. */
+  private static final ThreadLocal<GeneratorModel<?, ?>> CURRENT = new ThreadLocal<>();
+
+  private record Applied(ByteBuffer command, long timeNanos, @Nullable ByteBuffer reply) {}
+
+  private final Served<C, R> service;
+
+  /** Null unless the service has a model whose state is a single value. */
+  private final @Nullable Model<Object, Request<C>, R> model;
+
+  /** The commands that {@link #state} lacks. At most those of one run. */
+  private final Queue<Applied> pending = new ArrayDeque<>();
+
+  private @Nullable Object state;
+
+  @SuppressWarnings("unchecked") // Only the model itself creates its states.
+  public GeneratorModel(Served<C, R> service) {
+    this.service = service;
+    Model<?, Request<C>, R> given = service.model();
+    this.model = QueryModel.hasSingleState(given) ? (Model<Object, Request<C>, R>) given : null;
+  }
+
+  /**
+   * Records the next command, with bytes that never change.
+   *
+   * @param reply returns the encoded reply, or null if that is unknown
+   */
+  public void onCommand(ByteBuffer command, long timeNanos, Supplier<@Nullable ByteBuffer> reply) {
+    if (model != null) {
+      pending.add(new Applied(command.asReadOnlyBuffer(), timeNanos, reply.get()));
+    }
+  }
+
+  /** Runs a generator, which may call {@link #currentState}. */
+  public <T extends @Nullable Object> T generate(Supplier<T> generator) {
+    CURRENT.set(this);
+    try {
+      return generator.get();
+    } finally {
+      CURRENT.remove();
+    }
+  }
+
+  /** Returns the state for the generator that runs on this thread. */
+  public static Object currentState() {
+    GeneratorModel<?, ?> current = CURRENT.get();
+    if (current == null) {
+      throw new IllegalStateException(
+          "only a simulation can call a generator from withModel: pass it to asking, querying or"
+              + " reading");
+    }
+    return current.catchUp();
+  }
+
+  private Object catchUp() {
+    if (model == null) {
+      throw QueryModel.noSingleState(service.model(), "a generator uses withModel");
+    }
+    Object latest = state == null ? model.initial() : state;
+    while (!pending.isEmpty()) {
+      latest = apply(model, latest, pending.remove());
+    }
+    state = latest;
+    return latest;
+  }
+
+  @SuppressWarnings("unchecked") // A wrong state type fails the check of the first command.
+  private Object apply(Model<Object, Request<C>, R> single, Object before, Applied applied) {
+    var transition = (BiFunction<Object, Long, Object>) service.timeTransition();
+    try {
+      Object now = transition == null ? before : transition.apply(before, applied.timeNanos());
+      Request<C> request = new Request<>(service.commands().decode(applied.command()), false);
+      ByteBuffer reply = applied.reply();
+      Object after =
+          reply == null
+              ? null
+              : single.step(now, request, service.replies().decode(reply));
+      return after == null ? requireNonNull(single.step(now, request, null)) : after;
+    } catch (RuntimeException | AssertionError ofAnotherVersion) {
+      return before;
+    }
+  }
+}
