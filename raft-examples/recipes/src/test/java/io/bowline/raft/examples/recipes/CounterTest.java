@@ -29,7 +29,7 @@ class CounterTest {
     assertThat(counter.query(0L)).isEqualTo(1L << 40);
   }
 
-  /** The sample of docs/guide/testing.md. */
+  /** The sample of docs/guide/testing-reference.md. */
   @Test
   void listOfCallsRepeatsInAScript() {
     var counter = SimulatedCluster.of(1).serve(Counter::new, Codec.int64(), Codec.int64());

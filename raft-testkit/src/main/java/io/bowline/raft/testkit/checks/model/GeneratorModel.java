@@ -97,9 +97,7 @@ public final class GeneratorModel<C, R> {
       Request<C> request = new Request<>(service.commands().decode(applied.command()), false);
       ByteBuffer reply = applied.reply();
       Object after =
-          reply == null
-              ? null
-              : single.step(now, request, service.replies().decode(reply));
+          reply == null ? null : single.step(now, request, service.replies().decode(reply));
       return after == null ? requireNonNull(single.step(now, request, null)) : after;
     } catch (RuntimeException | AssertionError ofAnotherVersion) {
       return before;
