@@ -52,7 +52,7 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
     return parse(sourceName, text, warning -> {});
   }
 
-  /** Also reports the entries that look wrong, but that earlier releases accept. */
+  /** Also reports the entries that are valid, but look wrong. */
   static Map<NodeId, Host> parse(String sourceName, String text, Consumer<String> warnings) {
     Map<NodeId, Host> hosts = new TreeMap<>();
     List<String> lines = text.lines().toList();
@@ -107,26 +107,18 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
       String written, Collection<Host> others, Consumer<String> warnings) {
     String address = unquote(written);
     String subject = "the address '" + address + "' ";
-    String problem = addressProblem(address, others);
-    if (problem != null) {
-      // Earlier releases took the quotes for part of the address, and accepted the list.
-      require(
-          !written.equals(address) && AddressParser.problem(written) == null, subject + problem);
-      warnings.accept(subject + problem);
-      return written;
-    } else if (AddressParser.isWildcard(address)) {
+    require(
+        others.stream().noneMatch(other -> other.address().equals(address)),
+        subject + "is listed twice: give each host its own");
+    String problem = AddressParser.problem(address);
+    require(problem == null, subject + problem);
+    if (AddressParser.isWildcard(address)) {
       warnings.accept(
           subject + "is a wildcard, which other machines cannot reach: use the host's name");
     } else if (!address.replaceAll(QUOTE, "").equals(address)) {
       warnings.accept(subject + "contains a quote: remove it");
     }
     return address;
-  }
-
-  private static @Nullable String addressProblem(String address, Collection<Host> others) {
-    return others.stream().anyMatch(other -> other.address().equals(address))
-        ? "is listed twice: give each host its own"
-        : AddressParser.problem(address);
   }
 
   private static String unquote(String text) {

@@ -180,7 +180,7 @@ public final class DatabaseStore implements StateStore {
     Applier.Durable durable = applier.durable();
     if (durable != null) {
       // Even a state without records may be partly restored, and the marker that said so is lost
-      // with the old directory. The records are changed too, because older releases read only them.
+      // with the old directory. The records are changed too, because a storage may have no marker.
       SnapshotFiles files = storage.snapshots();
       if (files != null) {
         files.setRestoring(true);

@@ -75,6 +75,8 @@ class HostListTest {
     "n4=host4:7101 zone=, is invalid",
     "n4=host4, the address 'host4'",
     "n4=host4:99999, the address 'host4:99999'",
+    "n4=\"host4:99999\", the address 'host4:99999'",
+    "n4=\"host1:7101\", host1:7101' is listed twice",
     "n/4=host4:7101, n/4",
     "n1=host4:7101, n1' is listed twice",
     "n4=host1:7101, host1:7101' is listed twice"
@@ -113,8 +115,6 @@ class HostListTest {
         "n5=[::]:1|is a wildcard",
         "n5=[0:0:0:0:0:0:0:0]:1|is a wildcard",
         "n5=*:1|is a wildcard",
-        "n5=\"h:99999\"|has a port above",
-        "n5=\"host1:7101\"|is listed twice",
         "n5=\"h:2|contains a quote",
         "n5=h:2 zone=A|'A' and 'a' are different zones",
         "n5=h:2 zone='a'|are different zones"
