@@ -49,7 +49,7 @@ public final class GroupBuilder<C, R> {
   UnaryOperator<RaftStorage> storageDecorator = UnaryOperator.identity();
   RaftConfig config = RaftConfig.defaults();
   StorageOptions storageOptions = StorageOptions.defaults();
-  RaftListener listener = new RaftListener() {};
+  final List<RaftListener> listeners = new ArrayList<>();
   SnapshotConfig snapshots = SnapshotConfig.defaults();
   @Nullable Integer applicationLevel;
   @Nullable Integer oldestApplicationLevel;
@@ -230,13 +230,14 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Sets the listener for this node's events. By default there is none.
+   * Adds a listener for this node's events. The listeners receive each event in the order in which
+   * they were added.
    *
    * @param nodeListener the listener
    * @return this builder
    */
   public GroupBuilder<C, R> listener(RaftListener nodeListener) {
-    listener = nodeListener;
+    listeners.add(Objects.requireNonNull(nodeListener, "listener"));
     return this;
   }
 

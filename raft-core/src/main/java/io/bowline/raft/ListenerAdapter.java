@@ -8,22 +8,24 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeEventListener;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers a node's events to the application's {@link RaftListener} on the callback executor.
+ * Delivers a node's events to the application's {@link RaftListener}s on the callback executor.
  * Calls are made one at a time and in order, even if the executor is multi-threaded.
  */
 final class ListenerAdapter implements NodeEventListener {
   /** The events that may wait for a blocked listener. The newest describe the node best. */
   static final int MAX_WAITING_EVENTS = 4096;
 
-  private final RaftListener listener;
+  private final List<RaftListener> listeners;
   private final Executor executor;
   private final UserCodeGuard guard;
-  private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
+  private final ArrayDeque<Consumer<RaftListener>> waiting = new ArrayDeque<>();
   private boolean running;
 
   // The following fields are accessed only from the node's Raft event loop.
@@ -33,8 +35,8 @@ final class ListenerAdapter implements NodeEventListener {
   private @Nullable NodeId leader;
   private long leaderTerm;
 
-  ListenerAdapter(RaftListener listener, GuardedEnvironment environment) {
-    this.listener = listener;
+  ListenerAdapter(List<RaftListener> listeners, GuardedEnvironment environment) {
+    this.listeners = List.copyOf(listeners);
     this.guard = environment.guard();
     this.executor = environment.executor(NodeEnvironment.Stage.CALLBACK);
   }
@@ -48,55 +50,55 @@ final class ListenerAdapter implements NodeEventListener {
     if (known == null ? leader != null : !known.equals(leader) || term != leaderTerm) {
       leader = known;
       leaderTerm = term;
-      enqueue(() -> listener.leaderChanged(Optional.ofNullable(known), term));
+      enqueue(listener -> listener.leaderChanged(Optional.ofNullable(known), term));
     }
     if (leadsNow && !isLeader) {
       isLeader = true;
       ledTerm = term;
-      enqueue(() -> listener.leadershipGained(term));
+      enqueue(listener -> listener.leadershipGained(term));
     }
   }
 
   private void notifyLeadershipLost() {
     isLeader = false;
     long term = ledTerm;
-    enqueue(() -> listener.leadershipLost(term));
+    enqueue(listener -> listener.leadershipLost(term));
   }
 
   @Override
   public void membershipChanged(Membership membership) {
-    enqueue(() -> listener.membershipChanged(membership));
+    enqueue(listener -> listener.membershipChanged(membership));
   }
 
   @Override
   public void removed(long index) {
-    enqueue(() -> listener.removed(index));
+    enqueue(listener -> listener.removed(index));
   }
 
   @Override
   public void serving(boolean now) {
     if (serving != now) {
       serving = now;
-      enqueue(() -> listener.healthChanged(now));
+      enqueue(listener -> listener.healthChanged(now));
     }
   }
 
   @Override
   public void snapshotTaken(long index, long bytes) {
-    enqueue(() -> listener.snapshotTaken(index, bytes));
+    enqueue(listener -> listener.snapshotTaken(index, bytes));
   }
 
   @Override
   public void stateRestored(long index) {
-    enqueue(() -> listener.stateRestored(index));
+    enqueue(listener -> listener.stateRestored(index));
   }
 
   @Override
   public void halted(String reason, @Nullable Throwable cause) {
-    enqueue(() -> listener.halted(reason));
+    enqueue(listener -> listener.halted(reason));
   }
 
-  private void enqueue(Runnable call) {
+  private void enqueue(Consumer<RaftListener> call) {
     boolean isOverflow;
     boolean wasRunning;
     synchronized (waiting) {
@@ -119,7 +121,7 @@ final class ListenerAdapter implements NodeEventListener {
 
   private void drain() {
     while (true) {
-      Runnable call;
+      Consumer<RaftListener> call;
       synchronized (waiting) {
         call = waiting.poll();
         if (call == null) {
@@ -127,8 +129,11 @@ final class ListenerAdapter implements NodeEventListener {
           return;
         }
       }
-      // The guard catches exceptions from the listener, so later events are still delivered.
-      guard.call("a RaftListener", call);
+      // The guard catches exceptions from a listener, so the others and later events are still
+      // served.
+      for (RaftListener listener : listeners) {
+        guard.call("a RaftListener", () -> call.accept(listener));
+      }
     }
   }
 }

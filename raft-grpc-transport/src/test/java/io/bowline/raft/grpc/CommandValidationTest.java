@@ -9,6 +9,7 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.client.RaftClient;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -113,17 +115,30 @@ class CommandValidationTest {
   }
 
   @Test
-  void secondRuleDoesNotReplaceTheFirst() throws Exception {
+  void secondRuleOrListenerDoesNotReplaceTheFirst() throws Exception {
+    List<String> events = new CopyOnWriteArrayList<>();
+    Function<String, RaftListener> failingListener =
+        name ->
+            new RaftListener() {
+              @Override
+              public void leadershipGained(long term) {
+                events.add(name);
+                throw new IllegalStateException("must not affect the other listener");
+              }
+            };
     try (LocalCluster<Command, Long> cluster =
         LocalCluster.start(
             1,
             node ->
                 Stock.configure(node.group(new Stock()))
                     .admit((submitter, command) -> !command.equals(new Add("first", null)))
-                    .admit((submitter, command) -> !command.equals(new Add("second", null))))) {
+                    .admit((submitter, command) -> !command.equals(new Add("second", null)))
+                    .listener(failingListener.apply("first"))
+                    .listener(failingListener.apply("second")))) {
       assertInvalid(cluster.client().submitAndWait(new Add("first", null)), "does not admit");
       assertInvalid(cluster.client().submitAndWait(new Add("second", null)), "does not admit");
       assertThat(reply(cluster.client().submitAndWait(new Add("third", null)))).isEqualTo(1);
+      await().untilAsserted(() -> assertThat(events).startsWith("first", "second"));
     }
   }
 
