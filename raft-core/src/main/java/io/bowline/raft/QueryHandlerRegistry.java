@@ -3,6 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.request.ViewCall;
 import io.bowline.raft.threads.QueryHeapGuard;
 import io.bowline.raft.validation.StringRequests;
@@ -132,15 +133,25 @@ final class QueryHandlerRegistry {
             + handlers.keySet());
   }
 
+  /** Explains why the registry cannot answer a query. The caller sees the message. */
+  private static final class InvalidQueryException extends IllegalArgumentException
+      implements ExceptionRedactor.SafeMessage {
+    private static final long serialVersionUID = 1;
+
+    InvalidQueryException(String reason) {
+      super(reason);
+    }
+  }
+
   private static <T> Callable<T> failing(String reason) {
     return () -> {
-      throw new IllegalArgumentException(reason);
+      throw new InvalidQueryException(reason);
     };
   }
 
   private static <A> A requireReply(QueryType<?, A> type, @Nullable A reply) {
     if (reply == null) {
-      throw new IllegalStateException(
+      throw new InvalidQueryException(
           "the handler of " + type + " returned null. Return a value for 'not found'");
     }
     return reply;

@@ -55,6 +55,8 @@ class ReusedStateMachineTest {
       var machine = new DatabaseBackedStateMachine(directory.resolve("db"), () -> {});
       RaftNode<String, Long> old = group.open(group.builder(machine), true);
       environment.paused.add(Stage.APPLY);
+      var unused = old.propose("waits for the apply stage");
+      environment.run();
       var closed = old.closeAsync();
       environment.advance(ManualEnvironment.SECOND);
 

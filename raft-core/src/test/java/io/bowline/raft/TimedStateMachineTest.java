@@ -172,17 +172,11 @@ class TimedStateMachineTest {
         .asString()
         .contains("IllegalStateException")
         .doesNotContain("the database is busy");
-    assertThat(group.warnings).singleElement().asString().contains("the database is busy");
     alarms.failsToAnswer = false;
 
     environment.advance(60 * SECOND);
 
     assertThat(alarms.fired).containsExactly("10");
-    assertThat(group.warnings)
-        .singleElement()
-        .asString()
-        .contains("IllegalStateException")
-        .doesNotContain("the database is busy");
     assertThat(group.warnings).singleElement().asString().contains("the database is busy");
     assertThat(failures(node)).isEmpty();
   }

@@ -3,17 +3,14 @@ package io.bowline.raft.rocksdb;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import io.bowline.raft.logging.ControlCharacters;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
-import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.UndecodableRowException;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,7 +50,6 @@ final class TableChecker {
   private static final String RUNBOOK = "docs/guide/releases.md#table-checks";
   private static final int ROWS_PER_END = 4;
   private static final int MAX_REPORTED_TABLES = 10;
-  private static final int MAX_REPORTED_KEY_BYTES = 48;
 
   private final Engine engine;
   private final DeclaredTables declared;
@@ -62,7 +58,11 @@ final class TableChecker {
 
   private final Set<TableId> reportedUndecodable = new ConcurrentSkipListSet<>();
 
-  private record BadRow(KeySpan fromKey, String description) {}
+  private record BadRow(KeySpan fromKey, UndecodableRowException error) {
+    String description() {
+      return requireNonNull(error.getMessage());
+    }
+  }
 
   /** One bad row of each table that has one. Guarded by this object. */
   private final SortedMap<TableId, BadRow> badRows = new TreeMap<>();
@@ -135,7 +135,9 @@ final class TableChecker {
     }
     badRows.clear();
     declared.active().values().forEach(this::sample);
-    badRows.values().forEach(row -> LOG.warn(null, row.description() + "; see " + RUNBOOK));
+    badRows
+        .values()
+        .forEach(row -> LOG.warn(row.error().getCause(), row.description() + "; see " + RUNBOOK));
 
     Set<TableId> unknown = findUnknownTables();
     if (unknown.isEmpty()) {
@@ -260,22 +262,13 @@ final class TableChecker {
       byte[] key = row.getKey();
       synchronized (this) {
         badRows.put(
-            table.id, new BadRow(table.range().span.from(key), describeRow(table, key, thrown)));
+            table.id,
+            new BadRow(
+                table.range().span.from(key),
+                new UndecodableRowException(table.id.toString(), thrown)));
       }
     }
     return thrown == null;
-  }
-
-  private static String describeRow(Table<?, ?> table, byte[] key, Throwable thrown) {
-    int start = table.range().span.start.length;
-    int end = Math.min(key.length, start + MAX_REPORTED_KEY_BYTES);
-    return "the row of "
-        + table.id
-        + " with key 0x"
-        + HexFormat.of().formatHex(key, start, end)
-        + (end < key.length ? "..." : "")
-        + " does not decode: "
-        + ControlCharacters.escape(FailureTracker.describe(thrown));
   }
 
   /** Implements {@link io.bowline.raft.DurableState#tableProblem}. */

@@ -261,7 +261,8 @@ class SnapshotCreatorTest {
     restarted.runtime.start();
     environment.advance(ManualEnvironment.SECOND);
 
-    assertThat(restarted.runtime.haltedBecause()).contains("cannot be restored", "broken");
+    assertThat(restarted.runtime.haltedBecause())
+        .contains("cannot be restored", "IllegalStateException");
     assertThat(restarted.machine.count)
         .as("no entry is applied to a partially restored state")
         .isEqualTo(-1);

@@ -159,7 +159,7 @@ class FailingRequestTest {
     node.close();
     System.setProperty(PROPERTY, "failing-too");
     open();
-    assertThat(halts.take()).contains("by zero");
+    assertThat(halts.take()).contains("ArithmeticException").doesNotContain("by zero");
 
     node.close();
     System.setProperty(PROPERTY, "failing-too, failing");
@@ -239,7 +239,7 @@ class FailingRequestTest {
         .map(node::propose)
         .toList()
         .forEach(CompletableFuture::join);
-    assertThat(halts.take()).contains("by zero");
+    assertThat(halts.take()).contains("ArithmeticException").doesNotContain("by zero");
 
     node.close();
     System.setProperty(PROPERTY, "failing");
