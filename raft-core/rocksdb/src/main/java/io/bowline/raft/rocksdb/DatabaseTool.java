@@ -15,6 +15,7 @@ import java.io.OutputStreamWriter;
 import java.io.PrintStream;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -76,16 +77,23 @@ final class DatabaseTool {
       }
       return 0;
     } catch (Exception e) {
-      messages.println(e instanceof IOException ? e.getMessage() : e);
+      messages.println(describe(e));
       return 1;
     }
   }
 
+  /** The message of a {@link FileSystemException} may be only a path. */
+  private static String describe(Throwable e) {
+    boolean isSentence = e instanceof IOException && !(e instanceof FileSystemException);
+    return isSentence ? String.valueOf(e.getMessage()) : e.toString();
+  }
+
   /** Checks the path, because opening would create a database. */
   private static Path requireDatabase(Path directory) throws IOException {
-    if (!Files.exists(directory.resolve("CURRENT"))) {
+    FileDisk disk = FileDisk.forReading();
+    if (!disk.exists(directory.resolve("CURRENT"))) {
       Path inner = directory.resolve("database"); // where a RocksService keeps it
-      String remedy = Files.exists(inner) ? "specify " + inner : "check the path";
+      String remedy = disk.exists(inner) ? "specify " + inner : "check the path";
       throw new IOException(directory + " holds no RocksDB database: " + remedy);
     }
     return directory;
@@ -120,7 +128,7 @@ final class DatabaseTool {
       }
       return 0;
     } catch (Exception e) {
-      out.println(e instanceof IOException ? e.getMessage() : e);
+      out.println(describe(e));
       if (String.valueOf(e.getMessage()).contains("application level")) {
         out.println(LEVELS);
       }
