@@ -58,7 +58,7 @@ final class Counter implements StateMachine<Long, Long>, Snapshottable {
       var group = host.group(GroupId.of("counter"), new Counter());
       group.commands(Codec.int64()).replies(Codec.int64()).directory(Path.of("data", args[1]));
       switch (args[0]) {
-        case "bootstrap" -> group.bootstrap(Membership.parse(MEMBERS).withFeatureLevel(3));
+        case "bootstrap" -> group.bootstrap(Membership.parse(MEMBERS));
         case "resume" -> group.resume();
         case "join" -> group.join();
         default -> throw new IllegalArgumentException(USAGE);

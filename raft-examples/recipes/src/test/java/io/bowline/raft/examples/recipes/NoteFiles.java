@@ -159,7 +159,7 @@ final class NoteFiles implements StateMachine<String, String>, Snapshottable, Cl
   /** Runs once, on n1 only, before its node first starts. */
   static void importOnce(Path oldSnapshot, long lastIndex, String address, Path directory)
       throws IOException {
-    var settings = GroupSettings.defaults().withLevels(3, 1); // Feature and application level.
+    var settings = GroupSettings.defaults();
     var options =
         new Restoration.Wish(
             ClusterId.of("shop"), GroupId.of("notes"), NodeId.of("n1"), address, settings);
