@@ -1,33 +1,41 @@
 package io.bowline.raft.host.autopilot;
 
-import io.bowline.raft.host.common.HostMessage.HostReport;
+import io.bowline.raft.host.common.HostMessage.RootReport;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.LogThrottle;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.Peer;
-import java.util.List;
+import io.bowline.raft.model.NodeRole;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Warns of a listed host that seems to lead another group with the name of a root group, as after
- * an import on several hosts. Such hosts are not each other's members, so no handshake compares
- * their bootstrap IDs. A report does not say which group its sender leads, so the warning is only a
- * suspicion, and no decision depends on it.
+ * Keeps two root groups of one name from both serving clients (autopilot.md rule 16), as after an
+ * import on several hosts. Such hosts are not each other's members, so no handshake compares their
+ * bootstrap IDs. Instead, each root replica sends a {@link RootReport} to the other hosts.
+ *
+ * <p>The replica refuses clients while a listed host leads another group, unless a majority of the
+ * listed hosts report this replica's bootstrap ID. At most one group can have that majority.
  *
  * <p>Owned by {@link Autopilot}. Any thread may call {@link #warning}.
  */
 final class SeparateGroupDetector {
   static final String RUNBOOK = "docs/operations/founding.md#nodes-have-different-bootstrap-ids";
 
-  /** Outlasts an election, and the report of a leader that has just been removed. */
-  private static final long SUSPICION_NANOS = 30_000_000_000L;
+  /** Outlasts an election in the other group, during which this one must not resume. */
+  private static final long REPORT_LIFETIME_NANOS = 10_000_000_000L;
 
   private final Autopilot host;
   private final GuardedLogger log;
   private final LogThrottle throttle = new LogThrottle(60_000_000_000L);
-  private final Map<NodeId, Long> suspectSinceNanos = new TreeMap<>();
+
+  // When each listed host last reported this replica's bootstrap ID, and last led with another.
+  private final Map<NodeId, Long> agreedNanos = new TreeMap<>();
+  private final Map<NodeId, Long> ledAnotherNanos = new TreeMap<>();
+
+  private boolean isSuspended;
   private volatile @Nullable String warning;
 
   SeparateGroupDetector(Autopilot host, GuardedLogger log) {
@@ -39,43 +47,56 @@ final class SeparateGroupDetector {
     return warning;
   }
 
-  void check(GroupController root) {
-    long now = host.now();
-    List<NodeId> suspects =
-        host.list().hosts().keySet().stream().filter(id -> isSuspect(id, root)).toList();
-    suspectSinceNanos.keySet().retainAll(suspects);
-    suspects.forEach(id -> suspectSinceNanos.putIfAbsent(id, now));
-    warning =
-        suspectSinceNanos.entrySet().stream()
-            .filter(suspect -> now - suspect.getValue() >= SUSPICION_NANOS)
-            .findFirst()
-            .map(
-                suspect ->
-                    suspect.getKey()
-                        + " probably leads a separate group of the same name: it reports itself as a"
-                        + " leader, but is not a member here. To confirm this, run bowline doctor"
-                        + " with every host in --nodes. See "
-                        + RUNBOOK)
-            .orElse(null);
-    String text = warning;
-    if (text != null && throttle.acquire(now) != LogThrottle.SUPPRESSED) {
+  void onReport(NodeId from, RootReport report, GroupController root) {
+    FoundingId own = root.runtime.bootstrapId();
+    if (own == null || !host.list().hosts().containsKey(from)) {
+      return;
+    } else if (own.equals(report.bootstrapId())) {
+      agreedNanos.put(from, host.now());
+      ledAnotherNanos.remove(from);
+    } else {
+      agreedNanos.remove(from);
+      if (report.isLeader()) {
+        ledAnotherNanos.put(from, host.now());
+      }
+    }
+    decide(root);
+  }
+
+  /** Sends this replica's report, and forgets the outdated ones of the other hosts. */
+  void tick(GroupController root) {
+    FoundingId own = root.runtime.bootstrapId();
+    if (own != null) {
+      boolean isLeader = root.runtime.view().role() == NodeRole.LEADER;
+      RootReport report = new RootReport(root.group, own, isLeader);
+      // A host that this one does not list may list this one.
+      host.addresses().keySet().forEach(id -> host.sender.send(id, report));
+      agreedNanos.put(host.self, host.now());
+      decide(root);
+    }
+  }
+
+  private void decide(GroupController root) {
+    Set<NodeId> listed = host.list().hosts().keySet();
+    forgetOutdated(agreedNanos, listed);
+    forgetOutdated(ledAnotherNanos, listed);
+    NodeId rival = ledAnotherNanos.keySet().stream().findFirst().orElse(null);
+    boolean mustSuspend = rival != null && 2 * agreedNanos.size() <= listed.size();
+    if (mustSuspend != isSuspended) {
+      isSuspended = mustSuspend;
+      root.runtime.setSeparateGroup(mustSuspend);
+    }
+    String text =
+        rival == null ? null : rival + " leads a separate group of the same name. See " + RUNBOOK;
+    warning = text;
+    if (text != null && throttle.acquire(host.now()) != LogThrottle.SUPPRESSED) {
       log.warn(null, text);
     }
   }
 
-  private boolean isSuspect(NodeId id, GroupController root) {
-    HostReport report = host.hosts.reports().get(id);
-    // A replica that has no leader, is still joining or was removed may not know the current
-    // members.
-    return root.runtime.view().leader() != null
-        && root.runtime
-            .membership()
-            .names(new Peer(host.self, root.runtime.observer().incarnation()))
-        && root.runtime.removedAt().isEmpty()
-        && report != null
-        && report.leaders().containsKey(id)
-        && report.applicant(root.group) == null
-        && root.runtime.membership().member(id) == null
-        && host.roots().stream().noneMatch(any -> id.equals(any.runtime.view().leader()));
+  private void forgetOutdated(Map<NodeId, Long> times, Set<NodeId> listed) {
+    long now = host.now();
+    times.keySet().retainAll(listed);
+    times.values().removeIf(nanos -> now - nanos > REPORT_LIFETIME_NANOS);
   }
 }

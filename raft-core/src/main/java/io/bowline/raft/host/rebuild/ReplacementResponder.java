@@ -227,6 +227,11 @@ final class ReplacementResponder {
     }
 
     @Override
+    public boolean isFromClient() {
+      return false;
+    }
+
+    @Override
     protected Answer run(long lastApplied) {
       return new Answer(() -> result.accept(true), 0);
     }

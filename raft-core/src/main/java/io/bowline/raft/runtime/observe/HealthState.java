@@ -19,6 +19,9 @@ public final class HealthState {
     OUTVOTED(
         "a majority of the voters has other replies or another state than this replica: see"
             + " docs/operations/diverged.md"),
+    SEPARATE_GROUP(
+        "a listed host leads another group of this name: see"
+            + " docs/operations/founding.md#nodes-have-different-bootstrap-ids"),
     NO_LEADER("no leader is known"),
     CONTRADICTED("a leader tried to overwrite committed entries"),
     DISK_FULL("the disk has no space for the log or the database"),
@@ -74,6 +77,7 @@ public final class HealthState {
   private boolean stopped;
   private boolean removed;
   private boolean outvoted;
+  private boolean separateGroup;
   private boolean knowsLeader;
   private boolean contradicted;
   private boolean full;
@@ -104,6 +108,11 @@ public final class HealthState {
   /** Records whether this replica is outvoted (protocol.md rule 45). */
   public void setOutvoted(boolean active) {
     outvoted = active;
+  }
+
+  /** Records whether a separate group of the same name keeps this one from serving. */
+  public void setSeparateGroup(boolean active) {
+    separateGroup = active;
   }
 
   /** Records whether a leader is known, which may be this node. */
@@ -186,6 +195,9 @@ public final class HealthState {
     }
     if (outvoted) {
       return Problem.OUTVOTED;
+    }
+    if (separateGroup) {
+      return Problem.SEPARATE_GROUP;
     }
     if (!knowsLeader) {
       return Problem.NO_LEADER;

@@ -91,6 +91,7 @@ class HostMessageCodecTest {
               NONCE, null, HostMessage.PlacementState.OPENING, null, List.of()),
           PLACEMENT,
           new HostMessage.Invitation(GROUP),
+          new HostMessage.RootReport(GROUP, new FoundingId(1, 2), true),
           new HostMessage.FindReplica(4, GROUP, 7),
           new HostMessage.Reply(2, HostResult.failed("no")));
 

@@ -3,10 +3,13 @@ package io.bowline.raft.testkit.groups;
 import static io.bowline.raft.testkit.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
+import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.TransferOutcome;
 import io.bowline.raft.testkit.groups.DamageCluster.Layout;
 import io.bowline.raft.testkit.groups.DamageCluster.Machine;
@@ -18,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests how autopilot reports hosts that lead separate groups of one name. */
+/** Tests how autopilot treats hosts that lead separate groups of one name. */
 class SeparateGroupsTest {
-  private static final String WARNING = "probably leads a separate group";
+  private static final String WARNING = "leads a separate group";
   private static final String RUNBOOK = "founding.md#nodes-have-different-bootstrap-ids";
 
   private final List<String> warnings = new ArrayList<>();
@@ -28,23 +31,70 @@ class SeparateGroupsTest {
 
   @ParameterizedTest
   @EnumSource
-  void everyHostWarnsAfterThirtySecondsAndThenOnceAMinute(Layout layout) {
+  void noGroupServesAfterAnImportOnThreeHosts(Layout layout) {
     create(layout);
     formAlone(1, 2, 3);
     cluster.start(1, 2, 3);
 
-    cluster.run(28);
-    assertThat(warnings).isEmpty();
-
-    cluster.run(55);
+    cluster.run(5);
+    assertRefuseClients(1, 2, 3);
     assertThat(warnings).hasSize(3).allMatch(text -> text.contains(RUNBOOK));
     for (int host = 1; host <= 3; host++) {
-      assertThat(blocker(host)).contains(WARNING, "bowline doctor", RUNBOOK);
+      assertThat(blocker(host)).contains(WARNING, RUNBOOK);
       assertThat(cluster.status(host).membership().members()).hasSize(1);
     }
-
     cluster.run(60);
     assertThat(warnings).hasSize(6);
+
+    cluster.host(3).crash();
+    cluster.run(30);
+    assertRefuseClients(1, 2);
+
+    cluster.wipe(2);
+    cluster.wipe(3);
+    cluster.start(2, 3);
+    cluster.awaitMembers("n1 n2 n3");
+    cluster.awaitReady(1);
+    cluster.hosts.write(GROUP, "resumed");
+  }
+
+  @Test
+  void onlyTheOldMajorityServesBesideARestoredHost() {
+    create(Layout.GROUP_DIRECTORY);
+    cluster.form();
+    cluster.hosts.machines.forEach(Machine::crash);
+    cluster.wipe(1);
+    formAlone(1);
+    cluster.start(1, 2, 3);
+
+    cluster.run(10);
+
+    assertRefuseClients(1);
+    int leader = cluster.host(2).node(GROUP).isLeader() ? 2 : 3;
+    assertThat(write(leader)).isInstanceOf(Outcome.Committed.class);
+    assertThat(cluster.status(leader).service().troubleCode()).isEmpty();
+    assertThat(cluster.hosts.get(cluster.host(1).node(GROUP).admin()::snapshot))
+        .isInstanceOf(SnapshotOutcome.Taken.class);
+
+    // The restored host does not resume while the old group has no leader for a moment.
+    cluster.start(leader);
+    for (int second = 0; second < 15; second++) {
+      cluster.run(1);
+      assertRefuseClients(1);
+    }
+  }
+
+  private void assertRefuseClients(int... hosts) {
+    for (int host : hosts) {
+      RaftNode<String, Long> node = cluster.host(host).node(GROUP);
+      assertThat(write(host)).asString().contains("NotServed", RUNBOOK);
+      assertThat(cluster.hosts.get(() -> node.read("q"))).asString().contains("NotServed");
+      assertThat(cluster.status(host).service().troubleCode()).contains("separate_group");
+    }
+  }
+
+  private Outcome<Long> write(int host) {
+    return cluster.hosts.get(() -> cluster.host(host).node(GROUP).propose("w"));
   }
 
   @Test
@@ -145,6 +195,7 @@ class SeparateGroupsTest {
     cluster.run(20);
 
     assertThat(blocker(4)).contains("another bootstrap", RUNBOOK).doesNotContain("destroy");
+    assertThat(write(4)).isInstanceOf(Outcome.Committed.class);
   }
 
   @Test
