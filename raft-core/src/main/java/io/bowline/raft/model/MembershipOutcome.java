@@ -75,6 +75,11 @@ public sealed interface MembershipOutcome {
      * check.
      */
     NO_QUORUM,
+    /**
+     * The change raises a level, which rules out a rollback, but the leader knows that replicas
+     * differ. Forcing the change skips this check.
+     */
+    DIVERGED,
     /** The member already has the requested address. */
     UNCHANGED,
     /** A value is out of its range. */

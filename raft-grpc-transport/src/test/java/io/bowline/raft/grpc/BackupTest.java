@@ -9,6 +9,7 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.grpc.proto.AdminRequest;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -56,7 +57,10 @@ class BackupTest {
   }
 
   private RaftHost host(String id, String address) throws RaftException {
-    GrpcTransport transport = GrpcTransport.builder().plaintext().listen(address).build();
+    return host(id, GrpcTransport.builder().plaintext().listen(address).build());
+  }
+
+  private RaftHost host(String id, GrpcTransport transport) throws RaftException {
     RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
@@ -174,6 +178,31 @@ class BackupTest {
         }
       }
     };
+  }
+
+  @Test
+  void confirmedBackupNeedsAReadIndex() throws Exception {
+    GrpcTransport transport = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
+    RaftHost host = host("n1", transport);
+    transport.serveAdmin(host);
+    RaftNode<String, Long> node = bootstrapNode(host);
+    AdminRequest backup =
+        AdminRequest.newBuilder()
+            .setGroup(GROUP.value())
+            .setBackup(true)
+            .setBackupConfirmed(true)
+            .build();
+    Duration timeout = Duration.ofMinutes(1);
+    try (GrpcAdmin admin = GrpcAdmin.plaintext()) {
+      assertThat(admin.ask(host.address(), backup, timeout, part -> {}).getOutcome().getBytes())
+          .isPositive();
+
+      node.close();
+      group(host, new LargeSnapshotStateMachine(STATE_BYTES), "joining").join();
+
+      assertThat(admin.ask(host.address(), backup, timeout, part -> {}).getOutcome().getReason())
+          .isEqualTo("NOT_LEADER");
+    }
   }
 
   @Test

@@ -3,10 +3,12 @@ package io.bowline.raft.runtime.request;
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.model.CatchUp;
+import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.TransferOutcome;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -93,7 +95,7 @@ public final class AdminRequests {
   private record ActiveChange(Change change, long readIndex, AtomicInteger queuedReports) {}
 
   private final Consumer<Request> raftStage;
-
+  private final Supplier<Map<NodeId, String>> differences;
   private final Executor callbacks;
   private final UserCodeGuard guard;
   private final Map<Long, ActiveChange> changes = new LinkedHashMap<>();
@@ -109,11 +111,15 @@ public final class AdminRequests {
 
   /**
    * Creates the tracker. {@code raftStage} must queue each request for the node's event loop, which
-   * then passes it to {@link #start}.
+   * then passes it to {@link #start}. {@code differences} describes the members that are known to
+   * differ from this replica.
    */
-  public AdminRequests(GuardedEnvironment environment, Consumer<Request> raftStage) {
+  public AdminRequests(
+      GuardedEnvironment environment,
+      Consumer<Request> raftStage,
+      Supplier<Map<NodeId, String>> differences) {
     this.raftStage = raftStage;
-
+    this.differences = differences;
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
     this.guard = environment.guard();
   }
@@ -186,6 +192,17 @@ public final class AdminRequests {
     }
     Change change = (Change) request;
     MembershipRequest parameters = change.parameters();
+    Map<NodeId, String> differing = differences.get();
+    if (!differing.isEmpty() && !parameters.force() && raisesLevel(parameters, status.get())) {
+      String text =
+          "the leader differs from "
+              + differing.keySet()
+              + ", and a raise rules out a rollback: see docs/operations/diverged.md";
+      deliver(
+          change.receiver(),
+          new MembershipOutcome.Refused(MembershipOutcome.Reason.DIVERGED, text));
+      return null;
+    }
     long readIndex = parameters.readIndex().orElseGet(() -> status.get().membershipIndex());
     changes.put(ticket, new ActiveChange(change, readIndex, new AtomicInteger()));
     changingMembers = true;
@@ -197,6 +214,19 @@ public final class AdminRequests {
         parameters.withinBytes(),
         parameters.changes(),
         parameters.allowsReturn());
+  }
+
+  /** Only a leader raises a level. Any other node refers the caller to it. */
+  private static boolean raisesLevel(MembershipRequest request, CoreStatus core) {
+    GroupSettings now = core.effective().settings();
+    return core.role() == NodeRole.LEADER
+        && request.changes().stream()
+            .anyMatch(
+                change ->
+                    (change instanceof MemberChange.RaiseFeatureLevel feature
+                            && feature.level() > now.featureLevel())
+                        || (change instanceof MemberChange.RaiseApplicationLevel application
+                            && application.level() > now.applicationLevel()));
   }
 
   /** Reports a new member's catch-up progress. Reports are dropped if the callback falls behind. */

@@ -166,7 +166,7 @@ class AdminRequestsTest {
   @Test
   void consecutiveCancellationsAreQueuedOnce() {
     List<AdminRequests.Request> queue = new ArrayList<>();
-    AdminRequests queueing = new AdminRequests(node.setup.environment(), queue::add);
+    AdminRequests queueing = new AdminRequests(node.setup.environment(), queue::add, Map::of);
     queueing.cancelChange();
     queueing.cancelChange();
     assertThat(queue).hasSize(1);

@@ -88,6 +88,20 @@ final class AdminRefusalScenarios {
     tour.makeN1Leader("side");
     tour.sendControlToAll("close side");
     lostEntries();
+    divergedReplicas();
+  }
+
+  private void divergedReplicas() {
+    tour.bootstrap("split", 2);
+    tour.note("n2 miscounts in group split");
+    tour.sendControl(2, "on split miscounts");
+    tour.sendControl(1, "write split word 1");
+    tour.awaitStatus("split", view -> view.containsDivergedFrom("n2"));
+    tour.assertRefused("raise-application-level 2 --group split", "DIVERGED");
+    tour.assertSucceeds("raise-application-level 2 --group split --skip-comparison");
+    tour.sendControl(1, "close split");
+    tour.sendControl(2, "close split");
+    tour.sendControl(2, "off split miscounts");
   }
 
   private void lostEntries() {

@@ -357,14 +357,15 @@ class DoctorDivergenceTest {
   }
 
   @Test
-  void raiseNamesAReplicaThatItCannotCompareAndGoesOn() throws Exception {
+  void raiseRefusesIfItCannotCompareAReplica() throws Exception {
     startAndUpgrade();
     states.get(1).value = 1;
     states.get(1).version = 2;
 
-    CommandOutput raised = run("admin", "raise-application-level", "2");
+    CommandOutput refused = run("admin", "raise-application-level", "2");
 
-    assertThat(raised.err()).contains("not compared", "n2: it hashed version 2");
-    assertThat(raised.exit()).as(raised.out()).isZero();
+    assertThat(refused.out()).contains("refused NOT_COMPARED", "n2: it hashed version 2");
+    assertThat(nodes).allMatch(node -> node.applicationLevel() == 1);
+    assertThat(run("admin", "raise-application-level", "2", "--skip-comparison").exit()).isZero();
   }
 }

@@ -29,7 +29,7 @@ final class FaultyWordCounter implements StateMachine<String, Long>, Snapshottab
       if (batch.command().equals("halt")) {
         throw new IllegalStateException("injected failure");
       }
-      batch.reply(counts.merge(batch.command(), 1L, Long::sum));
+      batch.reply(counts.merge(batch.command(), hasFault.test("miscounts") ? 2L : 1L, Long::sum));
     }
   }
 
