@@ -43,10 +43,12 @@ class ReleasedManualTest {
       List.of(
           "raft-examples/counter/src/main/java",
           "raft-examples/counter/src/test/java/com/example",
+          "raft-examples/plugins/src/main/java/io/bowline/raft/examples/plugins/transport",
           "raft-examples/recipes/src",
           "raft-examples/shards/src/main/java",
           "raft-examples/spring-boot-service/src/main/java/io/bowline/raft/examples/seats/Seats.java",
           "raft-examples/spring-boot-service/src/main/java/io/bowline/raft/examples/seats/SeatsApi.java",
+          "raft-grpc-transport/src/test/java/io/bowline/raft/grpc/Stock.java",
           "raft-testkit/compatibility-tests/src/test/java/com/example/bank",
           "raft-testkit/compatibility-tests/src/test/java/com/example/wallet/declared");
 
