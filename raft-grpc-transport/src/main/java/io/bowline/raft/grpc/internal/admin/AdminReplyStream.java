@@ -7,6 +7,7 @@ import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
 import io.bowline.raft.grpc.internal.wire.OutgoingProtobuf;
 import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.AdminReply;
+import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -62,6 +63,10 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
   /** Queues a reply. Returns false and drops it if the queue is full or the stream has ended. */
   boolean offer(AdminReply.Builder reply) {
     return sendBuffer.offer(reply.build());
+  }
+
+  Attributes attributes() {
+    return call.getAttributes();
   }
 
   /** Sends the final reply and closes the call. */

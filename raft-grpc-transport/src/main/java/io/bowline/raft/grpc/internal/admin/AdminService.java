@@ -225,7 +225,7 @@ public final class AdminService {
      */
     private @Nullable String denialReason(@Nullable GroupId group) {
       if (caller.role() == Caller.Role.NODE
-          && !(context.accessControl.isNamed(caller, served.node().value())
+          && !(context.accessControl.isNode(stream.attributes(), served.node())
               && (request.hasStatus()
                   || request.hasTransfer()
                   || request.hasDrain()

@@ -188,7 +188,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   private @Nullable String identityProblem(NodeId claimed) {
     try {
       Caller proven = context.accessControl.authenticateNode(attributes());
-      return proven == null || context.accessControl.isNamed(proven, claimed.value())
+      return proven == null || context.accessControl.isNode(attributes(), claimed)
           ? null
           : "the peer claims to be "
               + claimed
