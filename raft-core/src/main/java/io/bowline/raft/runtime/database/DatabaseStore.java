@@ -2,6 +2,7 @@ package io.bowline.raft.runtime.database;
 
 import static java.util.Objects.requireNonNull;
 
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupSettings;
@@ -239,7 +240,7 @@ public final class DatabaseStore implements StateStore {
     if (first > corruptBatchEnd && damage.tryHeal(thrown)) {
       corruptBatchEnd = last;
     } else {
-      String error = FailureTracker.describe(thrown) + DatabaseDamage.remedy(thrown);
+      String error = ExceptionRedactor.redact(thrown) + DatabaseDamage.remedy(thrown);
       node.halt(
           "the database failed while applying the entry at index " + index + ": " + error, thrown);
     }
