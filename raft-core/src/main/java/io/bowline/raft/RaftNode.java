@@ -39,7 +39,6 @@ import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.Submitter;
-import io.bowline.raft.runtime.LeaderServices;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.SnapshotCall;
 import io.bowline.raft.runtime.TickScheduler;
@@ -209,7 +208,6 @@ public final class RaftNode<C, R> implements AutoCloseable {
   /** Registers the state machine's timers and the leader tasks. Called before the node starts. */
   void addLeaderServices(
       @Nullable C tick, List<LeaderTask<C, R>> tasks, GuardedEnvironment environment) {
-    runtime.addLeaderService(LeaderServices.NONE); // isLeader needs the listener that this installs
     if (tick != null && adapter.stateMachine() instanceof TimedStateMachine<C, R> timed) {
       runtime.addLeaderService(
           new TickScheduler(runtime, timed::nextDeadline, term -> proposeInTerm(tick, term, true)));

@@ -27,19 +27,6 @@ public final class LeaderServices {
     void stop();
   }
 
-  /** A service that does nothing. */
-  public static final Service NONE =
-      new Service() {
-        @Override
-        public void onBatchApplied(long term) {}
-
-        @Override
-        public void onRoleChanged() {}
-
-        @Override
-        public void stop() {}
-      };
-
   private final List<Service> services = new ArrayList<>(0);
   private final LongPredicate leads;
 

@@ -2,7 +2,6 @@ package io.bowline.raft.runtime.database;
 
 import static java.util.Objects.requireNonNull;
 
-import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupSettings;
@@ -10,7 +9,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.StateRecord;
-import io.bowline.raft.runtime.exec.FailureTracker;
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
