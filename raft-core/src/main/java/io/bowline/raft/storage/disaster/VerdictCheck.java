@@ -42,7 +42,12 @@ record VerdictCheck(History history, Startup startup, Set<NodeId> lost) {
     Membership members = history.membershipOf(kept);
     List<Source> witnesses =
         history.logs().filter(log -> showsItsEnd(log) && !hadMore(log, kept)).toList();
-    boolean hasQuorum = Startup.isQuorum(witnesses, members);
+    // Every quorum has each committed entry, so a quorum that lacks one has lost the end of a log.
+    long proven = history.provenIndex(kept);
+    List<Source> behind =
+        witnesses.stream().filter(log -> log.entries().seenIndex() < proven).toList();
+    boolean hasLostEnd = Startup.isQuorum(behind, members);
+    boolean hasQuorum = Startup.isQuorum(witnesses, members) && !hasLostEnd;
     // With a quorum, later entries are uncommitted. A file that proves otherwise overrules it.
     Source ahead =
         history.sources().stream()
@@ -72,6 +77,9 @@ record VerdictCheck(History history, Startup startup, Set<NodeId> lost) {
     }
     if (!hasQuorum) {
       addUnknownEnds(doubts);
+      if (hasLostEnd) {
+        behind.forEach(log -> doubts.add(describe(log, "damaged")));
+      }
       if (members == null) {
         doubts.add("those members that no file names");
       } else {

@@ -72,6 +72,15 @@ class VerdictCheckTest {
   }
 
   @Test
+  void quorumThatLacksACommittedEntryHasLostAnEnd() {
+    left.log("n1", "0@0 7@1");
+    left.log("n2", "0@0 7@1");
+    left.add(Source.Kind.BACKUP, "n1", "9@1");
+
+    assertThat(verdict("n3")).isEqualTo(MAY_LOSE + "n1 (damaged log), n2 (damaged log), n3 (lost)");
+  }
+
+  @Test
   void oldCopyDoesNotCount() {
     left.log("n1", "0@0 9@1");
     left.log("n2", "0@0 7@1");

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -94,6 +95,9 @@ final class Oracle {
         }
       }
     }
+    // A sole voter has stored every entry of a backup, and of the archive that continues one.
+    long backedUp = Math.max(Collections.max(states), required.getOrDefault(Verdict.EDGE, 0L));
+    long owed = history.topology().voters() == 1 ? backedUp : 0;
     for (String node : damage.survivingNodes()) {
       Directory directory = history.topology().directory(node, group);
       states.add(appliedIndex(damage.root.resolve(directory.database(group))));
@@ -101,7 +105,10 @@ final class Oracle {
       if (replica != null) {
         logs.add(readReplica(directory, replica));
         Optional<Block> cut = damage.firstZeroedIn(directory.log());
-        hasUntraceableCut |= cut.isPresent() && !leavesTrace(directory, cut.get());
+        hasUntraceableCut |=
+            cut.isPresent()
+                && owed <= replica.highestIndexBefore(cut.get())
+                && !leavesTrace(directory, cut.get());
       }
     }
     for (long state : states) {
