@@ -27,14 +27,14 @@ final class UsedStateMachines {
       return null;
     }
     if (!(machine instanceof DurableState)) {
-      return "stateMachine has served another node, and would apply commands twice: open each node"
+      return "the state machine has served another node, and would apply commands twice: open each node"
           + " with a new state machine";
     }
     NodeRuntime node = use.node().get();
     String blocker = node == null ? null : node.closeBlocker();
     return blocker == null
         ? null
-        : "stateMachine still serves another node ("
+        : "the state machine still serves another node ("
             + blocker
             + "): wait until that node's closeAsync() has completed";
   }

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.model.Codec;
-import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.runtime.exec.ManualEnvironment;
-import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,31 +44,48 @@ class ReusedStateMachineTest {
     openAndClose(machine);
 
     assertThatThrownBy(() -> openAndClose(machine))
-        .isInstanceOf(ConfigException.class)
+        .isInstanceOf(RaftException.class)
         .hasMessageContaining("with a new state machine");
   }
 
   @Test
   void refusesADurableStateUntilItsLastCallHasReturned() throws RaftException {
-    try (ManualGroup group = new ManualGroup()) {
-      ManualEnvironment environment = group.environment;
-      var machine = new DatabaseBackedStateMachine(directory.resolve("db"), () -> {});
-      RaftNode<String, Long> old = group.open(group.builder(machine), true);
-      environment.paused.add(Stage.APPLY);
-      var unused = old.propose("waits for the apply stage");
-      environment.run();
-      var closed = old.closeAsync();
-      environment.advance(ManualEnvironment.SECOND);
+    CompletableFuture<Void> entered = new CompletableFuture<>();
+    CompletableFuture<Void> released = new CompletableFuture<>();
+    AtomicBoolean blocks = new AtomicBoolean();
+    Runnable inBatch =
+        () -> {
+          if (blocks.get()) {
+            entered.complete(null);
+            released.join();
+          }
+        };
+    try (var machine = new DatabaseBackedStateMachine(directory.resolve("db"), inBatch);
+        LoopbackNetwork network = new LoopbackNetwork();
+        RaftHost host = network.host(SELF).open()) {
+      GroupBuilder<String, Long> group =
+          host.group(GroupId.of("g"), machine)
+              .commands(Codec.utf8())
+              .replies(Codec.int64())
+              .directory(directory.resolve("log"));
+      RaftNode<String, Long> old = group.bootstrap(Membership.of(Member.voter(SELF, "local:1")));
+      await().until(old::isLeader);
+      try {
+        blocks.set(true);
+        var unused = old.propose("blocks");
+        await().until(entered::isDone);
+        old.close(Duration.ZERO);
+        await().until(() -> host.groups().isEmpty());
 
-      assertThatThrownBy(group.builder(machine)::resume)
-          .isInstanceOf(ConfigException.class)
-          .hasMessageContaining("has not returned from its last call");
+        assertThatThrownBy(group::resume)
+            .isInstanceOf(RaftException.class)
+            .hasMessageContaining("has not returned from its last call");
+      } finally {
+        released.complete(null);
+      }
 
-      environment.paused.clear();
-      environment.advance(ManualEnvironment.SECOND);
-      assertThat(closed).isCompleted();
-      group.closeNode(group.open(group.builder(machine), false));
-      machine.close();
+      old.closeAsync().join();
+      await().until(group.resume()::isLeader);
     }
   }
 
