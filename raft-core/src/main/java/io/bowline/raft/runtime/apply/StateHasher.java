@@ -168,7 +168,7 @@ public final class StateHasher {
   }
 
   /** Returns the entries up to the next one at which to capture the state, or else all. */
-  EntryBatch cutAtNoOp(EntryBatch batch) {
+  EntryBatch cutAtCapture(EntryBatch batch) {
     Request request = latest;
     boolean awaitsNoOp = request != null && !request.outcome().isDone() && !request.equals(matched);
     if (!awaitsNoOp && batch.lastTime() < nextDayNanos) {

@@ -152,8 +152,13 @@ class OutvotedReplicaTest {
     add(GROUP);
     cluster.await("the leader is outvoted", () -> outvoted().contains(odd));
     run(1);
-    assertThat(cluster.leader(GROUP)).isNotSameAs(odd);
+    assertThat(isElected(odd)).isFalse();
     return odd;
+  }
+
+  /** An outvoted replica may have the role, although its {@code isLeader()} is false. */
+  private boolean isElected(Machine machine) {
+    return machine.id.equals(machine.node(GROUP).leader());
   }
 
   private Machine anotherThan(Machine... taken) {
@@ -258,7 +263,7 @@ class OutvotedReplicaTest {
     boolean[] isOutvoted = {false};
     node.admin().events(event -> isOutvoted[0] |= event.text().contains("a majority of the"));
 
-    for (int millis = 0; millis < 10_000 && node.isLeader(); millis++) {
+    for (int millis = 0; millis < 10_000 && !isOutvoted[0]; millis++) {
       cluster.simulation.run(
           () -> {
             var unused =
@@ -304,7 +309,7 @@ class OutvotedReplicaTest {
           var unused = lagging.host().drain(Duration.ofSeconds(1), progress -> {});
         });
 
-    cluster.await("the outvoted replica is elected", () -> odd.node(GROUP).isLeader());
+    cluster.await("the outvoted replica is elected", () -> isElected(odd));
     assertRefusesCalls(odd);
     cluster.await("it has transferred", () -> lagging.node(GROUP).isLeader());
     run(30);
@@ -338,7 +343,7 @@ class OutvotedReplicaTest {
     lagging.start();
     run(60);
 
-    assertThat(odd.node(GROUP).isLeader()).isTrue();
+    assertThat(isElected(odd)).isTrue();
     assertThat(counters[lagging.slot].count).isLessThan(cluster.acknowledged(GROUP));
 
     leader.start();
@@ -381,7 +386,7 @@ class OutvotedReplicaTest {
     assertMajorityServes(1, layout, voters, 5);
   }
 
-  @Tag("slow")
+  @Tag("long")
   @ParameterizedTest
   @CsvSource({"GROUP_DIRECTORY, 3", "GROUP_DIRECTORY, 5", "HOST_DIRECTORY, 3", "HOST_DIRECTORY, 5"})
   void majorityServesAfterAnHourOfRandomReplies(Layout layout, int voters) {

@@ -115,7 +115,7 @@ class MistakenReleaseTest {
     assertNoRowIsLost();
     assertThat(bowline("doctor", "--compare-state").output()).contains("diverged.md");
     awaitOutvoted("n1");
-    awaitSuccess("admin", "can-stop", "n1");
+    awaitCanStop("n1");
     assertRefused(0, Release.FIRST, "table 'by-item'");
     allowsUndeclaredTables = true;
     deploy(0, Release.FIRST);
@@ -125,7 +125,7 @@ class MistakenReleaseTest {
 
     allowsUndeclaredTables = false;
     backUp(1);
-    awaitSuccess("admin", "can-stop", "n1");
+    awaitCanStop("n1");
     stopAndEmpty(0);
     nodes.start(0);
     awaitThreeEqualVoters();
@@ -151,7 +151,7 @@ class MistakenReleaseTest {
   @Test
   void groupStartsOverFromARightReplicaThatIsOutvoted() throws Exception {
     restart(1, Release.UNGUARDED_INDEX);
-    awaitSuccess("admin", "can-stop", "n3");
+    awaitCanStop("n3");
     restart(2, Release.UNGUARDED_INDEX);
     assertNoRowIsLost();
     assertThat(follow("diverged.md", "Remedy", 0, Map.of()).output()).contains("n1 differs");
@@ -223,6 +223,12 @@ class MistakenReleaseTest {
     Map<String, String> names = Map.of("right.backup", file.toString());
     assertSucceeded(follow("diverged.md", "Replace the wrong replicas", host, names));
     return file;
+  }
+
+  private void awaitCanStop(String node) {
+    String all = String.join(",", nodes.addresses());
+    BowlineCli.bowline(
+        "admin", "can-stop", node, "--wait", "--within", "2m", "--plaintext", "--nodes", all);
   }
 
   private void awaitOutvoted(String node) {
