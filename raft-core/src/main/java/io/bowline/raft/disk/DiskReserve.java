@@ -14,7 +14,7 @@ import java.nio.file.Path;
  *
  * <p>Thread-safe. The caller must hold the directory's lock.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  */
 public final class DiskReserve {
   /** The name of the file in the data directory. */

@@ -22,7 +22,7 @@ import java.util.Objects;
  *
  * <p>As thread-safe as the underlying disk.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  */
 public final class ErrorClassifyingDisk extends ForwardingDisk {
   /**

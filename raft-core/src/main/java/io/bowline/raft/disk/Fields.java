@@ -9,7 +9,7 @@ import java.util.zip.CRC32C;
  * Encoding conventions shared by all storage files: little-endian byte order, CRC32C checksums, the
  * valid range of numbers, and fixed-size names.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  */
 public final class Fields {
   /**

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * the page cache may differ from the disk, so only a restart with full recovery may use the
  * directory again (durability.md rule D-e). Thread-safe.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  */
 public final class Poison {
   private volatile @Nullable IOException firstFailure;

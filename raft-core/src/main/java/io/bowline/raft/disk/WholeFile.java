@@ -8,7 +8,7 @@ import java.util.Arrays;
 /**
  * Helpers for small files that are read and replaced in one piece.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  */
 public final class WholeFile {
   private WholeFile() {}

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Collects configuration errors so that they can be reported together. Each message gives the
  * field, its value and the allowed range. Not thread-safe.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  */
 public final class Problems {
   private final String subject;

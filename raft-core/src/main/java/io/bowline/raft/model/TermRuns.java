@@ -11,7 +11,7 @@ import java.util.List;
  * predecessors (Log Matching, §5.3). After compaction the log may start at any index. Appending a
  * batch from one term takes constant time. Not thread-safe.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  */
 public final class TermRuns {
   private EntryId before;

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * Every method throws {@link IllegalArgumentException} for text that is malformed, negative or too
  * large, with a message that quotes the text and gives valid examples.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  */
 public final class Units {
   private static final String DECIMAL = "(\\d{1,19}(?:\\.\\d{1,9})?)";

@@ -80,8 +80,6 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackage(RAFT + ".micrometer")
-          .and()
-          .doNotHaveFullyQualifiedName(RAFT + ".grpc.MicrometerMetrics") // deprecated alias
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.micrometer..", RAFT + ".micrometer");

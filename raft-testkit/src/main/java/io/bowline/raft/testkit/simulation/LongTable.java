@@ -4,7 +4,7 @@ package io.bowline.raft.testkit.simulation;
  * A hash map from {@code long} to {@code long} without boxing. Keys must not be 0, and a missing
  * key reads as 0. Not thread-safe.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  */
 public final class LongTable {
   private long[] keys = new long[256];

@@ -4,7 +4,7 @@ package io.bowline.raft.testkit.simulation;
  * A benchmark of the event queue, which gives an upper bound on simulation speed. Its events do
  * nothing but reschedule themselves.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  */
 public final class QueueAlone {
   /**

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.simulation;
 /**
  * One machine's resource usage, measured by the simulator independently of the library's metrics.
  *
- * <p><b>Not meant for applications.</b> This internal helper is exported only for compatibility.
+ * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
  *
  * @param turns tasks run by its stages
  * @param wakeUps timers fired

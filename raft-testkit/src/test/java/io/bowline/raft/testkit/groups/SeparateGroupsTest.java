@@ -63,8 +63,12 @@ class SeparateGroupsTest {
     create(Layout.GROUP_DIRECTORY);
     cluster.form();
     cluster.hosts.machines.forEach(Machine::crash);
+    cluster.hosts.hostOptions = builder -> {};
     cluster.wipe(1);
-    formAlone(1);
+    Machine restored = cluster.host(1);
+    restored.boot();
+    restored.attempt(() -> restored.builder(GROUP).bootstrap(only(1)));
+    cluster.hosts.leader(GROUP).crash();
     cluster.start(1, 2, 3);
 
     cluster.run(10);
@@ -195,7 +199,8 @@ class SeparateGroupsTest {
     cluster.run(20);
 
     assertThat(blocker(4)).contains("another bootstrap", RUNBOOK).doesNotContain("destroy");
-    assertThat(write(4)).isInstanceOf(Outcome.Committed.class);
+    assertThat(cluster.hosts.get(() -> cluster.host(4).node(GROUP).read("q")))
+        .isInstanceOf(Outcome.Committed.class);
   }
 
   @Test

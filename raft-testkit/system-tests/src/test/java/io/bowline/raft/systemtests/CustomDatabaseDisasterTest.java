@@ -131,7 +131,7 @@ class CustomDatabaseDisasterTest {
                 + address
                 + program);
     Files.writeString(temp.resolve("n1.report"), report);
-    String plan = run("plan TEMP/n1.report --levels 1,1 --write TEMP/shop.plan");
+    String plan = run("plan TEMP/n1.report --levels 3,1 --write TEMP/shop.plan");
     assertThat(plan).containsPattern("restores +notes on n1, from n1's database");
     String applied = "APPLIED plan " + plan.replaceFirst("(?s).*Wrote plan (\\w{8}) .*", "$1");
     String apply = "apply TEMP/shop.plan --node n1" + program;

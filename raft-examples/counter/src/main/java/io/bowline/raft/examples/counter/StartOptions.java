@@ -33,9 +33,7 @@ final class StartOptions {
       return group.join();
     }
     // The manual advises bootstrap(), because bootstrapOrResume() mistakes lost disks for a first
-    // start. This app accepts that risk, so that a script can repeat --first at a restart. It also
-    // stays at feature level 1, so that earlier releases can run its data: its increments have
-    // small replies, and it has no database, so the higher levels would add nothing.
+    // start. This app accepts that risk, so that a script can repeat --first at a restart.
     return first ? group.bootstrapOrResume(nodes) : group.resume(nodes);
   }
 }
