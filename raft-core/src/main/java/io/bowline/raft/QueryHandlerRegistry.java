@@ -3,7 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.QueryType;
-import io.bowline.raft.runtime.exec.ExceptionRedactor;
+import io.bowline.raft.runtime.exec.InvalidQueryException;
 import io.bowline.raft.runtime.request.ViewCall;
 import io.bowline.raft.threads.QueryHeapGuard;
 import io.bowline.raft.validation.StringRequests;
@@ -131,16 +131,6 @@ final class QueryHandlerRegistry {
             + name
             + "'. Add one to QueryableStateMachine.queryHandlers, or use one of "
             + handlers.keySet());
-  }
-
-  /** Explains why the registry cannot answer a query. The caller sees the message. */
-  private static final class InvalidQueryException extends IllegalArgumentException
-      implements ExceptionRedactor.SafeMessage {
-    private static final long serialVersionUID = 1;
-
-    InvalidQueryException(String reason) {
-      super(reason);
-    }
   }
 
   private static <T> Callable<T> failing(String reason) {

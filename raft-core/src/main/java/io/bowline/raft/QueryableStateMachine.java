@@ -3,6 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.runtime.exec.InvalidQueryException;
 import java.util.List;
 import java.util.function.LongSupplier;
 
@@ -66,7 +67,7 @@ public interface QueryableStateMachine<C, R> extends StateMachine<C, R> {
   /** Refuses a query that names no {@link QueryType}. Override it to answer such queries too. */
   @Override
   default R query(C query) throws Exception {
-    throw new UnsupportedOperationException(
+    throw new InvalidQueryException(
         "this state machine answers only typed queries: call read with a QueryType");
   }
 }

@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.runtime.exec.InvalidQueryException;
 import java.util.List;
 
 /**
@@ -50,7 +51,7 @@ public interface RocksApplication<C, R> {
    * @throws Exception to refuse this read; the node keeps running
    */
   default R query(C query, RocksView view) throws Exception {
-    throw new UnsupportedOperationException(
+    throw new InvalidQueryException(
         "this application answers only typed queries: call read with a QueryType");
   }
 }
