@@ -133,7 +133,7 @@ class GoldenBytesTest {
   }
 
   private static void assertJson(List<Object> values, String file) throws IOException {
-    byte[] bytes = JacksonCodec.stable(Object.class).encode(values);
+    byte[] bytes = JacksonCodec.stableUnchecked(Object.class).encode(values);
 
     assertThat(new String(bytes, UTF_8)).isEqualTo(Files.readString(GOLDEN.resolve(file)).strip());
   }

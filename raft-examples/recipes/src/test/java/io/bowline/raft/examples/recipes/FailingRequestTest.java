@@ -185,10 +185,10 @@ class FailingRequestTest {
   }
 
   @Test
-  void queryExceptionThatQuotesItsInputIsTruncated() throws Exception {
+  void queryExceptionDoesNotEchoItsInput() throws Exception {
     assertThat(refusalDetail(PARSE, "x".repeat(20_000)))
         .contains("NumberFormatException")
-        .hasSize(16_384);
+        .doesNotContain("xxx");
   }
 
   private String refusalDetail(QueryType<String, Long> type, String request) throws Exception {

@@ -138,7 +138,7 @@ class NoteFilesTest {
               });
       new Thread(afterWaiting).start();
       try {
-        LoopbackHosts.awaitLeader(List.of(node));
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> node.leader() != null);
         assertThat(notes.query("900")).isEmpty();
         assertThat(serving).isFalse();
         assertThat(afterWaiting).isNotDone();
