@@ -157,6 +157,8 @@ class StateMachineFailureTest {
     points.add("callback");
     // Their exceptions never reach a node; see StorageCodecTest.
     points.removeIf(point -> point.endsWith(".forStorage") || point.endsWith(".forReplies"));
+    // Its exception is the refusal of a declaration or a start; see JsonTypeCheckerTest.
+    points.removeIf(point -> point.endsWith(".checkType"));
 
     assertThat(TABLE.keySet()).containsExactlyInAnyOrderElementsOf(points);
   }
