@@ -180,7 +180,9 @@ class HealthReportingTest {
       awaitUnhealthy(id, 0);
       await()
           .untilAsserted(
-              () -> assertThat(three.events(id)).anyMatch(e -> e.contains("a bug of the machine")));
+              () ->
+                  assertThat(three.events(id))
+                      .anyMatch(e -> e.matches("halted: .*IllegalStateException.*")));
     }
   }
 

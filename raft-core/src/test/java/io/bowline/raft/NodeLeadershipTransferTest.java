@@ -76,7 +76,7 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
 
     assertThat(ThreeNodeFixture.IDS)
         .as("a successor is elected by the time close returns")
-        .anyMatch(id -> hosts.node(id).isLeader());
+        .anyMatch(id -> id.equals(hosts.node(id).leader()));
     assertThat(calls).noneMatch(call -> awaitResult(call) instanceof Outcome.Unknown);
     await().untilAsserted(() -> assertThat(hosts.events(old)).endsWith("does not serve", "lost"));
     assertThat(awaitResult(hosts.node(old).admin().transfer()))

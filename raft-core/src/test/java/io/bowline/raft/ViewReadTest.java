@@ -278,7 +278,7 @@ class ViewReadTest {
     assertThat(outcome(read("no number"))).asString().contains("Invalid", "NumberFormatException");
 
     failsToOpen = true;
-    assertThat(outcome(read("0"))).asString().contains("Invalid", "no view today");
+    assertThat(outcome(read("0"))).asString().contains("Invalid", "IllegalStateException");
 
     failsToOpen = false;
     assertThat(outcome(read("0")).hasReply()).isTrue();

@@ -160,10 +160,18 @@ class StateHashCallTest {
           throw new IllegalStateException("broken");
         };
     machine.inOpen = fails;
-    assertThat(refusal(hash(0))).isInstanceOf(Refusal.Invalid.class).asString().contains("broken");
+    assertThat(refusal(hash(0)))
+        .isInstanceOf(Refusal.Invalid.class)
+        .asString()
+        .contains("IllegalStateException")
+        .doesNotContain("broken");
     machine.inOpen = () -> {};
     machine.inCanonicalWrite = fails;
-    assertThat(refusal(hash(0))).isInstanceOf(Refusal.Invalid.class).asString().contains("broken");
+    assertThat(refusal(hash(0)))
+        .isInstanceOf(Refusal.Invalid.class)
+        .asString()
+        .contains("IllegalStateException")
+        .doesNotContain("broken");
     assertThat(Thread.interrupted()).isFalse();
 
     machine.inCanonicalWrite = () -> {};

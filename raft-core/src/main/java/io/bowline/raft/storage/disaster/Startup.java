@@ -11,7 +11,7 @@ import io.bowline.raft.model.StartPair;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.disaster.Source.Flag;
 import io.bowline.raft.storage.disaster.Source.Kind;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,7 +25,7 @@ final class Startup {
   private final Map<Directory, Report> reports;
 
   /** The directories with a log that looks whole, but ends before its own database. */
-  private final Set<Directory> shortened = new HashSet<>();
+  private final Set<Directory> shortened = new LinkedHashSet<>();
 
   Startup(List<Report> reports) {
     this.reports = reports.stream().collect(toMap(Report::directory, report -> report));

@@ -120,7 +120,7 @@ class NodeObserverTest {
   }
 
   @Test
-  void warnsOnlyOfStallsAndFilesDiskProblemsUnderDisk() {
+  void warnsOnlyOfStallsAndDivergenceAndFilesDiskProblemsUnderDisk() {
     List<HealthState.Problem> warned = new ArrayList<>();
     List<HealthState.Problem> ofDisk = new ArrayList<>();
     for (HealthState.Problem problem : HealthState.Problem.values()) {
@@ -135,6 +135,7 @@ class NodeObserverTest {
 
     assertThat(warned)
         .containsExactly(
+            HealthState.Problem.OUTVOTED,
             HealthState.Problem.DISK_STALLED,
             HealthState.Problem.APPLY_STUCK,
             HealthState.Problem.COMMIT_STALLED);

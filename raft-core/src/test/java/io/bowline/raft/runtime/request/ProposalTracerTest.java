@@ -137,7 +137,7 @@ class ProposalTracerTest {
     tracker.onCommitted(5);
     traced.unknown("deposed");
 
-    assertThat(finished).containsExactly(new Tracer.Steps(GROUP, NODE, 5, 0, List.of(), "deposed"));
+    assertThat(finished).containsExactly(new Tracer.Steps(GROUP, NODE, 5, 0, List.of(), "Unknown"));
   }
 
   @Test
