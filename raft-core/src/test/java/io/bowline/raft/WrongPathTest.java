@@ -61,6 +61,18 @@ class WrongPathTest {
     start(stored, volume.resolve(storedIn));
   }
 
+  @ParameterizedTest
+  @CsvSource({"GROUP, identity", "GROUP, identity/key", "HOST, identity", "HOST, identity/key"})
+  void startsBesideAnIdentityOfTheApplication(Layout layout, String name) throws Exception {
+    Path file = volume.resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, "the application's own");
+
+    start(layout, volume.resolve("raft"));
+
+    assertThat(volume.resolve("raft")).isNotEmptyDirectory();
+  }
+
   private static void assertRefused(ThrowingCallable start, String message) {
     assertThatExceptionOfType(RaftException.class)
         .isThrownBy(start)

@@ -66,37 +66,46 @@ public record StoragePrecheck(
       if (SharedLog.exists(disk, directory)) {
         return;
       }
-      requireNoHostDirectoryNear(disk, directory);
-      for (Path other : ServiceDirectory.oneLevelOff(directory)) {
-        if (new SegmentedStorage(disk, other, StorageOptions.defaults(), Runnable::run).exists()) {
-          throw misplaced(other, "the directory of one group", directory.toString());
-        }
-      }
     } catch (StorageException e) {
       throw HostException.of(e);
+    }
+    requireNoHostDirectoryNear(disk, directory);
+    for (Path other : ServiceDirectory.oneLevelOff(directory)) {
+      if (groupIdentity(disk, other) != null) {
+        throw misplaced(other, "the directory of one group", directory.toString());
+      }
     }
   }
 
   /** Throws if a new log in the given directory would hide a host directory, one level off. */
   public static void requireNoHostDirectoryNear(Disk disk, Path directory) throws HostException {
-    try {
-      for (Path other : ServiceDirectory.oneLevelOff(directory)) {
-        if (SharedLogInspection.isHostDirectory(disk, other)) {
-          throw misplaced(other, "a host directory", directory.toString());
-        }
+    for (Path other : ServiceDirectory.oneLevelOff(directory)) {
+      if (isHostDirectory(disk, other)) {
+        throw misplaced(other, "a host directory", directory.toString());
       }
-    } catch (IOException e) {
-      throw HostException.of(e);
+    }
+  }
+
+  private static boolean isHostDirectory(Disk disk, Path directory) {
+    try {
+      return SharedLogInspection.isHostDirectory(disk, directory);
+    } catch (IOException notAHostDirectory) {
+      return false; // for example, the application has its own folder named "identity"
+    }
+  }
+
+  private static @Nullable Identity groupIdentity(Disk disk, Path directory) {
+    try {
+      return new SegmentedStorage(disk, directory, StorageOptions.defaults(), Runnable::run).owner();
+    } catch (StorageException notAGroupDirectory) {
+      return null;
     }
   }
 
   /** An unfinished {@code bowline disaster apply} fences a host directory with a group's file. */
   public static void requireHostNotFenced(Disk disk, Path directory) throws HostException {
-    Identity found;
-    try {
-      found =
-          new SegmentedStorage(disk, directory, StorageOptions.defaults(), Runnable::run).owner();
-    } catch (StorageException notAGroupDirectory) {
+    Identity found = groupIdentity(disk, directory);
+    if (found == null) {
       return;
     }
     try {
