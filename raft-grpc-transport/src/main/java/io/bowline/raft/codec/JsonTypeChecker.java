@@ -45,21 +45,23 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses a type whose values a mapper cannot store faithfully. It follows the declared types of
- * properties, their elements and their subtypes. A property with {@code @JsonSerialize} or
- * {@code @JsonDeserialize} is trusted to be written or read as its author intends.
+ * properties, their elements and their subtypes. A property with {@code @JsonSerialize}, or with a
+ * {@code @JsonDeserialize} that names a class, is trusted to be written or read as its author
+ * intends.
  *
  * <p>In a static initializer, the check skips the fields of subtypes, initial values and decoding,
  * because checking those initializes the application's classes. The whole check then becomes one of
@@ -129,7 +131,7 @@ final class JsonTypeChecker {
       return;
     }
     String message =
-        "JacksonCodec cannot store %s faithfully:\n- %s\nIf rows or replies of this type exist, keep their bytes; see docs/guide/codecs.md#refused-types"
+        "JacksonCodec cannot store %s faithfully:\n- %s\nThese remedies can change the bytes. If rows, replies or snapshots of this type exist, take the steps in docs/guide/codecs.md#refused-types"
             .formatted(subject.type().toCanonical(), String.join("\n- ", problems));
     // A handler or its service may turn an exception into a rejection. A member of an earlier
     // release would apply that command, so this node must halt instead.
@@ -168,7 +170,8 @@ final class JsonTypeChecker {
             type.getRawClass().getName());
         return;
       }
-      boolean hasOwnReader = field != null && field.getAnnotation(JsonDeserialize.class) != null;
+      boolean hasOwnReader =
+          field != null && namesClass(field.getAnnotation(JsonDeserialize.class));
       if (mayInitializeClasses && !hasOwnReader) {
         checkDecodable(type, writer, field);
       }
@@ -212,6 +215,21 @@ final class JsonTypeChecker {
       // The static initializer of an application's class can throw any Error.
       refuse(field, "cannot be examined: %s", e);
     }
+  }
+
+  /** An attribute that is not set holds {@code Void} or one of Jackson's {@code None} classes. */
+  private static boolean namesClass(@Nullable JsonDeserialize how) {
+    return how != null
+        && Stream.<Class<?>>of(
+                how.as(),
+                how.keyAs(),
+                how.contentAs(),
+                how.using(),
+                how.keyUsing(),
+                how.contentUsing(),
+                how.converter(),
+                how.contentConverter())
+            .anyMatch(it -> it != Void.class && !it.getSimpleName().equals("None"));
   }
 
   /** Returns null if the JSON has no type ID, neither written nor deduced. */
@@ -292,7 +310,12 @@ final class JsonTypeChecker {
     JsonFormat format = field == null ? null : field.getAnnotation(JsonFormat.class);
     if (type.getRawClass().getName().equals("java.sql.Time")) {
       refuse(field, "is a java.sql.Time, which depends on the JVM's time zone. Use LocalTime");
-    } else if ((type.isTypeOrSubTypeOf(Date.class) || type.isTypeOrSubTypeOf(Calendar.class))
+    } else if (type.getRawClass().getName().equals("java.sql.Timestamp")) {
+      refuse(field, "is a java.sql.Timestamp, which would lose its nanoseconds. Use Instant");
+    } else if (type.isTypeOrSubTypeOf(Calendar.class)) {
+      refuse(field, "is a Calendar, which would lose its time zone. Use OffsetDateTime");
+    }
+    if ((type.isTypeOrSubTypeOf(Date.class) || type.isTypeOrSubTypeOf(Calendar.class))
         && format != null
         && !format.pattern().isEmpty()
         && format.locale().equals(JsonFormat.DEFAULT_LOCALE)) {
@@ -304,11 +327,11 @@ final class JsonTypeChecker {
 
   private void checkFieldsAreStored(BeanDescription bean) {
     // Jackson derives "url" from getURL(), and "active" from isActive(), whatever the field's name.
-    Set<String> stored = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    Map<String, BeanPropertyDefinition> stored = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     for (BeanPropertyDefinition property : bean.findProperties()) {
       if (property.getAccessor() != null) {
-        stored.add(property.getInternalName());
-        stored.add(property.getAccessor().getName());
+        stored.put(property.getInternalName(), property);
+        stored.put(property.getAccessor().getName(), property);
       }
     }
     List<Field> fields = new ArrayList<>();
@@ -319,12 +342,25 @@ final class JsonTypeChecker {
     for (Field field : fields) {
       boolean holdsAnyProperties =
           bean.findAnyGetter() != null && Map.class.isAssignableFrom(field.getType());
-      if (!stored.contains(field.getName()) && !holdsAnyProperties) {
+      String name = field.getDeclaringClass().getSimpleName() + "." + field.getName();
+      BeanPropertyDefinition property = stored.get(field.getName());
+      if (property == null && !holdsAnyProperties) {
         problems.add(
-            "%s.%s would not be stored. Give it a getter of its name, or make it transient if it is derived"
-                .formatted(field.getDeclaringClass().getSimpleName(), field.getName()));
+            name
+                + " would not be stored. Give it a getter of its name, or make it transient if it is derived");
+      } else if (property != null && !isReadBack(bean, field, property)) {
+        problems.add(name + " would be written but never read. Give it a setter, or use a record");
       }
     }
+  }
+
+  /** Without a setter or a creator, Jackson sets a field only if it has the property's name. */
+  private boolean isReadBack(BeanDescription bean, Field field, BeanPropertyDefinition property) {
+    return bean.getType().isRecordType()
+        || field.getName().equals(property.getInternalName())
+        || bean.getClassAnnotations().has(JsonDeserialize.class)
+        || mapper.getDeserializationConfig().introspect(bean.getType()).findProperties().stream()
+            .anyMatch(it -> it.hasName(property.getFullName()) && it.getMutator() != null);
   }
 
   /** Jackson writes many types that it cannot read, and a command that reads such a row halts. */
@@ -427,12 +463,45 @@ final class JsonTypeChecker {
       if (effect != null) {
         refuse(
             property,
-            "is omitted when it is null, and %s. Annotate it with @JsonInclude(ALWAYS), or with @JsonInclude(NON_NULL) if it is never null",
+            "is omitted when it is null, and %s. Annotate it with @JsonInclude(ALWAYS)",
             effect);
       }
     }
+    if (mayInitializeClasses && omitsEmptyValue(property) && !defaultsToEmpty(owner, property)) {
+      refuse(
+          property,
+          "is omitted when it is empty or zero, and may not read back so. Annotate it with @JsonInclude(ALWAYS)");
+    }
     if (property.getAnnotation(JsonSerialize.class) == null) {
       check(property.getType(), property);
+    }
+  }
+
+  private static boolean omitsEmptyValue(BeanPropertyWriter property) {
+    JsonInclude own = property.getAnnotation(JsonInclude.class);
+    JsonInclude rule = own != null ? own : property.getContextAnnotation(JsonInclude.class);
+    // A class's NON_DEFAULT keeps nulls if it omits the field's initial value, which reads back.
+    if (rule == null || !property.willSuppressNulls()) {
+      return false;
+    }
+    JavaType type = property.getType();
+    boolean hasLength = type.isContainerType() || type.hasRawClass(String.class);
+    return switch (rule.value()) {
+      case NON_EMPTY -> hasLength;
+      case NON_DEFAULT -> hasLength || ClassUtil.primitiveType(type.getRawClass()) != null;
+      default -> false;
+    };
+  }
+
+  private boolean defaultsToEmpty(JavaType owner, BeanPropertyWriter property) {
+    try {
+      DeserializationContext context = newContext(null);
+      return Objects.deepEquals(
+          context.findContextualValueDeserializer(property.getType(), null).getEmptyValue(context),
+          decodeProperty(owner, property, mapper.createObjectNode()));
+    } catch (Exception classRefusesNulls) {
+      // Its constructor receives zero for an absent primitive, and null for any other field.
+      return property.getType().isPrimitive();
     }
   }
 

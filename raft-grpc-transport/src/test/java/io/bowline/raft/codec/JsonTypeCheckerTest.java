@@ -1,6 +1,8 @@
 package io.bowline.raft.codec;
 
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.ALWAYS;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -93,7 +95,7 @@ class JsonTypeCheckerTest {
       Instant at,
       Set<DayOfWeek> days,
       Map<String, Sound> children,
-      @JsonDeserialize Object any,
+      @JsonDeserialize(as = String.class) Object any,
       JsonNode json,
       Tree tree,
       @JsonIgnore Optional<String> ignored,
@@ -144,7 +146,9 @@ class JsonTypeCheckerTest {
             problems(() -> JacksonCodec.stable(new TypeReference<Map<String, List<Setting>>>() {})))
         .singleElement()
         .asString()
-        .contains("Quota.limit", "initial value", "@JsonInclude(ALWAYS)");
+        .contains("Quota.limit", "initial value", "@JsonInclude(ALWAYS)")
+        // That annotation would override a rule of the class, and change the bytes of "of".
+        .doesNotContain("NON_NULL");
   }
 
   @Test
@@ -207,6 +211,40 @@ class JsonTypeCheckerTest {
 
   record Visit(@JsonFormat(pattern = "yyyy-MM-dd", timezone = "UTC") Calendar day) {}
 
+  record Meeting(Calendar start) {}
+
+  record Audit(Timestamp at) {}
+
+  record Attributes(@JsonDeserialize Map<String, Object> values) {}
+
+  @JsonInclude(NON_EMPTY)
+  record Note(String text, Long author) {}
+
+  record Labels(@JsonInclude(NON_EMPTY) List<String> names) {}
+
+  static final class Retry {
+    @JsonInclude(NON_DEFAULT)
+    public int attempts = 3;
+  }
+
+  static class Flag {
+    private boolean isOpen;
+
+    void open() {
+      isOpen = true;
+    }
+
+    public boolean isOpen() {
+      return isOpen;
+    }
+  }
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  static final class LenientFlag extends Flag {}
+
+  @JsonIgnoreProperties(value = "open", allowGetters = true)
+  static final class IgnoredFlag extends Flag {}
+
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
   @JsonSubTypes({@JsonSubTypes.Type(Debit.class), @JsonSubTypes.Type(Credit.class)})
   interface Entry {}
@@ -230,7 +268,14 @@ class JsonTypeCheckerTest {
         Arguments.of(Hall.class, "the value", "Key deserializer"),
         Arguments.of(Shift.class, "Shift.start", "LocalTime"),
         Arguments.of(Booking.class, "Booking.days", "locale ="),
-        Arguments.of(Visit.class, "Visit.day", "locale ="));
+        Arguments.of(Meeting.class, "Meeting.start", "OffsetDateTime"),
+        Arguments.of(Audit.class, "Audit.at", "Instant"),
+        Arguments.of(Attributes.class, "Attributes.values", "Declare the type"),
+        Arguments.of(Note.class, "Note.text", "ALWAYS"),
+        Arguments.of(Labels.class, "Labels.names", "ALWAYS"),
+        Arguments.of(Retry.class, "Retry.attempts", "ALWAYS"),
+        Arguments.of(LenientFlag.class, "Flag.isOpen", "setter"),
+        Arguments.of(IgnoredFlag.class, "Flag.isOpen", "setter"));
   }
 
   @ParameterizedTest
@@ -246,6 +291,26 @@ class JsonTypeCheckerTest {
         .asString()
         .startsWith(field)
         .contains(remedy);
+  }
+
+  @Test
+  void calendarWithAPatternIsAlsoRefusedForItsLocale() {
+    assertThat(problems(() -> JacksonCodec.stable(Visit.class)))
+        .anySatisfy(it -> assertThat(it).contains("Visit.day", "locale ="));
+  }
+
+  record Sparse(@JsonInclude(NON_DEFAULT) long count, @JsonInclude(NON_EMPTY) List<String> tags) {
+    Sparse {
+      tags = tags == null ? List.of() : tags;
+    }
+  }
+
+  @Test
+  void omittedEmptyValueThatReadsBackIsAccepted() {
+    Codec<Sparse> codec = JacksonCodec.stable(Sparse.class);
+    Sparse empty = new Sparse(0, List.of());
+
+    assertThat(codec.decode(ByteBuffer.wrap(codec.encode(empty)))).isEqualTo(empty);
   }
 
   @Test
@@ -285,8 +350,6 @@ class JsonTypeCheckerTest {
       @JsonFormat(shape = JsonFormat.Shape.STRING) Date text,
       Map<Date, String> byDate,
       java.sql.Date day,
-      Timestamp stamp,
-      Calendar calendar,
       @JsonFormat(pattern = "dd MMM yyyy", locale = "en") Date english,
       @JsonFormat(pattern = "dd MMM yyyy") Instant instant) {}
 

@@ -1,6 +1,6 @@
 package io.bowline.raft.codec;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,9 +11,9 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
-import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import io.bowline.raft.model.Codec;
 import java.sql.Time;
+import java.sql.Timestamp;
 import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,14 +51,13 @@ class RefusedTypeUpgradeTest {
     public String coupon = "WELCOME";
   }
 
-  static final class NeverNull {
-    @JsonInclude(NON_NULL)
-    public String coupon = "WELCOME";
+  @JsonInclude(NON_EMPTY)
+  static final class Cart {
+    public String id = "c";
+    public List<String> tags = List.of();
   }
 
   record Loose(Map<String, Object> fields) {}
-
-  record Accepted(@JsonDeserialize Map<String, Object> fields) {}
 
   record Page<T>(List<T> items) {}
 
@@ -68,7 +67,7 @@ class RefusedTypeUpgradeTest {
 
   record Required(@JsonProperty(required = true) String seat) {}
 
-  record Present(@JsonProperty(required = true) @JsonInclude(NON_NULL) String seat) {}
+  record Audit(Timestamp at) {}
 
   record Local(@JsonFormat(pattern = "dd MMMM yyyy") Date at) {}
 
@@ -129,11 +128,13 @@ class RefusedTypeUpgradeTest {
     return Stream.of(
         new Row(Hidden.class, Derived.class, "{'owner':'ada'}"),
         new Row(Open.class, Closed.class, "{'owner':'ada'}"),
-        new Row(Initial.class, NeverNull.class, "{'coupon':'SALE'}"),
-        new Row(Loose.class, Accepted.class, "{'fields':{'a':1.5,'b':{'c':5}}}"),
+        new Row(Initial.class, null, "{'coupon':'SALE'}"),
+        new Row(Cart.class, null, "{'id':'c'}"),
+        new Row(Audit.class, null, "{'at':1123}"),
+        new Row(Loose.class, null, "{'fields':{'a':1.5,'b':{'c':5}}}"),
         new Row(Page.class, null, "{'items':[{'a':1}]}"),
         new Row(Ordered.class, Unordered.class, "{'waiting':{'ada':2,'zoe':1}}"),
-        new Row(Required.class, Present.class, "{'seat':'7A'}"),
+        new Row(Required.class, null, "{'seat':'7A'}"),
         new Row(Shift.class, null, "{'start':'22:30:00'}"),
         new Row(Unlisted.class, Listed.class, "{'@type':'card','cents':5}"),
         new Row(Deduced.class, null, "{'bank':'b'}"),

@@ -96,7 +96,8 @@ public record StoragePrecheck(
 
   private static @Nullable Identity groupIdentity(Disk disk, Path directory) {
     try {
-      return new SegmentedStorage(disk, directory, StorageOptions.defaults(), Runnable::run).owner();
+      return new SegmentedStorage(disk, directory, StorageOptions.defaults(), Runnable::run)
+          .owner();
     } catch (StorageException notAGroupDirectory) {
       return null;
     }
