@@ -35,13 +35,13 @@ class HostHealthTest {
 
     @Override
     public void apply(CommittedBatch<String, Long> batch) throws IOException {
-      reached.countDown();
-      try {
-        released.await();
-      } catch (InterruptedException e) {
-        throw new IOException(e);
-      }
       while (batch.next()) {
+        reached.countDown();
+        try {
+          released.await();
+        } catch (InterruptedException e) {
+          throw new IOException(e);
+        }
         batch.reply(1L);
       }
     }

@@ -118,7 +118,9 @@ final class TableChecker {
   }
 
   private static boolean isValidUnicode(Object value) {
-    return UTF_8.newEncoder().canEncode(value.toString());
+    StringBuilder text = new StringBuilder();
+    Throwable unused = UserCodeGuard.attempt(() -> text.append(value)); // toString is user code
+    return UTF_8.newEncoder().canEncode(text);
   }
 
   private static String describeUse(Collection<TableId> tables) {
