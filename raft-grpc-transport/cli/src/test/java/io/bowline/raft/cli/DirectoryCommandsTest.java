@@ -215,7 +215,7 @@ class DirectoryCommandsTest {
     assertThat(temp.resolve("recovered-" + now.id() + ".txt"))
         .content()
         .contains("note         by ");
-    assertResult("log dump --from 4", 0, "term 4  type MEMBERSHIP");
+    assertResult("log dump --from 4", 0, "term 1000003  type MEMBERSHIP");
   }
 
   @Test

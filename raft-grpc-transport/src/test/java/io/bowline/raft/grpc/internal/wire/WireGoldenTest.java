@@ -60,7 +60,8 @@ class WireGoldenTest {
   private static final SnapshotId SNAPSHOT = new SnapshotId(-7, 8);
 
   private static final Membership RECORD =
-      Membership.of(Member.voter(N1, "10.0.0.1:4000").named(new Incarnation(-2, 99)));
+      Membership.of(Member.voter(N1, "10.0.0.1:4000").named(new Incarnation(-2, 99)))
+          .withFeatureLevel(1);
 
   private static List<Packet> packets() {
     LocalNode node = new LocalNode(ClusterId.of("prod"), N1, 1, 4 << 20);
