@@ -49,10 +49,15 @@ final class QueryHandlerRegistry {
     QueryType.Handler<Q, A> handler = (QueryType.Handler<Q, A>) handlers.get(type.name());
     return handler == null
         ? unknown(type.name())
-        : prepare(
-            handler,
-            () -> StringRequests.requireWellFormed(request),
-            (any, reply) -> toResult.apply(reply));
+        : prepare(handler, () -> requireWellFormed(request), (any, reply) -> toResult.apply(reply));
+  }
+
+  private static <Q> Q requireWellFormed(Q request) {
+    try {
+      return StringRequests.requireWellFormed(request);
+    } catch (IllegalArgumentException e) {
+      throw new InvalidQueryException(String.valueOf(e.getMessage())); // so that the caller sees it
+    }
   }
 
   /**
