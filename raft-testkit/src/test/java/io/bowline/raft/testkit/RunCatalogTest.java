@@ -132,15 +132,13 @@ class RunCatalogTest {
   @Test
   @Tag("slow")
   void slowDiskCaseMakesTheLeaderGiveWay() {
-    Stream<RunReport> reports =
-        seedsOf("slow_disk")
-            .limit(4)
-            .mapToObj(seed -> new SimulatedRun(RunPlan.of(seed), RunObserver.NONE).run());
+    // Few seeds reach this, because most leaders apply entries without waiting for their disks.
+    long seed = 9564;
+    assertThat(RunCatalog.nameOf(seed)).isEqualTo("slow_disk");
 
-    assertThat(reports.map(RunReport::requirePassed))
-        .anyMatch(
-            report ->
-                report.marks().containsKey(LivenessCoverage.HANDED_OVER_TO_FASTER_DISKS.text()));
+    RunReport report = new SimulatedRun(RunPlan.of(seed), RunObserver.NONE).run().requirePassed();
+
+    assertThat(report.marks()).containsKey(LivenessCoverage.HANDED_OVER_TO_FASTER_DISKS.text());
   }
 
   /** Random faults reach this required coverage point so rarely that a campaign could miss it. */

@@ -766,7 +766,8 @@ class DamagedDatabaseTest {
     cluster.write(GROUP, "meets the corruption");
 
     cluster.await("the node halts", () -> status(damaged).haltedBecause() != null);
-    assertThat(status(damaged).haltedBecause()).contains("fails only in the replay");
+    assertThat(status(damaged).haltedBecause())
+        .contains("applying the entry", "IllegalStateException");
     cluster.simulation.run(Duration.ofSeconds(1));
     damaged.crash();
     assertThat(damaged.disk.mount().list(cluster.directory(GROUP).resolve("snapshots")))

@@ -14,10 +14,15 @@ class BankStateMachine implements StateMachine<Long, Long> {
   private long left;
   private long right;
 
-  static ServiceUnderTest<Long, Long, BankStateMachine> service(Supplier<BankStateMachine> bank) {
+  static ServiceUnderTest<Long, Long, BankStateMachine> withoutInvariant(
+      Supplier<BankStateMachine> bank) {
     return ServiceUnderTest.<Long, Long, BankStateMachine>of(bank, Codec.int64(), Codec.int64())
         .asking(random -> random.nextLong(1, 100))
-        .querying(random -> 0L)
+        .querying(random -> 0L);
+  }
+
+  static ServiceUnderTest<Long, Long, BankStateMachine> service(Supplier<BankStateMachine> bank) {
+    return withoutInvariant(bank)
         .holding(
             state -> {
               if (state.left + state.right != 0) {

@@ -54,15 +54,14 @@ final class Examples {
     @SimTest(seeds = 2, nodes = 3, seconds = 3)
     void replicasAgree(SimCluster cluster) {
       cluster.run(
-          BankStateMachine.service(
-                  () ->
-                      new BankStateMachine() {
-                        @Override
-                        long credit(long amount) {
-                          return amount + EXTERNAL_COUNTER.incrementAndGet();
-                        }
-                      })
-              .holding(any -> {}));
+          BankStateMachine.withoutInvariant(
+              () ->
+                  new BankStateMachine() {
+                    @Override
+                    long credit(long amount) {
+                      return amount + EXTERNAL_COUNTER.incrementAndGet();
+                    }
+                  }));
     }
   }
 
@@ -70,8 +69,7 @@ final class Examples {
     @SimTest(seeds = 1, firstSeed = 0x40, nodes = 3, seconds = 3, shrinking = 0)
     void replyEqualsPreviousSumPlusAmount(SimCluster cluster) {
       cluster.run(
-          BankStateMachine.service(BankStateMachine.OverCrediting::new)
-              .holding(any -> {})
+          BankStateMachine.withoutInvariant(BankStateMachine.OverCrediting::new)
               .querying(random -> null)
               .explainedBy(0L, Long::sum, (before, after, amount) -> before + amount));
     }
