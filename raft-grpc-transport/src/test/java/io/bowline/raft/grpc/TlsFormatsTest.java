@@ -204,7 +204,7 @@ class TlsFormatsTest {
 
   private static Tls.Builder configure(String settings) {
     Tls.Builder builder = Tls.builder();
-    if (!settings.contains("trustStore")) {
+    if (!settings.contains("trustStore") && !settings.contains("authorities=")) {
       builder.authorities(directory.resolve("ca.crt"));
     }
     char[] storePassword = PASSWORD;
