@@ -27,6 +27,7 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.transport.Transport;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -132,7 +133,7 @@ class HostDirectoriesTest {
   }
 
   @BeforeEach
-  void start() throws RaftException {
+  void start() throws IOException, RaftException {
     for (String id : List.of("n1", "n2", "n3")) {
       hosts.add(
           RaftHost.builder()
@@ -151,7 +152,8 @@ class HostDirectoriesTest {
     for (RaftHost host : hosts) {
       for (List<GroupId> groups : List.of(GOOD, BAD)) {
         Path path =
-            directory.resolve(host.node().value()).resolve(groups.equals(BAD) ? "bad" : "good");
+            Files.createDirectories(directory.resolve(host.node().value()))
+                .resolve(groups.equals(BAD) ? "bad" : "good");
         HostDirectory place = host.directory(path, StorageOptions.defaults(), this::describe);
         assertThat(
                 place

@@ -78,6 +78,7 @@ final class TransportTestLoad implements AutoCloseable {
   private RaftClientBuilder<byte[], byte[]> clientBuilder(
       ClientTransport transport, GroupId group, List<NodeId> hosts) {
     return RaftClient.builder()
+        .cluster(TransportTestHost.CLUSTER)
         .group(group)
         .commands(Codec.bytes())
         .replies(Codec.bytes())
