@@ -18,6 +18,12 @@ public final class ConfigException extends IllegalArgumentException {
     this.problems = List.copyOf(problems);
   }
 
+  /** Reports one problem, whose text names its subject. */
+  ConfigException(String problem) {
+    super(problem);
+    this.problems = List.of(problem);
+  }
+
   /** Returns one message per problem, with the field, its value and the allowed range. */
   public List<String> problems() {
     return problems;

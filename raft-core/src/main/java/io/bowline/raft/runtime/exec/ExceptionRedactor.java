@@ -2,6 +2,7 @@ package io.bowline.raft.runtime.exec;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.CauseChain;
+import io.bowline.raft.model.ConfigException;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.StringJoiner;
@@ -47,6 +48,7 @@ public final class ExceptionRedactor {
 
   public static boolean hasSafeMessage(Throwable thrown) {
     return thrown instanceof SafeMessage
+        || thrown instanceof ConfigException
         || thrown instanceof StorageException
         || thrown instanceof VirtualMachineError;
   }
