@@ -313,7 +313,7 @@ public final class StateHasher {
       }
       request.refuse(
           new Refusal.Invalid(
-              "the state's canonical form threw " + ExceptionRedactor.redact(cause)));
+              "the state's canonical form threw " + ExceptionRedactor.redactUnlessIo(cause)));
     }
   }
 

@@ -317,6 +317,7 @@ class DoctorDivergenceTest {
   void raiseDoesNotOmitAMemberThatIsStillRestarting() throws Exception {
     startAndUpgrade();
     nodes.get(2).close();
+    states.set(2, new State());
     states.get(2).value = 1;
     awaitOutput("is equal on n1, n2", "doctor", "--compare-state");
 

@@ -302,7 +302,7 @@ class DivergenceTest {
 
     List<Outcome<StateHash>> hashes = hashStates();
 
-    assertThat(hashes.get(1).toString()).contains("Invalid", "IOException");
+    assertThat(hashes.get(1).toString()).contains("Invalid", "unreadable table");
     assertThat(hashes.get(0)).isEqualTo(hashes.get(2));
     assertThat(counters[1].openViews).isZero();
     cluster.awaitHealthy();
