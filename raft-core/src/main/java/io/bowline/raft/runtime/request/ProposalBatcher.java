@@ -11,6 +11,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * one batch in flight and collects the next. A proposal never waits if its own group has nothing in
  * flight.
  *
+ * <p>Many callers of a single group can also cause more small rounds than the CPUs can handle. The
+ * usual round then takes several times as long as the fastest recent one, and the leader spaces its
+ * rounds by the excess. Distance slows all rounds alike, so it causes no spacing.
+ *
  * <p>Owned by the Raft stage. Only the count of replicating groups is shared.
  */
 public final class ProposalBatcher {
@@ -31,6 +35,18 @@ public final class ProposalBatcher {
    */
   static final long MAX_ROUND_AGE_NANOS = 100_000_000;
 
+  /** Rounds count as queueing once they take this many times as long as the fastest recent one. */
+  private static final int QUEUEING_FACTOR = 2;
+
+  /** The fastest round is forgotten after one to two such periods, because distances change. */
+  private static final long FASTEST_ROUND_PERIOD_NANOS = 2_000_000_000L;
+
+  /** A request with this many proposals shows that the callers batch by themselves. */
+  private static final int LARGE_REQUEST_PROPOSALS = 8;
+
+  /** The number of rounds that the moving average and a large request affect. */
+  private static final int RECENT_ROUNDS = 8;
+
   private final AtomicInteger replicatingGroups;
 
   /** The last index of the newest batch, or 0 once it has committed or the role has changed. */
@@ -47,9 +63,27 @@ public final class ProposalBatcher {
   private long timedSinceNanos;
   private boolean hasFastRound;
 
+  /** The moving average of the timed rounds, or 0 before the first. */
+  private long usualRoundNanos;
+
+  /** The fastest round of the current period and the one before it. */
+  private long fastestRoundNanos;
+
+  private long periodFastestNanos;
+  private long periodStartNanos;
+
+  /** For how many more rounds a large request turns spacing off, which would only delay it. */
+  private int unspacedRounds;
+
   /** Creates a batcher. All groups of a host must pass the same counter. */
   public ProposalBatcher(AtomicInteger replicatingGroups) {
     this.replicatingGroups = replicatingGroups;
+  }
+
+  void onRequest(int proposals) {
+    if (proposals >= LARGE_REQUEST_PROPOSALS) {
+      unspacedRounds = RECENT_ROUNDS;
+    }
   }
 
   void onAppended(long lastIndex, long now) {
@@ -67,12 +101,28 @@ public final class ProposalBatcher {
   /** Ends the rounds that the commit index covers. */
   void advance(long commitIndex, long now) {
     if (timedIndex != 0 && commitIndex >= timedIndex) {
-      hasFastRound |= now - timedSinceNanos <= MAX_FASTEST_ROUND_NANOS;
+      recordRound(now - timedSinceNanos, now);
       timedIndex = 0;
     }
     if (commitIndex >= inFlightIndex) {
       endRound();
     }
+  }
+
+  private void recordRound(long nanos, long now) {
+    hasFastRound |= nanos <= MAX_FASTEST_ROUND_NANOS;
+    unspacedRounds = Math.max(0, unspacedRounds - 1);
+    boolean isFirst = usualRoundNanos == 0;
+    if (isFirst || now - periodStartNanos >= FASTEST_ROUND_PERIOD_NANOS) {
+      fastestRoundNanos = isFirst ? nanos : periodFastestNanos;
+      periodFastestNanos = nanos;
+      periodStartNanos = now;
+    }
+    periodFastestNanos = Math.min(periodFastestNanos, nanos);
+    fastestRoundNanos = Math.min(fastestRoundNanos, nanos);
+    long usual = Math.max(usualRoundNanos, fastestRoundNanos);
+    // The cap keeps one stall from looking like a queue.
+    usualRoundNanos = usual + (Math.min(nanos, RECENT_ROUNDS * usual) - usual) / RECENT_ROUNDS;
   }
 
   /** Returns whether waiting proposals of this number and total size should keep waiting. */
@@ -82,7 +132,12 @@ public final class ProposalBatcher {
         && proposals < FULL_BATCH_PROPOSALS
         && bytes < FULL_BATCH_BYTES
         && now - appendedNanos < MAX_ROUND_AGE_NANOS
-        && replicatingGroups.get() >= MIN_REPLICATING_GROUPS;
+        && (replicatingGroups.get() >= MIN_REPLICATING_GROUPS || isTooSoon(now));
+  }
+
+  private boolean isTooSoon(long now) {
+    return unspacedRounds == 0
+        && now - appendedNanos < usualRoundNanos - QUEUEING_FACTOR * fastestRoundNanos;
   }
 
   /** Forgets all rounds, when the node changes its role or stops. */
@@ -90,6 +145,7 @@ public final class ProposalBatcher {
     endRound();
     timedIndex = 0;
     hasFastRound = false;
+    usualRoundNanos = 0;
   }
 
   private void endRound() {
