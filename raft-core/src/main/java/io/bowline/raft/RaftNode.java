@@ -1,5 +1,6 @@
 package io.bowline.raft;
 
+import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
@@ -77,6 +78,11 @@ import org.jspecify.annotations.Nullable;
 public final class RaftNode<C, R> implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(RaftNode.class);
   static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+
+  static {
+    EnvironmentInjector.registerFailuresGetter(
+        node -> ((RaftNode<?, ?>) node).runtime.guard().failures());
+  }
 
   private final RaftHost host;
   private final GroupId group;

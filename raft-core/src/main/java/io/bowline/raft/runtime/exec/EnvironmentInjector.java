@@ -1,5 +1,7 @@
 package io.bowline.raft.runtime.exec;
 
+import io.bowline.raft.runtime.exec.FailureTracker;
+import java.util.function.Function;
 import io.bowline.raft.storage.RaftStorage;
 import java.util.Objects;
 import java.util.function.BiConsumer;
@@ -7,15 +9,28 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the simulator give a host its own executors, clock, disk and random numbers. This package is
- * exported only to the testkit, which keeps the option out of the public builder. Thread-safe.
+ * Lets the simulator give a host its own executors, clock, disk and random numbers, and read a
+ * node's failures. This package is exported only to Bowline's modules, which keeps these options
+ * out of the public API. Thread-safe.
  */
 public final class EnvironmentInjector {
   private static volatile @Nullable BiConsumer<Object, NodeEnvironment> environmentSetter;
 
   private static volatile @Nullable BiConsumer<Object, UnaryOperator<RaftStorage>> decoratorSetter;
 
+  private static volatile @Nullable Function<Object, FailureTracker> failuresGetter;
+
   private EnvironmentInjector() {}
+
+  /** Called once by the node's class initializer. */
+  public static void registerFailuresGetter(Function<Object, FailureTracker> getter) {
+    failuresGetter = getter;
+  }
+
+  /** Returns the failing work of a {@code RaftNode}, without running anything on its stages. */
+  public static FailureTracker failuresOf(Object node) {
+    return Objects.requireNonNull(failuresGetter).apply(node);
+  }
 
   /** Called once by the group builder's class initializer. */
   public static void registerDecoratorSetter(

@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.cluster;
 
+import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
@@ -178,24 +179,13 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
 
   /**
    * Whether the node's latest snapshot failed. Only a copy of a database is marked as a peer's.
-   * This reads the node's fields, because a status request would change the run and end too late.
+   * A status request would change the run and end too late.
    */
   private static boolean hasFailedSnapshot(@Nullable RaftNode<?, ?> node) {
     return node != null
-        && ((UserCodeGuard) call(call(node, "runtime"), "guard"))
-            .failures().current().stream()
+        && EnvironmentInjector.failuresOf(node).current().stream()
                 .map(FailureTracker.Failure::work)
                 .anyMatch(work -> work == Work.PEER_SNAPSHOT || work == Work.SNAPSHOT);
-  }
-
-  private static Object call(Object target, String getter) {
-    try {
-      Method method = target.getClass().getDeclaredMethod(getter);
-      method.setAccessible(true);
-      return Objects.requireNonNull(method.invoke(target));
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("cannot call " + getter, e);
-    }
   }
 
   private static boolean isDelayedByFault(SimulatedNode machine) {

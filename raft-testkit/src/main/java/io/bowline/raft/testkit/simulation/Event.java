@@ -110,12 +110,12 @@ public abstract class Event {
     sequence = number;
   }
 
-  boolean isBefore(Event other) {
+  int compareOrder(Event other) {
     if (time != other.time) {
-      return time < other.time;
+      return Long.compare(time, other.time);
     }
     return tieBreaker != other.tieBreaker
-        ? tieBreaker < other.tieBreaker
-        : sequence < other.sequence;
+        ? Long.compare(tieBreaker, other.tieBreaker)
+        : Long.compare(sequence, other.sequence);
   }
 }

@@ -1,5 +1,7 @@
 package io.bowline.raft.examples.lab;
 
+import com.google.common.io.RecursiveDeleteOption;
+import com.google.common.io.MoreFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -65,11 +67,7 @@ public final class LocalCluster implements AutoCloseable {
   /** Deletes a directory recursively, if it exists. */
   public static void wipe(Path directory) throws IOException {
     if (Files.exists(directory)) {
-      try (Stream<Path> all = Files.walk(directory)) {
-        for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(path);
-        }
-      }
+      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
     }
   }
 

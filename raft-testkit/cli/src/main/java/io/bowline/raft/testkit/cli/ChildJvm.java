@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * A child JVM with modified classes at the front of its class path. It reports results in lines
  * that start with {@link #MESSAGE_PREFIX}, and exits when its parent does.
  */
-public final class ChildJvm implements AutoCloseable {
+final class ChildJvm implements AutoCloseable {
   /** Distinguishes messages for the parent from the output of tests and libraries. */
   static final String MESSAGE_PREFIX = "@@";
 
@@ -43,7 +43,7 @@ public final class ChildJvm implements AutoCloseable {
   }
 
   /** Starts {@code main} and redirects its standard error to {@code errors}. */
-  public static ChildJvm start(
+  static ChildJvm start(
       List<Path> classes, Path directory, ProcessBuilder.Redirect errors, List<String> main)
       throws IOException {
     List<String> command = new ArrayList<>(javaCommand(classes));
@@ -77,7 +77,7 @@ public final class ChildJvm implements AutoCloseable {
     return String.join(File.pathSeparator, entries);
   }
 
-  public static String classPath() {
+  static String classPath() {
     return System.getProperty("java.class.path");
   }
 
@@ -85,7 +85,7 @@ public final class ChildJvm implements AutoCloseable {
    * Waits for the child's next message and returns its fields. Returns an empty list if the child
    * exited, or null if it hangs.
    */
-  public @Nullable List<String> receive() throws InterruptedException {
+  @Nullable List<String> receive() throws InterruptedException {
     long since = System.nanoTime();
     Duration before = cpuTime();
     while (true) {
@@ -124,13 +124,13 @@ public final class ChildJvm implements AutoCloseable {
   }
 
   /** Sends a message to the parent. Called in the child. */
-  public static void sendToParent(String... fields) {
+  static void sendToParent(String... fields) {
     System.out.println(MESSAGE_PREFIX + String.join("\t", fields));
     System.out.flush();
   }
 
   /** Sends a line to the child. */
-  public void send(String line) throws IOException {
+  void send(String line) throws IOException {
     Writer out = process.outputWriter(StandardCharsets.UTF_8);
     out.write(line + "\n");
     out.flush();
@@ -140,7 +140,7 @@ public final class ChildJvm implements AutoCloseable {
    * Returns a queue of the parent's lines, and halts this JVM when the parent exits. Called in the
    * child.
    */
-  public static BlockingQueue<String> listenToParent() {
+  static BlockingQueue<String> listenToParent() {
     BlockingQueue<String> received = new LinkedBlockingQueue<>();
     Thread watch = new Thread(() -> listenToParent(received), "parent-watch");
     watch.setDaemon(true);

@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit.cli;
 
+import com.google.common.io.RecursiveDeleteOption;
+import com.google.common.io.MoreFiles;
 import io.bowline.raft.testkit.campaign.MutantCompiler;
 import io.bowline.raft.testkit.campaign.SeededBug;
 import io.bowline.raft.testkit.cli.SimulationWorker.Run;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread-safe.
  */
-public final class SeededBugRunner implements AutoCloseable {
+final class SeededBugRunner implements AutoCloseable {
   private static final double SLOW_BLOCK_SECONDS = 60;
 
   /**
@@ -149,7 +151,7 @@ public final class SeededBugRunner implements AutoCloseable {
     PrimitiveIterator.OfLong seeds = filter.seedsOf(block).skip(runs).iterator();
     while (seconds < limitSeconds) {
       long seed = seeds.nextLong();
-      Run run = worker.run(seed, 0);
+      Run run = worker.run(seed);
       runs++;
       seconds += run.seconds();
       if (run.failed() && passesWithoutBug(seed, bug, worker.equals(shared))) {
@@ -167,7 +169,7 @@ public final class SeededBugRunner implements AutoCloseable {
       return known;
     }
     shared.unpatch();
-    Run original = shared.run(seed, 0);
+    Run original = shared.run(seed);
     if (isSwappedIn) {
       shared.patch(classesOf(bug));
     }
@@ -239,28 +241,18 @@ public final class SeededBugRunner implements AutoCloseable {
    * Returns the first seed of a block (a range of consecutive seeds). Blocks are disjoint and
    * fixed, so measurements are repeatable.
    */
-  public static long firstSeedOf(int block) {
+  static long firstSeedOf(int block) {
     return (long) block << 32;
   }
 
-  public static void delete(Path directory) throws IOException {
+  static void delete(Path directory) throws IOException {
     if (Files.exists(directory)) {
-      try (Stream<Path> all = Files.walk(directory)) {
-        all.sorted(Comparator.reverseOrder()).forEach(SeededBugRunner::deleteOne);
-      }
-    }
-  }
-
-  private static void deleteOne(Path path) {
-    try {
-      Files.delete(path);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
     }
   }
 
   /** Returns an error message if {@code root} is not a source checkout, otherwise null. */
-  public static @Nullable String validateRoot(Path root) {
+  static @Nullable String validateRoot(Path root) {
     Path sources = root.resolve("raft-core/src/main/java");
     return Files.isDirectory(sources)
         ? null

@@ -3,7 +3,6 @@ package io.bowline.raft.testkit.cli;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.campaign.CampaignFailure;
-import io.bowline.raft.testkit.cli.mutation.MutantSwitch;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.io.File;
@@ -53,7 +52,6 @@ public final class SimulationProcess {
       if (fields[0].equals(PATCH)) {
         ChildJvm.sendToParent(Boolean.toString(process.patch(fields[1])));
       } else {
-        MutantSwitch.enable(Integer.parseInt(fields[2]));
         RunPlan plan = RunPlan.of(Long.parseLong(fields[1]));
         // A new thread keeps a bug's thread-local state and interrupt flag out of later runs.
         FutureTask<String[]> run = new FutureTask<>(() -> simulate(plan));
@@ -79,8 +77,7 @@ public final class SimulationProcess {
     return new String[] {
       check,
       message.lines().findFirst().orElse("").replace('\t', ' '),
-      Double.toString(ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() / 1e9),
-      String.join(",", MutantSwitch.takeReached())
+      Double.toString(ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() / 1e9)
     };
   }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread-safe.
  */
-public final class SimulationWorker implements AutoCloseable {
+final class SimulationWorker implements AutoCloseable {
   /** Reported in place of a check name when a run hangs or the child JVM exits. */
   static final String HANGS = "HANGS";
 
@@ -35,10 +35,9 @@ public final class SimulationWorker implements AutoCloseable {
    * @param check the failed check, or empty if the run passed
    * @param message the first line of the failure's message
    * @param seconds the CPU time of the simulation, which does not depend on the machine's load
-   * @param reached the comma-separated numbers of the mutants whose code ran
    */
-  public record Run(String check, String message, double seconds, String reached) {
-    public boolean failed() {
+  record Run(String check, String message, double seconds) {
+    boolean failed() {
       return !check.isEmpty();
     }
   }
@@ -57,7 +56,7 @@ public final class SimulationWorker implements AutoCloseable {
    * @param classes directories of classes that replace those of this JVM's class path
    * @param secondsPerBug how long the same code may run
    */
-  public SimulationWorker(List<Path> classes, long secondsPerBug) throws IOException {
+  SimulationWorker(List<Path> classes, long secondsPerBug) throws IOException {
     this.classes = classes;
     this.optimizes = secondsPerBug >= OPTIMIZE_FROM_SECONDS;
     this.agent = writeAgentJar();
@@ -77,19 +76,18 @@ public final class SimulationWorker implements AutoCloseable {
     return jar;
   }
 
-  /** Runs one seed with the given mutant enabled, or with none if it is 0. */
-  public Run run(long seed, int mutant) throws IOException, InterruptedException {
+  Run run(long seed) throws IOException, InterruptedException {
     ChildJvm jvm = started();
-    jvm.send(SimulationProcess.RUN + "\t" + seed + "\t" + mutant);
+    jvm.send(SimulationProcess.RUN + "\t" + seed);
     List<String> fields = jvm.receive();
     if (fields == null || fields.isEmpty()) {
       stop();
       return fields == null
-          ? new Run(HANGS, "a simulation run hung", ChildJvm.CPU_TIMEOUT.toSeconds(), "")
-          : new Run(HANGS, EXITED, 1, "");
+          ? new Run(HANGS, "a simulation run hung", ChildJvm.CPU_TIMEOUT.toSeconds())
+          : new Run(HANGS, EXITED, 1);
     }
     Run run =
-        new Run(fields.get(0), fields.get(1), Double.parseDouble(fields.get(2)), fields.get(3));
+        new Run(fields.get(0), fields.get(1), Double.parseDouble(fields.get(2)));
     if (run.check().equals(CampaignFailure.UNCAUGHT) && run.message().matches("\\S*Error\\b.*")) {
       stop(); // An error such as a stack overflow can leave a class uninitialized for good.
     }

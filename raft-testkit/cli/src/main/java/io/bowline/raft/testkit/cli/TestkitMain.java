@@ -12,7 +12,7 @@ import picocli.CommandLine.Mixin;
     synopsisSubcommandLabel = "COMMAND",
     subcommands = AutoComplete.GenerateCompletion.class,
     description =
-        "Runs simulations, and tests how well they detect injected bugs and mutated code.")
+        "Runs simulations, and tests how well they detect injected bugs.")
 final class TestkitMain {
   @Mixin TestkitCommands commands = new TestkitCommands();
 

@@ -9,20 +9,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /** Runs a command's tasks in parallel. Not thread-safe. */
-public final class WorkerPool implements AutoCloseable {
+final class WorkerPool implements AutoCloseable {
   private final ExecutorService threads;
   private final List<Future<?>> started = new ArrayList<>();
 
-  public WorkerPool(int count) {
+  WorkerPool(int count) {
     this.threads = Executors.newFixedThreadPool(count);
   }
 
-  public void start(Callable<?> task) {
+  void start(Callable<?> task) {
     started.add(threads.submit(task));
   }
 
   /** Waits for the tasks in submission order, and throws at the first failed task. */
-  public void await() throws InterruptedException, ExecutionException {
+  void await() throws InterruptedException, ExecutionException {
     for (Future<?> task : started) {
       task.get();
     }

@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit.checks.messages;
 
+import java.util.HashMap;
+import java.util.Map;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
@@ -7,7 +9,6 @@ import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.SessionModel;
-import io.bowline.raft.testkit.simulation.LongTable;
 import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Arrays;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogMatchingChecks {
   private final Simulation simulation;
-  private final LongTable entries = new LongTable();
+  private final Map<Long, Long> entries = new HashMap<>();
 
   /**
    * Encoded size of the entry at each index, in bytes. If entries of several terms had the same
@@ -83,12 +84,12 @@ public final class LogMatchingChecks {
   }
 
   public void checkEntry(EntryBatch.Cursor cursor, long prevTerm) {
-    long id = Prng.mix(cursor.index() * 0x9e3779b97f4a7c15L + cursor.term()) | 1;
+    long id = Prng.mix(cursor.index() * 0x9e3779b97f4a7c15L + cursor.term());
     long content = simulation.checksum(cursor.payload());
     content = Prng.mix(content + cursor.time() * 31 + cursor.type().code());
-    content = Prng.mix(content + prevTerm) | 1;
-    long known = entries.putIfAbsent(id, content);
-    if (known != 0 && known != content) {
+    content = Prng.mix(content + prevTerm);
+    Long known = entries.putIfAbsent(id, content);
+    if (known != null && known != content) {
       throw simulation.failure(
           "LOG_MATCHING",
           "two different entries have the ID " + cursor.index() + "@" + cursor.term());

@@ -1,8 +1,9 @@
 package io.bowline.raft.testkit.checks.safety;
 
+import java.util.HashMap;
+import java.util.Map;
 import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.model.SessionModel;
-import io.bowline.raft.testkit.simulation.LongTable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,7 @@ final class SessionTableChecks {
   private static final int DROPPED_BITS = 12;
 
   private final ProtocolChecks protocol;
-  private final LongTable hashes = new LongTable();
+  private final Map<Long, Long> hashes = new HashMap<>();
   private @Nullable SessionModel model;
 
   SessionTableChecks(ProtocolChecks protocol) {
@@ -30,15 +31,15 @@ final class SessionTableChecks {
 
   /** Checks the hash of a node's session table at an applied index. */
   void checkHash(int slot, long index, long hash) {
-    long known = hashes.putIfAbsent(index, hash + 1);
-    if (known != 0 && known != hash + 1) {
+    Long known = hashes.putIfAbsent(index, hash);
+    if (known != null && known != hash) {
       throw protocol.fail(
           "SESSIONS_EQUAL",
           slot,
           "has a session table that differs from another node's at index " + index);
     }
-    protocol.marks().hitIf(known != 0, LogCoverage.SESSIONS_COMPARED);
-    SessionModel held = known == 0 ? model : null;
+    protocol.marks().hitIf(known != null, LogCoverage.SESSIONS_COMPARED);
+    SessionModel held = known == null ? model : null;
     if (held != null && held.hashAt(index, protocol.committed()) >>> DROPPED_BITS != hash) {
       throw protocol.fail(
           "SESSIONS_MODEL",
