@@ -18,7 +18,6 @@
     <dependency><groupId>io.bowline</groupId><artifactId>raft-rocksdb</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>bowline-cli</artifactId><version>${project.version}</version></dependency>
-    <dependency><groupId>io.bowline</groupId><artifactId>bowline-testkit-cli</artifactId><version>${project.version}</version></dependency>
   </dependencies></dependencyManagement>
   <!-- Needed by goals that run on every module of the reactor. -->
   <build><pluginManagement><plugins>

@@ -19,6 +19,9 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
+    <!-- Puts nothing on the class path. It only makes the build package the CLI first. -->
+    <dependency><groupId>io.bowline</groupId><artifactId>bowline-cli</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
   </dependencies>
   <build><plugins>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><configuration><parameters>true</parameters></configuration></plugin>
@@ -30,5 +33,14 @@
         <execution><id>seats</id><goals><goal>repackage</goal></goals>
           <configuration><mainClass>io.bowline.raft.examples.seats.SeatsApplication</mainClass><classifier>seats</classifier></configuration></execution>
       </executions></plugin>
+    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version>
+      <!-- The image includes the CLI, and Docker copies only from below raft-examples. -->
+      <executions><execution><phase>package</phase><goals><goal>copy</goal></goals><configuration>
+        <outputDirectory>${project.build.directory}</outputDirectory>
+        <artifactItems><artifactItem>
+          <groupId>io.bowline</groupId><artifactId>bowline-cli</artifactId><version>${project.version}</version><classifier>all</classifier>
+          <destFileName>tools.jar</destFileName><overWrite>true</overWrite>
+        </artifactItem></artifactItems>
+      </configuration></execution></executions></plugin>
   </plugins></build>
 </project>

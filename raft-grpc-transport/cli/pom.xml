@@ -27,6 +27,7 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build><plugins>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId></plugin>
@@ -42,7 +43,7 @@
     <activation><property><name>!dist</name></property></activation>
     <dependencies>
       <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-counter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-      <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-fixtures</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+      <dependency><groupId>io.bowline</groupId><artifactId>raft-fixtures</artifactId><scope>test</scope></dependency>
       <!-- The test supplies the paths of the browser and driver, so nothing is downloaded. -->
       <dependency><groupId>org.seleniumhq.selenium</groupId><artifactId>selenium-chrome-driver</artifactId><version>4.55.0</version><scope>test</scope>
       <exclusions><exclusion><groupId>net.bytebuddy</groupId><artifactId>byte-buddy</artifactId></exclusion></exclusions></dependency>

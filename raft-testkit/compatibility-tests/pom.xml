@@ -18,16 +18,21 @@
     <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-rocksdb</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-spring-boot-starter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-tools</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>bowline-cli</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-harness</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-counter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-fixtures</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-fixtures</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-shards</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-bench</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <!-- ReleasedManualTest runs the tests of the last release's examples with these. -->
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-console</artifactId><scope>test</scope></dependency>
     <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>test</scope></dependency>
+    <!-- KubernetesManifestsTest validates the manifests with these. -->
+    <dependency><groupId>io.fabric8</groupId><artifactId>kubernetes-model-batch</artifactId><version>7.9.0</version><scope>test</scope></dependency>
+    <dependency><groupId>io.fabric8</groupId><artifactId>kubernetes-model-apps</artifactId><version>7.9.0</version><scope>test</scope></dependency>
+    <dependency><groupId>io.fabric8</groupId><artifactId>kubernetes-model-policy</artifactId><version>7.9.0</version><scope>test</scope></dependency>
+    <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.4</version><scope>test</scope></dependency>
     <!-- Optional dependencies that the samples use. -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><scope>test</scope></dependency>

@@ -16,7 +16,7 @@
   </properties>
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-counter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-fixtures</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-fixtures</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-recipes</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>bowline-cli</artifactId><version>${project.version}</version><scope>test</scope></dependency>

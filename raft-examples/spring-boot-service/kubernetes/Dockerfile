@@ -6,7 +6,7 @@ ARG APP=visits
 ARG JAR=all
 RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists
 COPY spring-boot-service/target/raft-examples-spring-boot-service-*-${JAR}.jar /srv/build/${APP}.jar
-COPY tools/target/raft-examples-tools-*-all.jar /srv/tools.jar
+COPY spring-boot-service/target/tools.jar /srv/tools.jar
 
 # Runs three members under load. On exit, n1 writes its classes and method profiles to an ahead-of-time cache,
 # which shortens the warm-up. The cache cannot hold classes from nested jars, so they are extracted first.

@@ -22,7 +22,7 @@ import yaml
 
 HERE = Path(__file__).resolve().parent
 WORK = HERE.parent / 'target' / 'pods'
-JARS = {'visits.jar': next(HERE.parent.glob('target/*-all.jar')), 'tools.jar': next(HERE.parent.parent.glob('tools/target/*-all.jar'))}
+JARS = {'visits.jar': next(HERE.parent.glob('target/*-all.jar')), 'tools.jar': HERE.parent / 'target/tools.jar'}
 RESOURCES = {(one['kind'], one['metadata']['name']): one for one in yaml.safe_load_all((HERE / 'visits.yaml').read_text())}
 SET = RESOURCES['StatefulSet', 'visits']['spec']
 POD = SET['template']['spec']

@@ -1,6 +1,5 @@
 package io.bowline.raft;
 
-import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
@@ -43,6 +42,7 @@ import io.bowline.raft.model.Submitter;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.SnapshotCall;
 import io.bowline.raft.runtime.TickScheduler;
+import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;

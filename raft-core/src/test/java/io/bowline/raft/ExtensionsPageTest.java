@@ -200,7 +200,7 @@ class ExtensionsPageTest {
             "raft-grpc-transport/src/test/java",
             "raft-grpc-transport/spring-boot-starter/src/test/java",
             "raft-testkit/src/test/java",
-            "raft-testkit/cli/src/test/java",
+            "raft-testkit/harness/src/test/java",
             "raft-testkit/compatibility-tests/src/test/java",
             "raft-testkit/src/main/java/io/bowline/raft/testkit/junit",
             "raft-testkit/system-tests/src/test/java",

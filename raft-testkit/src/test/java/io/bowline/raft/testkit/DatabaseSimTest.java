@@ -7,10 +7,10 @@ import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.SyncableState;
 import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
-import io.bowline.raft.testkit.service.Ledger;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.service.Replica;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.workload.Ledger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 

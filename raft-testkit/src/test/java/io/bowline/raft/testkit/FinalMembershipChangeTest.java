@@ -10,7 +10,7 @@ import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.time.Duration;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;

@@ -73,7 +73,7 @@ class OptionalApisTest {
             "io.bowline.raft.testkit.junit.SimTest",
             "io.bowline.raft.testkit.junit.conformance.StorageConformance",
             "io.bowline.raft.testkit.jqwik.RaftArbitraries",
-            "io.bowline.raft.testkit.simulation.Simulation");
+            "io.bowline.raft.testkit.engine.Simulation");
   }
 
   @Test

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.testkit.checks.FailureKind;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.jqwik.RaftProperty;
 import io.bowline.raft.testkit.report.ReportLines;
-import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

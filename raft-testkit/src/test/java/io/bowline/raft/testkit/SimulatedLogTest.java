@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.cluster.RunExtension;
 import io.bowline.raft.testkit.simulation.RunObserver;
+import io.bowline.raft.testkit.workload.Ledger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,9 +22,9 @@ class SimulatedLogTest {
     GuardedLogger.Diversion before =
         GuardedLogger.divert((level, text) -> processLog.add(text.get()));
     try {
-      new SimulatedRun(
-              RunPlan.of(1).withNodes(3).withLength(Duration.ofSeconds(3)), RunObserver.NONE, trace)
-          .runOrThrow();
+      RunPlan plan = RunPlan.of(1).withNodes(3).withLength(Duration.ofSeconds(3));
+      RunExtension settings = simulation -> SimulatedRun.settingsOf(plan, simulation);
+      new SimulatedRun(plan, RunObserver.NONE, new Ledger(), settings, trace).run().requirePassed();
       SimulatedCluster scripted = SimulatedCluster.of(3);
       scripted.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
       scripted.crash(scripted.leader());

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.testkit.cluster.settings.HostSettings;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.faults.NodeFault;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.StorageLayout;
 import java.time.Duration;

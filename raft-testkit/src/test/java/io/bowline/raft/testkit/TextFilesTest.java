@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.testkit.campaign.PlanFile;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.linearizability.Call;
 import io.bowline.raft.testkit.linearizability.HistoryText;
+import io.bowline.raft.testkit.shrink.PlanFile;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;

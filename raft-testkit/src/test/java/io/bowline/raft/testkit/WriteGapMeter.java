@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit;
 
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.time.Duration;
 
 /** Measures write unavailability by writing continuously through the client. */

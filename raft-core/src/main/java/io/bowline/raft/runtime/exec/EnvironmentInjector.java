@@ -1,10 +1,9 @@
 package io.bowline.raft.runtime.exec;
 
-import io.bowline.raft.runtime.exec.FailureTracker;
-import java.util.function.Function;
 import io.bowline.raft.storage.RaftStorage;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,25 @@
 package io.bowline.raft.cli;
 
+import io.bowline.raft.cli.offline.ArchiveCommand;
+import io.bowline.raft.cli.offline.BootstrapStateCommand;
+import io.bowline.raft.cli.offline.ConfirmCommand;
+import io.bowline.raft.cli.offline.DisasterCommand;
+import io.bowline.raft.cli.offline.LogCommand;
+import io.bowline.raft.cli.offline.MigrateCommand;
+import io.bowline.raft.cli.offline.RecoverCommand;
+import io.bowline.raft.cli.offline.RenewIncarnationCommand;
+import io.bowline.raft.cli.offline.RestoreCommand;
+import io.bowline.raft.cli.offline.SalvageCommand;
+import io.bowline.raft.cli.offline.SnapshotCommand;
+import io.bowline.raft.cli.output.CommandHelp;
+import io.bowline.raft.cli.remote.AdminCommand;
+import io.bowline.raft.cli.remote.DoctorCommand;
+import io.bowline.raft.cli.remote.GroupsCommand;
+import io.bowline.raft.cli.remote.MembersCommand;
+import io.bowline.raft.cli.remote.StatusCommand;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
@@ -12,16 +28,32 @@ import picocli.CommandLine.Spec;
     name = "bowline",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = AutoComplete.GenerateCompletion.class,
+    subcommands = {
+      StatusCommand.class,
+      MembersCommand.class,
+      GroupsCommand.class,
+      DoctorCommand.class,
+      AdminCommand.class,
+      BootstrapStateCommand.class,
+      SnapshotCommand.class,
+      ArchiveCommand.class,
+      LogCommand.class,
+      RenewIncarnationCommand.class,
+      ConfirmCommand.class,
+      DisasterCommand.class,
+      RecoverCommand.class,
+      SalvageCommand.class,
+      RestoreCommand.class,
+      MigrateCommand.class,
+      AutoComplete.GenerateCompletion.class
+    },
     description = "Administers running nodes and the data directories of stopped nodes.",
     footer = {
       "To connect without options, set BOWLINE_NODES and either BOWLINE_TLS or BOWLINE_PLAINTEXT=true.",
       "Exit code: 0 success, 1 refused or problems found, 2 wrong usage or unreadable input, "
           + "3 outcome unknown, 4 no node responded. See bowline COMMAND --help for details."
     })
-final class BowlineMain {
-  @Mixin OperatorCommands commands = new OperatorCommands();
-
+public final class BowlineMain {
   @Spec CommandSpec spec = CommandSpec.create();
 
   private BowlineMain() {}
@@ -42,7 +74,10 @@ final class BowlineMain {
     spec.commandLine().printVersionHelp(spec.commandLine().getOut());
   }
 
-  static CommandLine commandLine() {
-    return OperatorCommands.commandLine(new BowlineMain());
+  /** Returns the parser, with the version and the examples in its help. */
+  public static CommandLine commandLine() {
+    CommandLine root = new CommandLine(new BowlineMain()).setCaseInsensitiveEnumValuesAllowed(true);
+    CommandHelp.install(root);
+    return root;
   }
 }

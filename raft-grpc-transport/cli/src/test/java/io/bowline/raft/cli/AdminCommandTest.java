@@ -3,7 +3,7 @@ package io.bowline.raft.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.bowline.raft.examples.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.OpenSslCa;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import io.bowline.raft.RaftException;
-import io.bowline.raft.examples.fixtures.OpenSslCa;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.AdminRequest;
@@ -44,7 +44,7 @@ final class AdminFixture implements AutoCloseable {
 
   final Path directory;
   final OpenSslCa authority;
-  final LocalCluster nodes;
+  final ProcessCluster nodes;
   final StringBuilder transcript = new StringBuilder();
 
   /** The commands that the cluster has refused so far, each recorded as "command REASON". */
@@ -69,11 +69,11 @@ final class AdminFixture implements AutoCloseable {
     }
     this.admin = GrpcAdmin.of(OpenSslCa.tls(authority.issue("admin/ann")));
     this.nodes =
-        new LocalCluster(
+        new ProcessCluster(
             directory.resolve("logs"),
             3,
             (all, number) ->
-                LocalCluster.java(
+                ProcessCluster.java(
                     List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m"),
                     AdminTestHost.class.getName(),
                     List.of(

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.examples.fixtures.OpenSslCa;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.grpc.proto.SettingsView;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.MembershipOutcome;

@@ -17,8 +17,8 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.grpc.Survey;
@@ -188,7 +188,7 @@ class ArchiveCommandTest {
     awaitArchived(ROOT, 1);
 
     hosts.remove(0).close();
-    LocalCluster.wipe(directory.resolve("n0"));
+    ProcessCluster.wipe(directory.resolve("n0"));
     start(0);
     await().atMost(TIMEOUT).until(() -> folders(ROOT).size() == 2);
     awaitArchived(ROOT, 1);
@@ -312,7 +312,7 @@ class ArchiveCommandTest {
     awaitArchived(ROOT, 1);
 
     hosts.remove(0).close();
-    LocalCluster.wipe(directory.resolve("n0"));
+    ProcessCluster.wipe(directory.resolve("n0"));
     start(0);
     await().atMost(TIMEOUT).until(() -> folders(ROOT).size() == 2);
 

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.RaftHost;
-import io.bowline.raft.examples.fixtures.OpenSslCa;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.grpc.proto.AdminRequest;

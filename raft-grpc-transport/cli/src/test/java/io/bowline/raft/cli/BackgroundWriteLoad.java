@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.fixtures.OpenLoopDriver;
+import io.bowline.raft.fixtures.OpenLoopDriver;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.model.Codec;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.cli.diagnosis.ClusterDiagnosis;
-import io.bowline.raft.examples.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.OpenSslCa;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
 import java.nio.file.Files;

@@ -14,7 +14,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;

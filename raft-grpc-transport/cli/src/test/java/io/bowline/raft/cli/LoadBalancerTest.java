@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.ParentLink;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.ParentLink;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
@@ -55,13 +55,13 @@ class LoadBalancerTest {
     List<Integer> ports = Ports.free(3);
     Path hosts = Files.writeString(directory.resolve("hosts"), INSIDE + " localhost\n");
     List<String> stored = ports.stream().map(port -> "localhost:" + port).toList();
-    LocalCluster.Launcher launcher =
+    ProcessCluster.Launcher launcher =
         (all, number) ->
-            LocalCluster.java(
+            ProcessCluster.java(
                 List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-Djdk.net.hosts.file=" + hosts),
                 Node.class.getName(),
                 List.of(all.data(number).toString(), "" + number, String.join(",", stored)));
-    try (LocalCluster nodes = new LocalCluster(directory, stored, launcher);
+    try (ProcessCluster nodes = new ProcessCluster(directory, stored, launcher);
         Balancer balancer = new Balancer(ports);
         GrpcClientTransport transport = GrpcClientTransport.plaintext()) {
       nodes.startAll();

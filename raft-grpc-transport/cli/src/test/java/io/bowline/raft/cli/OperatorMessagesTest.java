@@ -3,7 +3,7 @@ package io.bowline.raft.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.examples.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.OpenSslCa;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

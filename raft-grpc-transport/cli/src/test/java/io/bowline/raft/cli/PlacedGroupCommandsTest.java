@@ -9,7 +9,7 @@ import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.GroupFactory;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftHost;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;

@@ -7,7 +7,7 @@ import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;

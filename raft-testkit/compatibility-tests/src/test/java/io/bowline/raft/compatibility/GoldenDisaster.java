@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.GroupId;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.rocksdb.RocksService;
 import java.nio.file.Path;

@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.protobuf.Struct;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.codec.ProtobufCodec;
-import io.bowline.raft.examples.fixtures.OpenSslCa;
-import io.bowline.raft.examples.lab.NodeProcess;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.model.Codec;
 import java.io.File;
 import java.io.IOException;
@@ -68,7 +68,9 @@ class InstallTest {
     assertThat(clone.resolve("README.md")).content().contains("`mvn install -Ddist`");
     commands.runOrFail(clone, List.of(BuildCommands.maven(), "install", "-Ddist", useRepository));
 
-    consumer = Files.move(clone.resolve("raft-examples/consumer"), work.resolve("my service"));
+    consumer =
+        Files.move(
+            clone.resolve("raft-testkit/compatibility-tests/consumer"), work.resolve("my service"));
     commands.runOrFail(consumer, List.of(BuildCommands.maven(), "-B", "package", useRepository));
   }
 

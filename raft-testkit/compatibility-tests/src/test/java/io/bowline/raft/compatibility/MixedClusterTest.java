@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.compatibility.CounterProcess.Setup;
 import io.bowline.raft.compatibility.MixedProcesses.Version;
-import io.bowline.raft.examples.fixtures.OpenSslCa;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeProcess;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -133,8 +133,8 @@ class MixedClusterTest {
 
     for (int id : List.of(1, 2)) { // one of each storage layout
       nodes.get(id).kill();
-      LocalCluster.wipe(directory.resolve("n" + id));
-      LocalCluster.wipe(directory.resolve("n" + id + "-db"));
+      ProcessCluster.wipe(directory.resolve("n" + id));
+      ProcessCluster.wipe(directory.resolve("n" + id + "-db"));
       startNode(id, Version.CURRENT);
       awaitServingVoter(id);
     }

@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.compatibility.MixedProcesses.Version;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeProcess;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.logging.BuildVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -230,7 +230,7 @@ class MixedPlacementTest {
 
   private void loseDisk(int id, Version version) throws IOException {
     hosts.get(id).kill();
-    LocalCluster.wipe(directory.resolve("n" + id));
+    ProcessCluster.wipe(directory.resolve("n" + id));
     startHost(id, version);
     awaitSettled("wiping n" + id);
   }

@@ -2,7 +2,7 @@ package io.bowline.raft.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.fixtures.NodeProcess;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

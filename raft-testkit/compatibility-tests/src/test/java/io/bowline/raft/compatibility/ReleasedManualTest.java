@@ -5,8 +5,8 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.RaftSettings;
-import io.bowline.raft.cli.OperatorCommands;
-import io.bowline.raft.testkit.cli.TestkitCommands;
+import io.bowline.raft.cli.BowlineMain;
+import io.bowline.raft.harness.cli.HarnessMain;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -22,8 +22,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -66,12 +64,6 @@ class ReleasedManualTest {
 
   /** This build's libraries, and the release's examples in place of this build's. */
   private static String classPath;
-
-  @Command(name = "bowline", mixinStandardHelpOptions = true)
-  static final class Launcher {
-    @Mixin OperatorCommands operatorCommands = new OperatorCommands();
-    @Mixin TestkitCommands testkitCommands = new TestkitCommands();
-  }
 
   @BeforeAll
   static void upgradeAndCompileTheExamples() throws Exception {
@@ -178,7 +170,8 @@ class ReleasedManualTest {
   }
 
   private static CommandLine commandLine() {
-    return OperatorCommands.commandLine(new Launcher());
+    CommandLine simulate = HarnessMain.commandLine().getSubcommands().get("simulate");
+    return BowlineMain.commandLine().addSubcommand(simulate);
   }
 
   @Test

@@ -24,7 +24,7 @@ class SampleSimTestLengthTest {
         "docs/getting-started.md",
         "docs/guide/plain-raft.md",
         "docs/guide/testing.md",
-        "raft-examples/consumer/src",
+        "raft-testkit/compatibility-tests/consumer/src",
         "raft-examples/counter/src",
         "raft-examples/etcd/src",
         "raft-examples/recipes/src",

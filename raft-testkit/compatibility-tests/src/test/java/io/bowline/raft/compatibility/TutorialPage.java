@@ -2,7 +2,7 @@ package io.bowline.raft.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

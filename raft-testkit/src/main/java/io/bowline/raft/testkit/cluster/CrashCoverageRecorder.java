@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.testkit.checks.coverage.NodeCoverage;
-import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.engine.Marks;
 
 /**
  * Counts rare combinations of crashes, such as the loss of a quorum, for the simulator's coverage

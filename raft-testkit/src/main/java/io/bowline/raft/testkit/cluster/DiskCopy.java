@@ -4,7 +4,7 @@ import io.bowline.raft.model.Ballot;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.testkit.checks.coverage.NodeCoverage;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.disk.SnapshotStep;
-import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.engine.Marks;
 import org.jspecify.annotations.Nullable;
 
 /** Crashes a process at a chosen disk modification, which may occur during recovery. */

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.cluster;
 
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Prng;
 
 /**
  * A fault that a node keeps until the end of a run, after all faults on the other nodes have been

@@ -1,29 +1,26 @@
 package io.bowline.raft.testkit.cluster;
 
-import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
-import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
 import io.bowline.raft.testkit.checks.coverage.LeadershipTransferCoverage;
 import io.bowline.raft.testkit.checks.leader.LeadershipTransferChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
+import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.Marks;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Life;
-import io.bowline.raft.testkit.simulation.Marks;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
-import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -178,14 +175,14 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   }
 
   /**
-   * Whether the node's latest snapshot failed. Only a copy of a database is marked as a peer's.
-   * A status request would change the run and end too late.
+   * Whether the node's latest snapshot failed. Only a copy of a database is marked as a peer's. A
+   * status request would change the run and end too late.
    */
   private static boolean hasFailedSnapshot(@Nullable RaftNode<?, ?> node) {
     return node != null
         && EnvironmentInjector.failuresOf(node).current().stream()
-                .map(FailureTracker.Failure::work)
-                .anyMatch(work -> work == Work.PEER_SNAPSHOT || work == Work.SNAPSHOT);
+            .map(FailureTracker.Failure::work)
+            .anyMatch(work -> work == Work.PEER_SNAPSHOT || work == Work.SNAPSHOT);
   }
 
   private static boolean isDelayedByFault(SimulatedNode machine) {

@@ -2,9 +2,9 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.testkit.checks.coverage.NodeCoverage;
 import io.bowline.raft.testkit.disk.DiskTiming;
-import io.bowline.raft.testkit.simulation.Life;
-import io.bowline.raft.testkit.simulation.Marks;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.Marks;
+import io.bowline.raft.testkit.engine.Simulation;
 
 /** Injects and tracks the process pauses and disk stalls of one machine. */
 public final class MachinePauses {

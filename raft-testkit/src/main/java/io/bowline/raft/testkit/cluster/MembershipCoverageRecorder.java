@@ -10,7 +10,7 @@ import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
 import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
-import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.engine.Marks;
 import java.util.Map;
 
 /** Counts the outcomes of membership changes for the simulator's coverage report. */

@@ -10,8 +10,8 @@ import io.bowline.raft.testkit.checks.messages.SentBufferChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.safety.FreshSnapshotChecks;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Simulation;
 
 /** Registers the checks that observe the main group's network messages. */
 final class MessageCheckInstaller {

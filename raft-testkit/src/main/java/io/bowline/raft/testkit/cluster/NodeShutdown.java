@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 

@@ -29,14 +29,14 @@ import io.bowline.raft.testkit.cluster.process.ObservedLeaderTask;
 import io.bowline.raft.testkit.cluster.process.ObservedStateMachine;
 import io.bowline.raft.testkit.cluster.process.TypedQueryWorkload;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
-import io.bowline.raft.testkit.service.ForeignCode;
-import io.bowline.raft.testkit.service.ForeignCodec;
+import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.service.Seam;
-import io.bowline.raft.testkit.service.SerialCodec;
 import io.bowline.raft.testkit.service.Served;
-import io.bowline.raft.testkit.simulation.Life;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.workload.ForeignCode;
+import io.bowline.raft.testkit.workload.ForeignCodec;
+import io.bowline.raft.testkit.workload.SerialCodec;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -141,9 +141,7 @@ public final class ServedGroup<C, R> {
         isMainGroup
             ? machine.script().open(group, storage, initial)
             : group.bootstrapOrResume(initial);
-    if (!cluster.age().isNew()) {
-      ClusterAger.skipRequests(node, cluster.age().requests());
-    }
+    cluster.nodeOpened(node);
     this.localCaller =
         new LocalNodeWorkload<>(service, machine.slot(), life, node, random, userCode);
     localCaller.begin(machine.settings().localCallIntervalNanos());

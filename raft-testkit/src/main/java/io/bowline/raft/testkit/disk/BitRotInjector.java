@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.disk;
 
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;

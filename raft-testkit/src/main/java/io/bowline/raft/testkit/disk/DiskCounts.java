@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.disk;
 
-import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.engine.Marks;
 import org.jspecify.annotations.Nullable;
 
 /**

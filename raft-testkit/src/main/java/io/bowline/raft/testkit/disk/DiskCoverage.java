@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.disk;
 
+import io.bowline.raft.testkit.engine.Mark;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
 /** Rare disk events that a large batch of simulation runs must provoke at least once. */

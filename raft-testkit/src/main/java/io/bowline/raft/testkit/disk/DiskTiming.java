@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.disk;
 
-import io.bowline.raft.testkit.simulation.Event;
-import io.bowline.raft.testkit.simulation.Prng;
-import io.bowline.raft.testkit.simulation.Simulation;
-import io.bowline.raft.testkit.simulation.StageExecutor;
+import io.bowline.raft.testkit.engine.Event;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.Simulation;
+import io.bowline.raft.testkit.engine.StageExecutor;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.disk;
 
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

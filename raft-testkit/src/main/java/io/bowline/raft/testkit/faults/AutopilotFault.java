@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Prng;
 import java.util.SortedSet;
 
 /** The actions of an operator under autopilot. A schedule that contains one turns autopilot on. */

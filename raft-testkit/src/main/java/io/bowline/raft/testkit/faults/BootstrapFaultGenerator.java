@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.testkit.cluster.Cluster;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 
 /** Generates faults that disturb bootstrap or later swap a node's data directory. */
 final class BootstrapFaultGenerator {

@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.SimulatedClock;
 
 /** Faults that affect a machine's clock. */
 public sealed interface ClockFault extends Fault {

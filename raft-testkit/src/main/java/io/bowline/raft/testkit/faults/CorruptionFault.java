@@ -3,8 +3,8 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Prng;
 import java.util.List;
 import java.util.stream.IntStream;
 

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import org.jspecify.annotations.Nullable;
 
 /** Generates the {@link CorruptionFault}s of a run whose hosts rebuild from their peers. */

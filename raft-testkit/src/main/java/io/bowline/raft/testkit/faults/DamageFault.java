@@ -7,9 +7,9 @@ import io.bowline.raft.testkit.cluster.DiskCopy;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Prng;
-import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
  * Faults that destroy, roll back or corrupt durable data. They are injected only if Raft can be

@@ -6,8 +6,8 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.DiskCopy;
 import io.bowline.raft.testkit.cluster.NodeStartupPolicy;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
  * Faults that test bootstrap and replica identity: late first starts, and restored or swapped data

@@ -7,10 +7,10 @@ import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.cluster.settings.ClientSettings;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
+import io.bowline.raft.testkit.engine.Marks;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Marks;
-import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.Thrown;
 
 /**

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.Set;
 import java.util.TreeSet;
 

@@ -2,10 +2,10 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Prng;
-import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
  * Multi-step fault scenarios aimed at leaders and candidates. Like {@link StormFault}, they look up

@@ -2,11 +2,11 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.faults.LeadershipFault.Aim;
 import io.bowline.raft.testkit.faults.LeadershipFault.Mishap;
 import io.bowline.raft.testkit.faults.LeadershipFault.Vice;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Prng;
 import java.util.TreeSet;
 
 /** Generates leadership and lease faults for {@link FaultGenerator}. */

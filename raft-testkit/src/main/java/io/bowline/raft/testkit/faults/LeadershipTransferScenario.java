@@ -6,8 +6,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.LeadershipTransferOperator;
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Prng;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.MembershipChangeKind;
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.faults.MemberFault.Trouble;
-import io.bowline.raft.testkit.simulation.Prng;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -2,11 +2,12 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
-import io.bowline.raft.testkit.simulation.Event;
+import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
+import io.bowline.raft.testkit.engine.Event;
+import io.bowline.raft.testkit.engine.Marks;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Marks;
-import io.bowline.raft.testkit.simulation.Prng;
-import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,6 +106,22 @@ public final class Nemesis {
                 strike.fault() instanceof LivenessFault.TightVolumes tight ? tight.logBytes() : 0)
         .max()
         .orElse(0);
+  }
+
+  /** Adds what the faults need: generous limits for a given schedule, or spare machines. */
+  public static ClusterSettings adaptToFaults(
+      ClusterSettings settings,
+      Set<FaultArea> areas,
+      @Nullable FaultSchedule given,
+      Simulation simulation,
+      int commandBytes) {
+    if (given != null && needsGenerousSettings(given)) {
+      return settings.withGenerousLimits(
+          simulation.random("generous limits"), snapshotLogBytesOnTightVolumes(given));
+    }
+    return areas.contains(FaultArea.OPERATOR) && !settings.hosts().rebuilds()
+        ? settings.withDrawnSpares(simulation.random("spares"), commandBytes)
+        : settings;
   }
 
   /** Returns the number of injections per fault kind. */

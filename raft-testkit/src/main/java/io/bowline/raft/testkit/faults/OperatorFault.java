@@ -8,9 +8,9 @@ import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
 import java.time.Duration;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.testkit.cluster.Cluster;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.function.BooleanSupplier;
 
 /**

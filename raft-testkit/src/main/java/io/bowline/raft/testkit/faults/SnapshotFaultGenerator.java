@@ -4,8 +4,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase.Corruption;
 import io.bowline.raft.testkit.cluster.MembershipChangeKind;
 import io.bowline.raft.testkit.disk.SnapshotStep;
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.faults.SnapshotFault.StaysBehind.Absence;
-import io.bowline.raft.testkit.simulation.Prng;
 
 /** Generates snapshot faults for {@link FaultGenerator}. */
 final class SnapshotFaultGenerator {

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 
 /** Generates {@link TimingStorm} scenarios for {@link FaultGenerator}. */
 final class TimingFaultGenerator {

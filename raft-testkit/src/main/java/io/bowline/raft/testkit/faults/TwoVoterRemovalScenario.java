@@ -9,7 +9,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
-import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.engine.Names;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

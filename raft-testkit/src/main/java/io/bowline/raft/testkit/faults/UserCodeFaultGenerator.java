@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.faults;
 
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.service.Seam;
-import io.bowline.raft.testkit.simulation.Prng;
 import io.bowline.raft.testkit.simulation.Thrown;
 
 /** Generates user code faults for {@link FaultGenerator}. */

@@ -2,13 +2,13 @@ package io.bowline.raft.testkit.jqwik;
 
 import io.bowline.raft.testkit.Application;
 import io.bowline.raft.testkit.RunPlan;
-import io.bowline.raft.testkit.campaign.CampaignFailure;
-import io.bowline.raft.testkit.campaign.Drawing;
-import io.bowline.raft.testkit.campaign.Repetition;
 import io.bowline.raft.testkit.checks.model.CommandRecorder;
 import io.bowline.raft.testkit.report.CommandReport;
 import io.bowline.raft.testkit.report.Replays;
 import io.bowline.raft.testkit.report.ReportLines;
+import io.bowline.raft.testkit.shrink.CampaignFailure;
+import io.bowline.raft.testkit.shrink.Drawing;
+import io.bowline.raft.testkit.shrink.Repetition;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.io.IOException;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.Message;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 
 /** Corrupts an encoded message in transit. */
 final class BitFlipInjector {

@@ -4,7 +4,7 @@ import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.testkit.simulation.Event;
-import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.engine.Event;
+import io.bowline.raft.testkit.engine.Life;
 
 /** Retries a group's refused handshake, because the cause may have been temporary. */
 final class HandshakeRetry extends Event {

@@ -3,8 +3,8 @@ package io.bowline.raft.testkit.network;
 import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageCodec;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.testkit.simulation.Event;
-import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.engine.Event;
+import io.bowline.raft.testkit.engine.Marks;
 
 /** A host-to-host message in transit, as opposed to the Raft message of one group. */
 final class HostMessageEnvelope extends OneWayPipe.Packet {

@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Message;
-import io.bowline.raft.testkit.simulation.Life;
-import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.Names;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.network;
 
-import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.engine.Marks;
 
 /**
  * Counts simulated network traffic and faults. The simulator uses the counts in its checks and to

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.network;
 
+import io.bowline.raft.testkit.engine.Mark;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
 /** Rare network events that a large batch of simulation runs must provoke at least once. */

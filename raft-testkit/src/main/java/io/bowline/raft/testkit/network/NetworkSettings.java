@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.network;
 
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 
 /**
  * The behaviour of a {@link SimulatedNetwork} in the absence of faults.

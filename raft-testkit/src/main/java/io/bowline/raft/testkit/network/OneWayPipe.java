@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.network;
 
-import io.bowline.raft.testkit.simulation.Event;
-import io.bowline.raft.testkit.simulation.Life;
-import io.bowline.raft.testkit.simulation.Prng;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Event;
+import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 

@@ -2,9 +2,9 @@ package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.overload.LimitNames;
+import io.bowline.raft.testkit.engine.Mark;
+import io.bowline.raft.testkit.engine.Marks;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Mark;
-import io.bowline.raft.testkit.simulation.Marks;
 import java.util.List;
 import java.util.Map;
 

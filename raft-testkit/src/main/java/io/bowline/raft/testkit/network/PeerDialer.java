@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.network;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.testkit.simulation.Event;
+import io.bowline.raft.testkit.engine.Event;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.ClientRequest;
-import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.engine.Marks;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.overload.LimitNames;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -20,7 +20,12 @@ public final class SimulationFailure extends AssertionError {
   private final String check;
   private final long step;
 
-  SimulationFailure(long seed, String check, long step, long time, String what) {
+  /**
+   * Only for the simulator.
+   *
+   * @hidden
+   */
+  public SimulationFailure(long seed, String check, long step, long time, String what) {
     super(
         String.format(
             Locale.ROOT,

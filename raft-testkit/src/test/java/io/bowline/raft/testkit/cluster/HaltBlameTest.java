@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
-import io.bowline.raft.testkit.service.Ledger;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
+import io.bowline.raft.testkit.workload.Ledger;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.testkit.simulation.Prng;
-import io.bowline.raft.testkit.simulation.ProcessDied;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessDied;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
-import io.bowline.raft.testkit.service.Ledger;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
+import io.bowline.raft.testkit.workload.Ledger;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

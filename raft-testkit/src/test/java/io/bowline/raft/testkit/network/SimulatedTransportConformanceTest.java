@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.network;
 
+import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.junit.conformance.Cable;
 import io.bowline.raft.testkit.junit.conformance.TransportConformance;
-import io.bowline.raft.testkit.simulation.Life;
-import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;

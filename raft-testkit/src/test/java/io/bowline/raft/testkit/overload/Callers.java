@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.overload;
 
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

@@ -41,7 +41,7 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
 import io.bowline.raft.storage.snapshot.SnapshotReader;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,6 +1,6 @@
 package io.bowline.raft.systemtests;
 
-import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.fixtures.ProcessCluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
@@ -17,7 +17,7 @@ final class AdminCommandRunner {
    * @throws IOException if the command is rejected permanently or times out; the message includes
    *     the last reply
    */
-  static String runOnLeader(LocalCluster cluster, String line, Duration timeout)
+  static String runOnLeader(ProcessCluster cluster, String line, Duration timeout)
       throws IOException {
     long deadline = System.nanoTime() + timeout.toNanos();
     String command = line;

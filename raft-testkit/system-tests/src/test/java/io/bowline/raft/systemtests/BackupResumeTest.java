@@ -11,7 +11,7 @@ import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -110,7 +110,7 @@ class BackupResumeTest {
             List.of("admin", "backup", file.toString(), "--nodes", proxy.address(), "--plaintext"));
     arguments.addAll(List.of(options));
     return new ProcessBuilder(
-            LocalCluster.java(
+            ProcessCluster.java(
                 List.of("-XX:TieredStopAtLevel=1"), "io.bowline.raft.cli.BowlineMain", arguments))
         .redirectErrorStream(true)
         .start();

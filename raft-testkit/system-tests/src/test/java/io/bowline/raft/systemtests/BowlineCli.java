@@ -3,22 +3,18 @@ package io.bowline.raft.systemtests;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.cli.OperatorCommands;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.cli.BowlineMain;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.ProcessCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
-import picocli.CommandLine;
 
 /** Runs the {@code bowline} command. */
-@CommandLine.Command(name = "bowline")
 final class BowlineCli {
   record Result(int exitCode, String output) {}
-
-  @CommandLine.Mixin final OperatorCommands commands = new OperatorCommands();
 
   private BowlineCli() {}
 
@@ -31,7 +27,7 @@ final class BowlineCli {
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     System.setOut(new PrintStream(output, true, UTF_8));
     try {
-      int exitCode = OperatorCommands.commandLine(new BowlineCli()).execute(arguments);
+      int exitCode = BowlineMain.commandLine().execute(arguments);
       return new Result(exitCode, output.toString(UTF_8));
     } finally {
       System.setOut(console);
@@ -50,6 +46,6 @@ final class BowlineCli {
   static NodeProcess start(List<String> arguments, Path log) throws IOException {
     List<String> flags = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx64m");
     return NodeProcess.start(
-        LocalCluster.java(flags, "io.bowline.raft.cli.BowlineMain", arguments), log);
+        ProcessCluster.java(flags, BowlineMain.class.getName(), arguments), log);
   }
 }

@@ -2,8 +2,8 @@ package io.bowline.raft.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.ProcessCluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -152,7 +152,7 @@ class ChangesUnderLoadTest {
   private void replaceWipedVoter() throws IOException {
     int lost = follower();
     kill(lost);
-    LocalCluster.wipe(cluster.nodes.data(lost));
+    ProcessCluster.wipe(cluster.nodes.data(lost));
     start(lost);
     measure(
         "replace a wiped voter, keeping its ID",

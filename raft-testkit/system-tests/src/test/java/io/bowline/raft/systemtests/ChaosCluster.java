@@ -3,9 +3,9 @@ package io.bowline.raft.systemtests;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeArguments;
-import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.fixtures.NodeArguments;
+import io.bowline.raft.fixtures.ProcessCluster;
+import io.bowline.raft.fixtures.Report;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +40,7 @@ final class ChaosCluster implements AutoCloseable {
           "-Xmx512m",
           "-Dbowline.log=WARN");
 
-  final LocalCluster nodes;
+  final ProcessCluster nodes;
   final Network network;
 
   /** Extra or overriding options by node number, evaluated each time a node starts. */
@@ -89,11 +89,11 @@ final class ChaosCluster implements AutoCloseable {
       String name, Class<?> main, String disk, Network network, IntFunction<List<String>> options)
       throws IOException {
     Path directory = Path.of("target", "chaos", name);
-    LocalCluster.wipe(directory);
+    ProcessCluster.wipe(directory);
     this.network = network;
     this.options = options;
     this.nodes =
-        new LocalCluster(
+        new ProcessCluster(
             directory,
             network.addresses(),
             (cluster, number) -> network.wrapCommand(number, command(cluster, number, main, disk)));
@@ -114,7 +114,7 @@ final class ChaosCluster implements AutoCloseable {
     laterOptions = List.of(overrides);
   }
 
-  private List<String> command(LocalCluster cluster, int number, Class<?> main, String disk) {
+  private List<String> command(ProcessCluster cluster, int number, Class<?> main, String disk) {
     List<String> routes = new ArrayList<>();
     network.routes(number).forEach((peer, to) -> routes.add(cluster.name(peer) + "=" + to));
     List<String> flags = new ArrayList<>(FLAGS);
@@ -130,7 +130,7 @@ final class ChaosCluster implements AutoCloseable {
     }
     List<String> command =
         new ArrayList<>(
-            LocalCluster.java(
+            ProcessCluster.java(
                 flags, main.getName(), NodeArguments.format(cluster, number, arguments)));
     long maxOpenFiles = Report.of(arguments).number("maxOpenFiles");
     if (maxOpenFiles > 0) {

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Outcome;
@@ -303,7 +303,7 @@ class CorruptDatabaseTest {
         List.of("doctor", "--plaintext", "--nodes", String.join(",", cluster.nodes.addresses()));
     Process doctor =
         new ProcessBuilder(
-                LocalCluster.java(List.of(), "io.bowline.raft.cli.BowlineMain", arguments))
+                ProcessCluster.java(List.of(), "io.bowline.raft.cli.BowlineMain", arguments))
             .redirectErrorStream(true)
             .start();
     String output = new String(doctor.getInputStream().readAllBytes(), UTF_8);

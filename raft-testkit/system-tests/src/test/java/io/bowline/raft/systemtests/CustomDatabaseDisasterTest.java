@@ -13,8 +13,8 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.StateSnapshot;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -120,7 +120,7 @@ class CustomDatabaseDisasterTest {
     try (RaftHost host = openHost()) {
       append(describe(host).bootstrap(Membership.parse("n1=" + address)), "kept, ");
     }
-    LocalCluster.wipe(temp.resolve("log"));
+    ProcessCluster.wipe(temp.resolve("log"));
     Files.createDirectories(temp.resolve("log"));
     String database = Files.readString(temp.resolve("notes"));
     String program = " --classpath CLASS_PATH --database-main " + Notes.class.getName();

@@ -10,7 +10,7 @@ import io.bowline.raft.examples.counter.ClientCommands;
 import io.bowline.raft.examples.counter.CounterMain;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
-import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
@@ -43,13 +43,13 @@ class DisasterRecoveryProcessTest {
 
   private String start = "--first";
 
-  private List<String> command(LocalCluster cluster, int number) {
+  private List<String> command(ProcessCluster cluster, int number) {
     List<String> arguments = new ArrayList<>(List.of("serve", "--child", start));
     for (int i = 0; i < cluster.size(); i++) {
       arguments.add("--nodes=" + cluster.name(i) + "=" + cluster.addresses().get(i));
     }
     arguments.addAll(List.of("--data=" + cluster.data(number), cluster.name(number)));
-    return LocalCluster.java(
+    return ProcessCluster.java(
         List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dbowline.log=WARN"),
         CounterMain.class.getName(),
         arguments);
@@ -57,8 +57,8 @@ class DisasterRecoveryProcessTest {
 
   @Test
   void recoveredSurvivorRejectsOldMembersAndAcceptsNewOnes() throws Exception {
-    LocalCluster.wipe(DIRECTORY);
-    try (LocalCluster cluster = new LocalCluster(DIRECTORY, 3, this::command);
+    ProcessCluster.wipe(DIRECTORY);
+    try (ProcessCluster cluster = new ProcessCluster(DIRECTORY, 3, this::command);
         RaftClient<Command, List<Count>> old = ClientCommands.client(cluster.addresses())) {
       cluster.startAll();
       cluster.awaitLeader(TIMEOUT);
@@ -116,12 +116,12 @@ class DisasterRecoveryProcessTest {
     return Objects.requireNonNull(done.identity().founding().id());
   }
 
-  private static String addCommand(LocalCluster cluster, int number) {
+  private static String addCommand(ProcessCluster cluster, int number) {
     return "add " + cluster.name(number) + " " + cluster.addresses().get(number);
   }
 
   private static void assertOldReplicaIsRejected(
-      LocalCluster cluster, int number, FoundingId bootstrapId) throws IOException {
+      ProcessCluster cluster, int number, FoundingId bootstrapId) throws IOException {
     cluster.start(number);
     await()
         .atMost(TIMEOUT)
@@ -137,10 +137,10 @@ class DisasterRecoveryProcessTest {
   }
 
   private void assertRebuiltGroupToleratesLosingSurvivor(
-      LocalCluster cluster, int[] dead, int survivor) throws IOException, InterruptedException {
+      ProcessCluster cluster, int[] dead, int survivor) throws IOException, InterruptedException {
     start = "--join";
     for (int number : dead) {
-      LocalCluster.wipe(cluster.data(number));
+      ProcessCluster.wipe(cluster.data(number));
       cluster.start(number);
       AdminCommandRunner.runOnLeader(cluster, addCommand(cluster, number), TIMEOUT);
     }

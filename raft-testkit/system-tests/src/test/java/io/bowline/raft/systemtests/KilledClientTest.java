@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.examples.counter.SingleNodeClient;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.model.ClientReply;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +65,7 @@ class KilledClientTest {
     List<String> arguments =
         List.of(session.toString(), String.join(",", cluster.nodes.addresses()));
     return NodeProcess.start(
-        LocalCluster.java(
+        ProcessCluster.java(
             List.of("-XX:TieredStopAtLevel=1", "-Xmx64m"),
             SessionResumingClient.class.getName(),
             arguments),

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.fixtures.ProcessCluster;
+import io.bowline.raft.fixtures.Report;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -177,7 +177,7 @@ class LongLogTest {
   }
 
   private static long segments(ChaosCluster cluster, int node) throws IOException {
-    LocalCluster nodes = cluster.nodes;
+    ProcessCluster nodes = cluster.nodes;
     try (Stream<Path> all = Files.walk(nodes.data(node))) {
       return all.filter(file -> file.toString().endsWith(".log")).count();
     }

@@ -3,7 +3,7 @@ package io.bowline.raft.systemtests;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.fixtures.Report;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

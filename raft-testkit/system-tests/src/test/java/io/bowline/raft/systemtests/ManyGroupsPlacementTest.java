@@ -16,7 +16,7 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;

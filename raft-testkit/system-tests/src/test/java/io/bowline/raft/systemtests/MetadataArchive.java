@@ -9,13 +9,13 @@ import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeProcess;
-import io.bowline.raft.examples.lab.Ports;
 import io.bowline.raft.examples.recipes.MetadataApi;
 import io.bowline.raft.examples.recipes.MetadataApi.Since;
 import io.bowline.raft.examples.recipes.MetadataApi.Version;
 import io.bowline.raft.examples.recipes.MetadataService;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
@@ -155,7 +155,7 @@ final class MetadataArchive implements AutoCloseable {
   private <T> T restore(String group, List<String> target, Function<RaftNode<?, ?>, T> query)
       throws IOException, RaftException {
     Path data = cluster.directory().resolve("copy");
-    LocalCluster.wipe(data);
+    ProcessCluster.wipe(data);
     Path raft = Files.createDirectories(data).resolve("raft");
     String name = "copy-" + ++copies;
     String address = "127.0.0.1:" + Ports.free(1).get(0);

@@ -5,11 +5,11 @@ import static io.bowline.raft.systemtests.MetadataCluster.ROOT_GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.recipes.MetadataApi;
 import io.bowline.raft.examples.recipes.MetadataApi.Command;
 import io.bowline.raft.examples.recipes.MetadataApi.Put;
 import io.bowline.raft.examples.recipes.MetadataApi.Result;
+import io.bowline.raft.fixtures.Report;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

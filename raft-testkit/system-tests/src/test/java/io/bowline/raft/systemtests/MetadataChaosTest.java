@@ -3,7 +3,7 @@ package io.bowline.raft.systemtests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.RaftException;
-import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.fixtures.Report;
 import io.bowline.raft.systemtests.MetadataFaults.Kind;
 import java.io.IOException;
 import java.time.Duration;

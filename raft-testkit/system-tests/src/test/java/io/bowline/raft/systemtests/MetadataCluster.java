@@ -4,14 +4,14 @@ import static io.bowline.raft.systemtests.ChaosMonitor.unless;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
-import io.bowline.raft.examples.fixtures.OpenSslCa;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeProcess;
-import io.bowline.raft.examples.lab.Ports;
-import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.recipes.MetadataApi;
 import io.bowline.raft.examples.recipes.MetadataApi.Command;
 import io.bowline.raft.examples.recipes.MetadataApi.Result;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
+import io.bowline.raft.fixtures.Report;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.host.autopilot.HostList;
@@ -78,7 +78,7 @@ final class MetadataCluster implements AutoCloseable {
   private final int voters;
   private final Duration dropAfter;
   private final ChaosCluster processes;
-  private final LocalCluster nodes;
+  private final ProcessCluster nodes;
   private final OpenSslCa ca;
   private final Tls clientTls;
   private final GrpcClientTransport clientTransport;
@@ -301,7 +301,7 @@ final class MetadataCluster implements AutoCloseable {
   }
 
   void start(int host) throws IOException {
-    LocalCluster.wipe(temporaryDirectory(host));
+    ProcessCluster.wipe(temporaryDirectory(host));
     Files.createDirectories(temporaryDirectory(host));
     Files.createDirectories(data(host));
     nodes.start(host);
@@ -430,7 +430,7 @@ final class MetadataCluster implements AutoCloseable {
   /** Kills a host, and deletes its directory and databases. Returns its old incarnations. */
   Set<String> wipe(int host) throws IOException, InterruptedException {
     kill(host);
-    LocalCluster.wipe(data(host));
+    ProcessCluster.wipe(data(host));
     return expectNewReplicas(host);
   }
 
@@ -744,7 +744,7 @@ final class MetadataCluster implements AutoCloseable {
     clientTransport.close();
     processes.close();
     for (int host = 0; host < size(); host++) {
-      LocalCluster.wipe(temporaryDirectory(host));
+      ProcessCluster.wipe(temporaryDirectory(host));
     }
   }
 }

@@ -2,8 +2,8 @@ package io.bowline.raft.systemtests;
 
 import static io.bowline.raft.systemtests.ChaosMonitor.unless;
 
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.fixtures.ProcessCluster;
+import io.bowline.raft.fixtures.Report;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -390,7 +390,7 @@ final class MetadataFaults {
     awaitSealedSegments(host);
     cluster.kill(host);
     // Only three rebuilds are allowed in 90 days. This stands for the time between real faults.
-    LocalCluster.wipe(setAside(host));
+    ProcessCluster.wipe(setAside(host));
     List<Path> segments = sealedSegments(host);
     if (!segments.isEmpty()) {
       flipBit(segments.get(0));

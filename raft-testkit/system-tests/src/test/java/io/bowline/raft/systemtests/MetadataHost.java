@@ -17,11 +17,6 @@ import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.examples.fixtures.OpenSslCa;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeArguments;
-import io.bowline.raft.examples.lab.ParentLink;
-import io.bowline.raft.examples.lab.Report;
 import io.bowline.raft.examples.recipes.MetadataApi;
 import io.bowline.raft.examples.recipes.MetadataApi.Command;
 import io.bowline.raft.examples.recipes.MetadataApi.Published;
@@ -29,6 +24,11 @@ import io.bowline.raft.examples.recipes.MetadataApi.Put;
 import io.bowline.raft.examples.recipes.MetadataApi.Result;
 import io.bowline.raft.examples.recipes.MetadataPublisher;
 import io.bowline.raft.examples.recipes.MetadataService;
+import io.bowline.raft.fixtures.NodeArguments;
+import io.bowline.raft.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.ParentLink;
+import io.bowline.raft.fixtures.ProcessCluster;
+import io.bowline.raft.fixtures.Report;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.model.BackupOutcome;
@@ -445,7 +445,7 @@ final class MetadataHost {
       if (database != null) {
         database.close();
       }
-      LocalCluster.wipe(databaseDirectory(data, group.value()));
+      ProcessCluster.wipe(databaseDirectory(data, group.value()));
     }
 
     @Override

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeArguments;
+import io.bowline.raft.fixtures.NodeArguments;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.systemtests.ReleaseHost.Release;
@@ -38,7 +38,7 @@ class MistakenReleaseTest {
 
   @TempDir private Path directory;
 
-  private LocalCluster nodes;
+  private ProcessCluster nodes;
   private GrpcClientTransport transport;
   private RaftClient<?, ?> client;
   private Release release = Release.FIRST;
@@ -47,7 +47,7 @@ class MistakenReleaseTest {
 
   @BeforeEach
   void start() throws Exception {
-    nodes = new LocalCluster(directory.resolve("hosts"), HOSTS, this::commandLine);
+    nodes = new ProcessCluster(directory.resolve("hosts"), HOSTS, this::commandLine);
     transport = GrpcClientTransport.builder().plaintext().build();
     openClient();
     nodes.startAll();
@@ -92,7 +92,7 @@ class MistakenReleaseTest {
   @Test
   void renamedTableStopsOnAnEmptyHostAfterOneRestore() throws Exception {
     nodes.process(0).kill();
-    LocalCluster.wipe(nodes.data(0));
+    ProcessCluster.wipe(nodes.data(0));
     deploy(0, Release.RENAMED_TABLE);
     awaitFinding("halted", "rows in table 'bans'");
 
@@ -242,7 +242,7 @@ class MistakenReleaseTest {
 
   private void stopAndEmpty(int host) throws Exception {
     stop(host);
-    LocalCluster.wipe(nodes.data(host));
+    ProcessCluster.wipe(nodes.data(host));
   }
 
   private void startNewGroup() throws Exception {
@@ -258,8 +258,8 @@ class MistakenReleaseTest {
     assertThat(bowline("admin", "members").output()).doesNotContain("learner");
   }
 
-  private List<String> commandLine(LocalCluster cluster, int host) {
-    return LocalCluster.java(
+  private List<String> commandLine(ProcessCluster cluster, int host) {
+    return ProcessCluster.java(
         List.of(
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",

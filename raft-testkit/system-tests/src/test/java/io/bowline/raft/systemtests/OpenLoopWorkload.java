@@ -7,7 +7,7 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.ClientCommands;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
-import io.bowline.raft.examples.fixtures.OpenLoopDriver;
+import io.bowline.raft.fixtures.OpenLoopDriver;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.codec.JacksonCodec;
-import io.bowline.raft.examples.fixtures.ClosedLoopDriver;
-import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.fixtures.ClosedLoopDriver;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
@@ -124,9 +124,9 @@ class OversizedRequestTest {
     }
   }
 
-  private static List<String> commandLine(LocalCluster nodes, int node) {
+  private static List<String> commandLine(ProcessCluster nodes, int node) {
     String members = "n1=%s,n2=%s,n3=%s".formatted(nodes.addresses().toArray());
-    return LocalCluster.java(
+    return ProcessCluster.java(
         List.of(
             "-Xmx200m",
             "-Dbowline.log=WARN",
@@ -140,7 +140,7 @@ class OversizedRequestTest {
   @Test
   void eachRequestFailsAloneUnderSteadyWrites(
       @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
-    try (var nodes = new LocalCluster(directory, 3, OversizedRequestTest::commandLine);
+    try (var nodes = new ProcessCluster(directory, 3, OversizedRequestTest::commandLine);
         var transport = GrpcClientTransport.builder().plaintext().build();
         var client =
             RaftClient.builder()

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeArguments;
-import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.fixtures.NodeArguments;
+import io.bowline.raft.fixtures.ProcessCluster;
+import io.bowline.raft.fixtures.Report;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.ClusterId;
 import java.nio.file.Files;
@@ -49,7 +49,7 @@ class PowerCutTest {
   private boolean stallsLeader;
   private int cutsWithUnstoredEntries;
   private LoopVolumes volumes;
-  private LocalCluster cluster;
+  private ProcessCluster cluster;
   private RaftClient<?, ?> client;
 
   @BeforeAll
@@ -62,7 +62,7 @@ class PowerCutTest {
 
   private void start(String sync) throws Exception {
     Path directory = Path.of("target").toRealPath().resolve("chaos/power-cut-" + sync);
-    LocalCluster.wipe(directory);
+    ProcessCluster.wipe(directory);
     Path temp = Files.createDirectories(directory.resolve("tmp"));
     List<String> flags =
         List.of(
@@ -73,12 +73,12 @@ class PowerCutTest {
             "-Djava.io.tmpdir=" + temp);
     volumes = new LoopVolumes();
     cluster =
-        new LocalCluster(
+        new ProcessCluster(
             directory,
             3,
             (nodes, node) ->
                 volumes.enter(
-                    LocalCluster.java(
+                    ProcessCluster.java(
                         flags,
                         PowerCutHost.class.getName(),
                         NodeArguments.format(nodes, node, List.of("sync=" + sync)))));
@@ -205,7 +205,7 @@ class PowerCutTest {
   @Test
   void onlyTheMountPointOfAVolumeMayBeCut() throws Exception {
     Path directory = Path.of("target").toRealPath().resolve("chaos/power-cut-guard");
-    LocalCluster.wipe(directory);
+    ProcessCluster.wipe(directory);
     volumes = new LoopVolumes();
     volumes.create(directory.resolve("volume"));
     Path plain = Files.createDirectory(directory.resolve("plain"));

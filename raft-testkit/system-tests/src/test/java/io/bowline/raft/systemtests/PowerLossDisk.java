@@ -4,7 +4,7 @@ import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDiskFile;
-import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.fixtures.ProcessCluster;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -48,7 +48,7 @@ final class PowerLossDisk implements Disk {
   PowerLossDisk(Disk disk, Path staging) throws IOException {
     this.disk = disk;
     this.staging = staging;
-    LocalCluster.wipe(staging);
+    ProcessCluster.wipe(staging);
     disk.createDirectories(staging);
   }
 

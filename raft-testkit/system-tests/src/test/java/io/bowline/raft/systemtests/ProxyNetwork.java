@@ -1,6 +1,6 @@
 package io.bowline.raft.systemtests;
 
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.testkit.tcp.TcpProxy;
 import java.io.IOException;
 import java.time.Duration;

@@ -3,9 +3,9 @@ package io.bowline.raft.systemtests;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.examples.counter.CounterMain;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.Ports;
-import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
+import io.bowline.raft.fixtures.Report;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,16 +20,16 @@ final class ReconfigurableCluster implements AutoCloseable {
   static final int INITIAL_MEMBERS = 3;
   private static final int MAX_NODES = 10;
 
-  final LocalCluster nodes;
+  final ProcessCluster nodes;
   private final List<String> flags;
   private final List<String> addresses;
 
   /** Wipes the cluster's directory. Starts no node. */
   ReconfigurableCluster(String name, List<String> flags) throws IOException {
     Path directory = Path.of("target", "changing", name);
-    LocalCluster.wipe(directory);
+    ProcessCluster.wipe(directory);
     this.flags = flags;
-    this.nodes = new LocalCluster(directory, MAX_NODES, (cluster, number) -> command(number));
+    this.nodes = new ProcessCluster(directory, MAX_NODES, (cluster, number) -> command(number));
     this.addresses = new ArrayList<>(nodes.addresses());
   }
 
@@ -58,7 +58,7 @@ final class ReconfigurableCluster implements AutoCloseable {
       arguments.add(joins ? "--join" : "--first");
     }
     arguments.add("--data=" + nodes.data(number));
-    return LocalCluster.java(flags, CounterMain.class.getName(), arguments);
+    return ProcessCluster.java(flags, CounterMain.class.getName(), arguments);
   }
 
   List<String> initialAddresses() {

@@ -2,7 +2,7 @@ package io.bowline.raft.systemtests;
 
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.fixtures.Report;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

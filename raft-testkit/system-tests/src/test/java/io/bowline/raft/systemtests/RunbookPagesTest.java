@@ -10,7 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.NodeStatus;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.fixtures.NodeProcess;
 import io.bowline.raft.storage.archive.Archive;
 import java.io.IOException;
 import java.nio.file.Files;

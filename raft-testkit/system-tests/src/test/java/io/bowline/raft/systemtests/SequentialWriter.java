@@ -3,7 +3,7 @@ package io.bowline.raft.systemtests;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
-import io.bowline.raft.examples.fixtures.ClosedLoopDriver;
+import io.bowline.raft.fixtures.ClosedLoopDriver;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
 import java.util.List;

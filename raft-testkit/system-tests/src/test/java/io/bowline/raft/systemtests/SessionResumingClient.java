@@ -1,7 +1,7 @@
 package io.bowline.raft.systemtests;
 
 import io.bowline.raft.examples.counter.SingleNodeClient;
-import io.bowline.raft.examples.lab.ParentLink;
+import io.bowline.raft.fixtures.ParentLink;
 import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;

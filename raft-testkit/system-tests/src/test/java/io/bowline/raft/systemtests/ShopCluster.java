@@ -14,8 +14,8 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
@@ -79,7 +79,7 @@ final class ShopCluster implements AutoCloseable {
 
     @Override
     public void destroyed(RaftHost host, GroupId group) throws IOException {
-      LocalCluster.wipe(databases.resolve(group.value()));
+      ProcessCluster.wipe(databases.resolve(group.value()));
     }
   }
 

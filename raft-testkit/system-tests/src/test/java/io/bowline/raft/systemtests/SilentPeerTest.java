@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.fixtures.Report;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

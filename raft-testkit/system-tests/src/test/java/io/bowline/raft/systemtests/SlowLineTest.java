@@ -9,7 +9,7 @@ import io.bowline.raft.examples.counter.ClientCommands;
 import io.bowline.raft.examples.counter.Counters;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
-import io.bowline.raft.examples.lab.Report;
+import io.bowline.raft.fixtures.Report;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
 import java.time.Duration;

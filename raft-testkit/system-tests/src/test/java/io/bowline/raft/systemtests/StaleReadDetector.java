@@ -3,7 +3,7 @@ package io.bowline.raft.systemtests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.examples.counter.SingleNodeClient;
-import io.bowline.raft.examples.fixtures.Pacer;
+import io.bowline.raft.fixtures.Pacer;
 import io.bowline.raft.model.ClientReply;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.bowline.raft.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.fixtures.NodeProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.lab.LocalCluster;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.ClusterId;
 import java.io.File;
@@ -203,7 +203,7 @@ class TightVolumeTest {
         List.of("--plaintext", "--nodes", String.join(",", cluster.nodes.addresses())));
     List<String> flags = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
     Process process =
-        new ProcessBuilder(LocalCluster.java(flags, "io.bowline.raft.cli.BowlineMain", arguments))
+        new ProcessBuilder(ProcessCluster.java(flags, "io.bowline.raft.cli.BowlineMain", arguments))
             .redirectErrorStream(true)
             .start();
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);

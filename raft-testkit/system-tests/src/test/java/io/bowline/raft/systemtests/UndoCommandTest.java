@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.examples.fixtures.OpenSslCa;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeProcess;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.storage.archive.Archive;
@@ -236,7 +236,7 @@ class UndoCommandTest {
   private void loseAllVolumes() throws IOException {
     cluster.nodes.killAll();
     for (int node = 0; node < ChaosCluster.SIZE; node++) {
-      LocalCluster.wipe(cluster.nodes.data(node));
+      ProcessCluster.wipe(cluster.nodes.data(node));
     }
   }
 

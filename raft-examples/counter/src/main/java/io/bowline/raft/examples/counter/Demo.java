@@ -3,10 +3,10 @@ package io.bowline.raft.examples.counter;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.ProgressBars;
-import io.bowline.raft.examples.lab.Report;
-import io.bowline.raft.examples.lab.ScratchDirectory;
+import io.bowline.raft.fixtures.ProcessCluster;
+import io.bowline.raft.fixtures.ProgressBars;
+import io.bowline.raft.fixtures.Report;
+import io.bowline.raft.fixtures.ScratchDirectory;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -69,7 +69,7 @@ final class Demo implements Callable<Integer> {
               + " was not created by the demo: choose a new or empty directory");
       return 2;
     }
-    try (LocalCluster cluster = new LocalCluster(directory, MEMBERS, Demo::command)) {
+    try (ProcessCluster cluster = new ProcessCluster(directory, MEMBERS, Demo::command)) {
       System.out.printf(
           "%,d words in %d files; three members, data in %s%n",
           words.words().size(), words.files(), directory);
@@ -94,7 +94,7 @@ final class Demo implements Callable<Integer> {
   }
 
   /** Builds the command line that runs {@code serve} in a child JVM. Every start uses the same. */
-  private static List<String> command(LocalCluster cluster, int number) {
+  private static List<String> command(ProcessCluster cluster, int number) {
     String hosts =
         IntStream.range(0, cluster.size())
             .mapToObj(i -> cluster.name(i) + "=" + cluster.addresses().get(i))
@@ -103,10 +103,11 @@ final class Demo implements Callable<Integer> {
     List<String> arguments =
         List.of(
             "serve", "--child", "--nodes=" + hosts, "--hosts=" + hosts, data, cluster.name(number));
-    return LocalCluster.java(FAST_START_FLAGS, CounterMain.class.getName(), arguments);
+    return ProcessCluster.java(FAST_START_FLAGS, CounterMain.class.getName(), arguments);
   }
 
-  private int run(LocalCluster cluster, WordCorpus words, WordCountWorkload load) throws Exception {
+  private int run(ProcessCluster cluster, WordCorpus words, WordCountWorkload load)
+      throws Exception {
     int killed;
     int follower;
     long killedNanos;
@@ -150,7 +151,7 @@ final class Demo implements Callable<Integer> {
   }
 
   /** Corrupts a running node's log, waits for the node to repair it, and describes the repair. */
-  private static String corruptAndAwaitRepair(LocalCluster cluster, int node) throws IOException {
+  private static String corruptAndAwaitRepair(ProcessCluster cluster, int node) throws IOException {
     Path segment = LogCorruptor.flipBit(cluster.data(node));
     long start = System.nanoTime();
     await(cluster, node, "did not repair " + segment, report -> report.number("repaired") > 0);
@@ -162,9 +163,10 @@ final class Demo implements Callable<Integer> {
   /**
    * Restarts a node with an empty directory, and waits until autopilot has replaced its replica.
    */
-  private static String wipeAndAwaitReplacement(LocalCluster cluster, int node) throws IOException {
+  private static String wipeAndAwaitReplacement(ProcessCluster cluster, int node)
+      throws IOException {
     cluster.process(node).close();
-    LocalCluster.wipe(cluster.data(node));
+    ProcessCluster.wipe(cluster.data(node));
     cluster.start(node);
     long start = System.nanoTime();
     await(cluster, node, "was not replaced", Demo::serves);
@@ -174,7 +176,7 @@ final class Demo implements Callable<Integer> {
 
   /** Returns the node's first report that meets the condition. */
   private static Report await(
-      LocalCluster cluster, int node, String failure, Predicate<Report> condition)
+      ProcessCluster cluster, int node, String failure, Predicate<Report> condition)
       throws IOException {
     for (long end = System.nanoTime() + TIMEOUT.toNanos(); System.nanoTime() - end < 0; ) {
       Optional<Report> report = cluster.report(node).filter(condition);
@@ -187,7 +189,7 @@ final class Demo implements Callable<Integer> {
   }
 
   /** Requests snapshots under load, because the log is too short to trigger them automatically. */
-  private static void takeSnapshots(LocalCluster cluster) throws IOException {
+  private static void takeSnapshots(ProcessCluster cluster) throws IOException {
     for (int number = 0; number < MEMBERS; number++) {
       String answer = cluster.process(number).ask("snapshot", TIMEOUT).orElse("no answer");
       if (!answer.startsWith("Taken")) {
@@ -205,7 +207,7 @@ final class Demo implements Callable<Integer> {
   }
 
   /** Waits until the node has the same applied index and counters as the leader. */
-  private static Report awaitCaughtUp(LocalCluster cluster, int node) throws IOException {
+  private static Report awaitCaughtUp(ProcessCluster cluster, int node) throws IOException {
     Predicate<Report> matchesLeader =
         own ->
             cluster
@@ -226,7 +228,7 @@ final class Demo implements Callable<Integer> {
         && a.text("fingerprint").equals(b.text("fingerprint"));
   }
 
-  private static Map<String, Long> countsOf(LocalCluster cluster) throws Exception {
+  private static Map<String, Long> countsOf(ProcessCluster cluster) throws Exception {
     try (RaftClient<Command, List<Count>> client = ClientCommands.client(cluster.addresses())) {
       Outcome<List<Count>> outcome = client.queryAndWait(new Command("", Long.MAX_VALUE));
       if (outcome instanceof Outcome.Committed<List<Count>> all) {

@@ -4,7 +4,7 @@ import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotStatus;
-import io.bowline.raft.examples.lab.ParentLink;
+import io.bowline.raft.fixtures.ParentLink;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.bowline.raft.examples.counter;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
-import io.bowline.raft.examples.lab.AckTimes;
+import io.bowline.raft.fixtures.AckTimes;
 import io.bowline.raft.model.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;

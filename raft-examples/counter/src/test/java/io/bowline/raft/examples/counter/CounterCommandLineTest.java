@@ -3,9 +3,9 @@ package io.bowline.raft.examples.counter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.examples.lab.LocalCluster;
-import io.bowline.raft.examples.lab.NodeProcess;
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.Ports;
+import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.logging.BuildVersion;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -128,6 +128,6 @@ class CounterCommandLineTest {
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",
             "-Dlogback.configurationFile=logback.xml");
-    return LocalCluster.java(flags, CounterMain.class.getName(), all);
+    return ProcessCluster.java(flags, CounterMain.class.getName(), all);
   }
 }

@@ -3,7 +3,7 @@ package io.bowline.raft.cli.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.examples.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.OpenSslCa;
 import io.bowline.raft.grpc.Tls;
 import java.nio.file.Path;
 import java.util.Map;

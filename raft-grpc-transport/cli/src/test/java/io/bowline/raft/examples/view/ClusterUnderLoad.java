@@ -10,7 +10,7 @@ import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.examples.fixtures.Pacer;
+import io.bowline.raft.fixtures.Pacer;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;

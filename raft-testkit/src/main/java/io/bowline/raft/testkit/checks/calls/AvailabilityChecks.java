@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;

@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.testkit.checks.model.GeneratorModel;
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.Served;
-import io.bowline.raft.testkit.simulation.Prng;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 

@@ -6,7 +6,7 @@ import static io.bowline.raft.testkit.values.ValueText.printable;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.testkit.checks.FailureKind;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.values.Fields;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

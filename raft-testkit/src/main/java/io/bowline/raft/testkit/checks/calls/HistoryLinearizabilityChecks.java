@@ -1,16 +1,16 @@
 package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.testkit.checks.FailureKind;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.linearizability.HistoryText;
 import io.bowline.raft.testkit.linearizability.LinearizabilityChecker;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.linearizability.Operation;
 import io.bowline.raft.testkit.linearizability.TextForm;
 import io.bowline.raft.testkit.linearizability.Verdict;
-import io.bowline.raft.testkit.service.Ledger;
 import io.bowline.raft.testkit.service.Request;
-import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import io.bowline.raft.testkit.workload.Ledger;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

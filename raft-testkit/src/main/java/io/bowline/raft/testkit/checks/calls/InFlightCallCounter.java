@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks.calls;
 
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.function.IntSupplier;
 
 /** Counts the calls that clients are still waiting for, and their bytes. */

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.model.Codec;
-import io.bowline.raft.testkit.service.SerialCodec;
+import io.bowline.raft.testkit.workload.SerialCodec;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

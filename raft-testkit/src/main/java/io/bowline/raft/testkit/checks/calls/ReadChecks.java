@@ -8,9 +8,9 @@ import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
 import io.bowline.raft.testkit.checks.leader.LeaderStepDownChecks;
 import io.bowline.raft.testkit.checks.model.HeartbeatRoundTimes;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.HashMap;
 import java.util.Map;
 

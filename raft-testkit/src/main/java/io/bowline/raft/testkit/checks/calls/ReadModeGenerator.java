@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.checks.calls;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 

@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.testkit.service.Request;
-import io.bowline.raft.testkit.service.SerialCodec;
 import io.bowline.raft.testkit.values.ValueText;
+import io.bowline.raft.testkit.workload.SerialCodec;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.testkit.checks.FailureKind;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.Arrays;
 
 /**

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks.coverage;
 
+import io.bowline.raft.testkit.engine.Mark;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
 /**

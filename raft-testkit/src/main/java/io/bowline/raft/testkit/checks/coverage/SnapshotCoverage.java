@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.checks.coverage;
 
 import io.bowline.raft.testkit.disk.SnapshotStep;
+import io.bowline.raft.testkit.engine.Mark;
 import io.bowline.raft.testkit.simulation.FaultArea;
-import io.bowline.raft.testkit.simulation.Mark;
 import java.util.List;
 
 /**

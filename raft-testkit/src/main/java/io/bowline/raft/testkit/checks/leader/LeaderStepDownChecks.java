@@ -3,8 +3,8 @@ package io.bowline.raft.testkit.checks.leader;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
  * Checks that a leader steps down after an election timeout without replies from a quorum, because

@@ -17,7 +17,7 @@ import io.bowline.raft.testkit.checks.model.MembershipTransitionRules;
 import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

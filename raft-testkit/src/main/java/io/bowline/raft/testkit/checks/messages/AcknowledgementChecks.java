@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.checks.messages;
 
 import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
 
 /**
  * Checks that a follower acknowledges no index beyond the messages that it has received on the same

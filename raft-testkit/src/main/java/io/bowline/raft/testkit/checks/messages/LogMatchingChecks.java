@@ -1,7 +1,5 @@
 package io.bowline.raft.testkit.checks.messages;
 
-import java.util.HashMap;
-import java.util.Map;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.EntryType;
@@ -9,9 +7,11 @@ import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.SessionModel;
-import io.bowline.raft.testkit.simulation.Prng;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,13 +94,13 @@ public final class LogMatchingChecks {
           "LOG_MATCHING",
           "two different entries have the ID " + cursor.index() + "@" + cursor.term());
     }
-    if (known == 0) {
+    if (known == null) {
       noteSize(Math.toIntExact(cursor.index() - baseIndex), cursor.payload().remaining());
     }
-    if (known == 0 && sessions != null) {
+    if (known == null && sessions != null) {
       sessions.written(cursor);
     }
-    if (known == 0 && members != null && cursor.type() == EntryType.MEMBERSHIP) {
+    if (known == null && members != null && cursor.type() == EntryType.MEMBERSHIP) {
       members.written(
           new EntryId(cursor.index(), cursor.term()), Membership.decode(cursor.payload()));
     }

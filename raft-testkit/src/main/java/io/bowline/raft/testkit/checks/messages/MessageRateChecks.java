@@ -3,9 +3,9 @@ package io.bowline.raft.testkit.checks.messages;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -4,10 +4,10 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
+import io.bowline.raft.testkit.engine.Marks;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Marks;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 

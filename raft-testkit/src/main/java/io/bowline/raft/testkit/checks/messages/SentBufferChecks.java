@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.checks.messages;
 
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Message;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Simulation;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks.model;
 
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.bowline.raft.model.Member.Role;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.engine.Names;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

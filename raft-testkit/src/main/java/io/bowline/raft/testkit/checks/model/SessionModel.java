@@ -8,7 +8,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SessionOpening;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

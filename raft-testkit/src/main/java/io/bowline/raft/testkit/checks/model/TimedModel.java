@@ -3,9 +3,9 @@ package io.bowline.raft.testkit.checks.model;
 import static io.bowline.raft.testkit.values.ValueText.printable;
 
 import io.bowline.raft.testkit.checks.FailureKind;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.Request;
-import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.TreeMap;
 import java.util.function.BiFunction;

@@ -4,8 +4,8 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Reach;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
+import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Names;
 import java.util.Arrays;
 import java.util.function.Predicate;
 

@@ -6,8 +6,8 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
-import io.bowline.raft.testkit.simulation.Marks;
-import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.engine.Marks;
+import io.bowline.raft.testkit.engine.Names;
 import java.util.List;
 import java.util.stream.IntStream;
 

@@ -5,8 +5,8 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 

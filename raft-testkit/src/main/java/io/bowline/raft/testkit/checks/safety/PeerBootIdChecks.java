@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.checks.safety;
 
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.StartPair;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

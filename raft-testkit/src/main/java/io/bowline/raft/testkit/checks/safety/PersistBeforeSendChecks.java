@@ -6,8 +6,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 
 /**

@@ -3,8 +3,8 @@ package io.bowline.raft.testkit.checks.safety;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.checks.coverage.TimeCoverage;
-import io.bowline.raft.testkit.simulation.SimulatedClock;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.SimulatedClock;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.checks.safety;
 
-import java.util.HashMap;
-import java.util.Map;
 import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.model.SessionModel;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -9,7 +9,7 @@ import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
-import io.bowline.raft.testkit.simulation.Marks;
+import io.bowline.raft.testkit.engine.Marks;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;

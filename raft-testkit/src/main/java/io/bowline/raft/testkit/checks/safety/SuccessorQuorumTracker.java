@@ -5,8 +5,8 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.checks.model.HeartbeatRoundTimes;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.function.Predicate;
 
 /**

@@ -7,10 +7,10 @@ import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.disk.DiskLayout;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.simulation.Mark;
-import io.bowline.raft.testkit.simulation.Marks;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Mark;
+import io.bowline.raft.testkit.engine.Marks;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.List;
 

@@ -10,14 +10,14 @@ import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.calls.RecordedCall;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
-import io.bowline.raft.testkit.service.ForeignCode;
+import io.bowline.raft.testkit.engine.Event;
+import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.service.Seam;
-import io.bowline.raft.testkit.service.SerialCodec;
-import io.bowline.raft.testkit.simulation.Event;
-import io.bowline.raft.testkit.simulation.Life;
-import io.bowline.raft.testkit.simulation.Prng;
-import io.bowline.raft.testkit.simulation.Simulation;
 import io.bowline.raft.testkit.simulation.Thrown;
+import io.bowline.raft.testkit.workload.ForeignCode;
+import io.bowline.raft.testkit.workload.SerialCodec;
 import java.util.concurrent.CompletableFuture;
 
 /**

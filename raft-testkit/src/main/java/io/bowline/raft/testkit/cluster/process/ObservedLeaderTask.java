@@ -8,7 +8,7 @@ import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.LeaderCommands;
 import io.bowline.raft.testkit.checks.coverage.TimeCoverage;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
-import io.bowline.raft.testkit.simulation.Life;
+import io.bowline.raft.testkit.engine.Life;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 

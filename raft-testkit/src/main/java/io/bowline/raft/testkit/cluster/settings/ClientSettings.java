@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.cluster.settings;
 
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 
 /**
  * The workload of one simulated client.

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.cluster.settings;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 
 /**
  * How long a simulated cluster has been in service when its run begins. Each number starts just

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.cluster.settings;
 
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.time.Duration;
 
 /**

@@ -10,7 +10,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.util.List;
 
 /**

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.junit.conformance;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

@@ -6,7 +6,7 @@ import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.SessionHeader;
 import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

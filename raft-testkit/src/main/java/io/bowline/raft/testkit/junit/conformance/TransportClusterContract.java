@@ -11,7 +11,7 @@ import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.testkit.service.Ledger;
-import io.bowline.raft.testkit.service.LedgerAnswer;
-import io.bowline.raft.testkit.service.LedgerOp;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Prng;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.LedgerAnswer;
+import io.bowline.raft.testkit.workload.LedgerOp;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -3,8 +3,8 @@ package io.bowline.raft.testkit.checks.calls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.checks.model.GeneratorModel;
-import io.bowline.raft.testkit.service.Ledger;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.workload.Ledger;
 import org.junit.jupiter.api.Test;
 
 class ClientRequestGeneratorTest {

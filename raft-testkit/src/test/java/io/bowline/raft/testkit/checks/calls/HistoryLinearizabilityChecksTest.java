@@ -2,12 +2,12 @@ package io.bowline.raft.testkit.checks.calls;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.linearizability.Budget;
 import io.bowline.raft.testkit.linearizability.Call;
 import io.bowline.raft.testkit.linearizability.LinearizabilityChecker;
 import io.bowline.raft.testkit.linearizability.Models;
 import io.bowline.raft.testkit.linearizability.Operation;
-import io.bowline.raft.testkit.simulation.Simulation;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 

@@ -7,12 +7,12 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.testkit.service.Ledger;
-import io.bowline.raft.testkit.service.LedgerAnswer;
-import io.bowline.raft.testkit.service.LedgerOp;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.service.Request;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.LedgerAnswer;
+import io.bowline.raft.testkit.workload.LedgerOp;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

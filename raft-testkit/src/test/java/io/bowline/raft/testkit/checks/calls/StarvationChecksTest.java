@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.checks.calls;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -7,7 +7,7 @@ import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.safety.CheckerFixture;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
-import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.engine.Names;
 import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;

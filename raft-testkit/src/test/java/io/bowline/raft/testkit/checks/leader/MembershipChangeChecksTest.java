@@ -26,7 +26,7 @@ import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.checks.safety.CheckerFixture;
 import io.bowline.raft.testkit.checks.safety.VoteTally;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
-import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.engine.Names;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -5,8 +5,8 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.commands;
 
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -5,8 +5,8 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolati
 import io.bowline.raft.model.Message;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

@@ -8,8 +8,8 @@ import io.bowline.raft.model.CorruptFrameException;
 import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
-import io.bowline.raft.testkit.simulation.Names;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Simulation;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 

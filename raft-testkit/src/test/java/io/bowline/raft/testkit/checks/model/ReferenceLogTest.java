@@ -3,11 +3,11 @@ package io.bowline.raft.testkit.checks.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.testkit.service.Ledger;
-import io.bowline.raft.testkit.service.LedgerAnswer;
-import io.bowline.raft.testkit.service.LedgerOp;
-import io.bowline.raft.testkit.simulation.Simulation;
+import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.LedgerAnswer;
+import io.bowline.raft.testkit.workload.LedgerOp;
 import org.junit.jupiter.api.Test;
 
 /**

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import org.junit.jupiter.api.Test;
 
 /** Tests that each bootstrap check detects a violation and accepts the closest legal case. */

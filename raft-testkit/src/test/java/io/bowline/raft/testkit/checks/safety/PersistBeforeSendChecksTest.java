@@ -10,7 +10,7 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.checks.FailureKind;
-import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.engine.Names;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

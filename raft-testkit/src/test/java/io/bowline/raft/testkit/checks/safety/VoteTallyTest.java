@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Message;
-import io.bowline.raft.testkit.simulation.Names;
+import io.bowline.raft.testkit.engine.Names;
 import org.junit.jupiter.api.Test;
 
 /** Tests that only members' votes count, and each for at most one candidate per term. */

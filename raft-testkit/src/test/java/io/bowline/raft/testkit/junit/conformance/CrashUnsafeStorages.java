@@ -7,7 +7,7 @@ import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryType;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.testkit.NonDurableMemoryStorage;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -11,7 +11,7 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.shared.SharedLog;
-import io.bowline.raft.testkit.simulation.Prng;
+import io.bowline.raft.testkit.engine.Prng;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

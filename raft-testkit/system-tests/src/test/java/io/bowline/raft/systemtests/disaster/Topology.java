@@ -1,6 +1,6 @@
 package io.bowline.raft.systemtests.disaster;
 
-import io.bowline.raft.examples.lab.Ports;
+import io.bowline.raft.fixtures.Ports;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,5 +1,0 @@
-/** The cluster of server processes that most benchmarks measure, and their shared options. */
-@NullMarked
-package io.bowline.raft.examples.bench.cluster;
-
-import org.jspecify.annotations.NullMarked;

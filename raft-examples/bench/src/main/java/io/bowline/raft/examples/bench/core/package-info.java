@@ -1,8 +1,0 @@
-/**
- * JMH microbenchmarks without disk, network or threads. {@code CoreBenchmark} uses internal APIs
- * that applications cannot access.
- */
-@NullMarked
-package io.bowline.raft.examples.bench.core;
-
-import org.jspecify.annotations.NullMarked;

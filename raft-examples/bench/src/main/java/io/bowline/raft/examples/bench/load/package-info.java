@@ -1,5 +1,0 @@
-/** Generators of closed-loop and open-loop client load. */
-@NullMarked
-package io.bowline.raft.examples.bench.load;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Instruments that measure processes and disks, and that check and chart the results. */
-@NullMarked
-package io.bowline.raft.examples.bench.measure;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * End-to-end benchmarks of server processes over loopback and real disks, compared with raw fsync
- * and gRPC throughput. The servers use only the public API. Start with {@code BenchMain}.
- */
-@NullMarked
-package io.bowline.raft.examples.bench;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Benchmarks of read modes, TLS and many clients, and the raw disk and gRPC baselines. */
-@NullMarked
-package io.bowline.raft.examples.bench.throughput;
-
-import org.jspecify.annotations.NullMarked;

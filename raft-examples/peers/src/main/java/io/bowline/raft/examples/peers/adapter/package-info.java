@@ -1,5 +1,0 @@
-/** The servers and the client of each system in the comparison. */
-@NullMarked
-package io.bowline.raft.examples.peers.adapter;
-
-import org.jspecify.annotations.NullMarked;

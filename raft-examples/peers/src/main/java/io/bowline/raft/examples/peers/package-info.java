@@ -1,5 +1,0 @@
-/** Compares Bowline with other replicated systems on one machine. */
-@NullMarked
-package io.bowline.raft.examples.peers;
-
-import org.jspecify.annotations.NullMarked;

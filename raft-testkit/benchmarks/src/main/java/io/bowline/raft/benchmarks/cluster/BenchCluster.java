@@ -1,0 +1,274 @@
+package io.bowline.raft.benchmarks.cluster;
+
+import io.bowline.raft.benchmarks.measure.GcStats;
+import io.bowline.raft.benchmarks.measure.Sleeper;
+import io.bowline.raft.benchmarks.measure.SystemStats;
+import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.client.RaftClientBuilder;
+import io.bowline.raft.fixtures.NodeArguments;
+import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.fixtures.OpenSslCa;
+import io.bowline.raft.fixtures.ProcessCluster;
+import io.bowline.raft.fixtures.Report;
+import io.bowline.raft.fixtures.ScratchDirectory;
+import io.bowline.raft.grpc.GrpcClientTransport;
+import io.bowline.raft.grpc.Tls;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.Codec;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** A cluster of server processes on empty directories, with a client and resource accounting. */
+public final class BenchCluster implements AutoCloseable {
+  /** Placeholder in JVM flags that expands to a per-node file name prefix. */
+  public static final String NODE_PATH_PLACEHOLDER = "{node}";
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  public final ProcessCluster nodes;
+  public final RaftClient<byte[], Long> client;
+
+  /** The cluster's CA, or null without TLS. */
+  public final @Nullable OpenSslCa authority;
+
+  private final @Nullable Tls tls;
+
+  /**
+   * Cumulative resource use.
+   *
+   * @param cpuSeconds CPU time of all servers, excluding JIT compilation
+   * @param compilerSeconds CPU time of the servers' JIT compilers
+   * @param fsyncs fsyncs on the leader
+   * @param bytes bytes written by all servers, excluding log preallocation
+   * @param zeros zero bytes written to preallocate logs
+   * @param applied the leader's last applied index
+   * @param allocated heap bytes allocated
+   */
+  public record Usage(
+      double cpuSeconds,
+      double compilerSeconds,
+      long fsyncs,
+      long bytes,
+      long zeros,
+      long applied,
+      long leaderTerm,
+      GcStats.Allocated allocated) {
+    public Usage minus(Usage before) {
+      return new Usage(
+          cpuSeconds - before.cpuSeconds,
+          compilerSeconds - before.compilerSeconds,
+          fsyncs - before.fsyncs,
+          bytes - before.bytes,
+          zeros - before.zeros,
+          applied - before.applied,
+          leaderTerm - before.leaderTerm,
+          allocated.minus(before.allocated));
+    }
+  }
+
+  public BenchCluster(Path directory, int size, List<String> jvmFlags) throws IOException {
+    this(directory, size, jvmFlags, false);
+  }
+
+  public BenchCluster(Path directory, int size, List<String> flags, boolean withTls)
+      throws IOException {
+    this(directory, size, flags, withTls, BenchNode.class);
+  }
+
+  /** Starts servers whose main class takes the {@link NodeArguments}. */
+  public BenchCluster(
+      Path directory, int size, List<String> flags, boolean withTls, Class<?> server)
+      throws IOException {
+    ScratchDirectory.clear(directory);
+    this.authority = withTls ? new OpenSslCa(directory.resolve("certificates"), "bench") : null;
+    this.tls = authority == null ? null : OpenSslCa.tls(issueCertificates(authority, size));
+    this.nodes =
+        new ProcessCluster(
+            directory,
+            size,
+            (cluster, number) ->
+                command(cluster, number, flags, server, tlsArguments(cluster.name(number))));
+    nodes.startAll();
+    nodes.awaitLeader(TIMEOUT);
+    this.client = clientBuilder().transport(transport()).open();
+  }
+
+  private List<String> tlsArguments(String node) {
+    return authority == null
+        ? List.of()
+        : List.of("tls=" + authority.directory().resolve("node/" + node));
+  }
+
+  /**
+   * Issues new certificates for all nodes and the client. Returns the client's certificate
+   * directory.
+   */
+  public static Path issueCertificates(OpenSslCa authority, int size) throws IOException {
+    for (int node = 1; node <= size; node++) {
+      authority.issue("node/n" + node);
+    }
+    return authority.issue("client/honest");
+  }
+
+  /** Creates a client transport with its own connections. */
+  public GrpcClientTransport transport() {
+    return tls == null
+        ? GrpcClientTransport.plaintext()
+        : GrpcClientTransport.builder().tls(tls).build();
+  }
+
+  /** Pins the servers to CPU 0 and this process to CPU 1. */
+  public void pinToSeparateCpus() {
+    for (int number = 0; number < nodes.size(); number++) {
+      NodeProcess.pin(nodes.process(number).pid(), "0");
+    }
+    NodeProcess.pin(ProcessHandle.current().pid(), "1");
+  }
+
+  /** Returns a client builder that still needs a transport. */
+  public RaftClientBuilder<byte[], Long> clientBuilder() {
+    return RaftClient.builder()
+        .cluster(ClusterId.of(BenchNode.CLUSTER))
+        .group(BenchNode.GROUP)
+        .commands(CommandCounter.OPAQUE)
+        .replies(Codec.int64())
+        .addresses(nodes.addresses());
+  }
+
+  public int leader() {
+    return nodes.awaitLeader(TIMEOUT);
+  }
+
+  /**
+   * Sends a control command to a node, with a timeout long enough for a busy or starting process.
+   */
+  public Report ask(int number, String question) throws IOException {
+    return Report.parse(
+        nodes
+            .process(number)
+            .ask(question, TIMEOUT)
+            .orElseThrow(
+                () ->
+                    new IOException(
+                        "a benchmark server did not answer a control command: see its log "
+                            + nodes.log(number))));
+  }
+
+  /** Returns the highest term among the nodes that respond. */
+  public long term() {
+    return IntStream.range(0, nodes.size())
+        .mapToLong(number -> nodes.report(number).map(report -> report.number("term")).orElse(0L))
+        .max()
+        .orElseThrow();
+  }
+
+  /** Waits until the node reaches the leader's current applied index. */
+  public void awaitCaughtUp(int number) throws IOException {
+    long applied = ask(leader(), "status").number("applied");
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    while (ask(number, "status").number("applied") < applied) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new IOException(
+            "a benchmark server did not catch up with the leader in time: see its log "
+                + nodes.log(number));
+      }
+      Sleeper.seconds(0.05);
+    }
+  }
+
+  /** Returns the command line of one server, which also gets the given arguments. */
+  public static List<String> command(
+      ProcessCluster cluster,
+      int number,
+      List<String> jvmFlags,
+      Class<?> server,
+      List<String> arguments) {
+    List<String> flags = new ArrayList<>(jvmFlags);
+    flags.replaceAll(flag -> flag.replace(NODE_PATH_PLACEHOLDER, cluster.data(number).toString()));
+    flags.add(SystemStats.KEEP_COMPILER_THREADS);
+    flags.add(GcStats.flag(gcLog(cluster, number)));
+    return ProcessCluster.java(
+        flags, server.getName(), NodeArguments.format(cluster, number, arguments));
+  }
+
+  private static Path gcLog(ProcessCluster cluster, int number) {
+    return cluster.log(number).resolveSibling(cluster.name(number) + ".gc");
+  }
+
+  /** Returns all servers' GC pauses between two times, given in epoch milliseconds. */
+  public List<GcStats.Pause> pauses(long from, long to) throws IOException {
+    List<GcStats.Pause> all = new ArrayList<>();
+    for (int number = 0; number < nodes.size(); number++) {
+      all.addAll(GcStats.pauses(gcLog(nodes, number), from, to));
+    }
+    return all;
+  }
+
+  public Usage usage() throws IOException {
+    double cpuSeconds = 0;
+    double compilerSeconds = 0;
+    long bytes = 0;
+    long zeros = 0;
+    long allocated = 0;
+    Report leader = new Report(java.util.Map.of());
+    for (int number = 0; number < nodes.size(); number++) {
+      long pid = nodes.process(number).pid();
+      cpuSeconds += SystemStats.cpuSeconds(pid);
+      compilerSeconds += SystemStats.compilerSeconds(pid);
+      Report report =
+          nodes
+              .report(number)
+              .orElseThrow(
+                  () ->
+                      new IOException(
+                          "cannot measure resource use: a benchmark server did not answer the "
+                              + "status request"));
+      bytes += report.number("bytes");
+      zeros += report.number("zeros");
+      allocated += report.number("allocated");
+      if (report.isLeader() && report.number("term") >= leader.number("term")) {
+        leader = report;
+      }
+    }
+    return new Usage(
+        cpuSeconds - compilerSeconds,
+        compilerSeconds,
+        leader.number("forces"),
+        bytes,
+        zeros,
+        leader.number("applied"),
+        leader.number("term"),
+        new GcStats.Allocated(
+            GcStats.allocatedBytes(),
+            leader.number("allocated"),
+            allocated - leader.number("allocated")));
+  }
+
+  public long totalFsyncs() {
+    long fsyncs = 0;
+    for (int number = 0; number < nodes.size(); number++) {
+      fsyncs += nodes.report(number).map(report -> report.number("forces")).orElse(0L);
+    }
+    return fsyncs;
+  }
+
+  /** Resident memory of all servers together. */
+  public long residentBytes() throws IOException {
+    long bytes = 0;
+    for (int number = 0; number < nodes.size(); number++) {
+      bytes += SystemStats.residentBytes(nodes.process(number).pid());
+    }
+    return bytes;
+  }
+
+  @Override
+  public void close() throws IOException {
+    client.close();
+    nodes.close();
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * End-to-end benchmarks of server processes over loopback and real disks, compared with raw fsync
+ * and gRPC throughput. The servers use only the public API. Start with {@code BenchMain}.
+ */
+@NullMarked
+package io.bowline.raft.benchmarks;
+
+import org.jspecify.annotations.NullMarked;

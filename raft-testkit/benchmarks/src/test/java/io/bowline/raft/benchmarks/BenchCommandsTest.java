@@ -1,0 +1,135 @@
+package io.bowline.raft.benchmarks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.bowline.raft.fixtures.ProcessCluster;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import picocli.CommandLine;
+
+/**
+ * Runs each benchmark command briefly, and checks that it reaches the end of its report. The runs
+ * are too short to meet performance targets, so a missed target does not fail the test.
+ */
+class BenchCommandsTest {
+  private static final long TIMEOUT_MINUTES = 8;
+
+  /** A short run of one command, and a pattern for one of the last lines that it prints. */
+  enum ShortRun {
+    BENCH(
+        "--payloads=32 --outstanding=4 --seconds=0.5 --warmup=0.2 --prewarm=1 --failovers=1",
+        "[1-9][\\d,]* fdatasyncs by the servers"),
+    RESTART("restart --mib=8 --rounds=1 --keep-page-cache", "CRC32C: [\\d,]+ MiB/s"),
+    DATABASE("database --small=2 --large=8 --rate=200 --seconds=1", "scans, large: \\d"),
+    OVERLOAD("overload --minutes=0.05 --capacity=100", "charts: "),
+    ENDURANCE(
+        "endurance --minutes=0.05 --outstanding=4", "restart after kill -9: .* has applied all"),
+    KILLS("kills --kills=1 --rate=200 --warmup=1 --rest=0", "worst gap, ms: \\d"),
+    ROLLING(
+        "rolling --rounds=1 --rate=200 --warmup=1 --rest=0",
+        "longest gap while a node comes up, ms: \\d"),
+    TERMS("terms --minutes=0.03 --outstanding=4", "unexplained term changes: \\d"),
+    STOPPED("stopped --minutes=0.03 --rate=200 --warmup=1 --row=1", "nothing is lost or doubled"),
+    READS(
+        "reads --outstanding=1 --spread=2 --seconds=0.2 --rounds=1 --warmup-rounds=1",
+        "server CPU per read"),
+    WATCHERS(
+        "watchers --watchers=500 --seconds=0.2 --rounds=1 --warmup-rounds=0 --samples=20",
+        "p50 delay of a watch"),
+    CLIENTS("clients --clients=10 --seconds=2", "connections of this process: \\d"),
+    TLS("tls --prewarm=0.6 --windows=1", "\\| cell \\| plaintext ops/s"),
+    STRANGERS(
+        "strangers --attacks=TLS_TO_PLAINTEXT --rate=200 --seconds=1 --prewarm=1",
+        "\\| attack \\| connections"),
+    SHOUTING("shouting --seconds=1 --prewarm=2", "connections that were closed: \\d"),
+    GROUPS("groups --parts=DEATH --prewarm=0", "from the restart until leaders are balanced: \\d");
+
+    final String arguments;
+    final String endOfReport;
+
+    ShortRun(String arguments, String endOfReport) {
+      this.arguments = arguments;
+      this.endOfReport = endOfReport;
+    }
+
+    List<String> argumentsFor(Path directory) {
+      return Stream.concat(
+              Stream.of(BenchMain.splitArguments(arguments)), Stream.of("--directory=" + directory))
+          .toList();
+    }
+  }
+
+  @Test
+  void everyCommandHasAShortRunWithValidArguments() {
+    List<String> commands = new ArrayList<>();
+    for (ShortRun run : ShortRun.values()) {
+      List<CommandLine> parsed =
+          new CommandLine(new BenchMain())
+              .parseArgs(BenchMain.splitArguments(run.arguments))
+              .asCommandLineList();
+      commands.add(parsed.get(parsed.size() - 1).getCommandName());
+    }
+
+    assertThat(commands)
+        .contains("bench")
+        .containsAll(new CommandLine(new BenchMain()).getSubcommands().keySet());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void commandRefusesADirectoryWithOtherFiles(ShortRun run, @TempDir Path directory)
+      throws IOException {
+    Path notes = Files.createFile(directory.resolve("notes"));
+    StringWriter errors = new StringWriter();
+
+    int exitCode =
+        new CommandLine(new BenchMain())
+            .setErr(new PrintWriter(errors))
+            .execute(run.argumentsFor(directory).toArray(String[]::new));
+
+    assertThat(exitCode).isEqualTo(2);
+    assertThat(errors.toString())
+        .startsWith("--directory " + directory + " was not created by a benchmark");
+    assertThat(directory.toFile().listFiles()).containsExactly(notes.toFile());
+  }
+
+  /** Uses a child process, because some benchmarks count their threads or pin them to a CPU. */
+  @Tag("long")
+  @ParameterizedTest
+  @EnumSource
+  void commandPrintsItsWholeReport(ShortRun run, @TempDir Path directory) throws Exception {
+    List<String> arguments = run.argumentsFor(directory.resolve("data"));
+    Path log = directory.resolve("output.txt");
+    ProcessBuilder builder =
+        new ProcessBuilder(
+                ProcessCluster.java(List.of("-Xmx1g"), BenchMain.class.getName(), arguments))
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile());
+    // The servers inherit this. In such short runs, their C2 compilers would take most of the CPU.
+    builder.environment().merge("JAVA_TOOL_OPTIONS", " -XX:TieredStopAtLevel=1", String::concat);
+    Process process = builder.start();
+    try {
+      boolean exited = process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES);
+      String output = Files.readString(log);
+
+      assertThat(exited).as("the command exited: %s", output).isTrue();
+      assertThat(output).containsPattern(run.endOfReport);
+      assertThat(process.exitValue()).as("%s", output).isEqualTo(output.contains("MISSED") ? 1 : 0);
+    } finally {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly();
+    }
+  }
+}

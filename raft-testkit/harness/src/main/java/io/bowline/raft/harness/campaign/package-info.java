@@ -1,0 +1,5 @@
+/** Runs many seeds in parallel, and compiles seeded bugs. Start with {@code Campaign}. */
+@NullMarked
+package io.bowline.raft.harness.campaign;
+
+import org.jspecify.annotations.NullMarked;

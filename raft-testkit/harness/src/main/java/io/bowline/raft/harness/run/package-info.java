@@ -1,0 +1,5 @@
+/** The kinds of run in a campaign, and their settings. Start with {@code CampaignRun}. */
+@NullMarked
+package io.bowline.raft.harness.run;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,61 @@
+package io.bowline.raft.harness.checks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that the classes and fields that {@link LeakChecks} names in strings still exist, because
+ * renaming them does not update those strings.
+ */
+class LeakChecksNamesTest {
+  private static final Path SOURCE =
+      Path.of("src/main/java/io/bowline/raft/harness/checks/LeakChecks.java");
+  private static final Path LIBRARY = Path.of("../../raft-core/src/main/java");
+
+  /**
+   * Matches a string literal that names a class, optionally followed by a nested class and a field.
+   */
+  private static final Pattern NAME = Pattern.compile("\"([A-Z]\\w+)([$\\w]*)\\.?(\\w*)\"");
+
+  @Test
+  void everyNamedClassAndFieldExists() throws IOException {
+    List<String> classes;
+    try (Stream<Path> files = Files.walk(LIBRARY)) {
+      classes =
+          files
+              .map(file -> LIBRARY.relativize(file).toString())
+              .map(file -> file.replace(".java", "").replace(File.separatorChar, '.'))
+              .toList();
+    }
+
+    assertThat(NAME.matcher(Files.readString(SOURCE)).results())
+        .isNotEmpty()
+        .filteredOn(name -> classes.stream().noneMatch(type -> declares(type, name)))
+        .map(name -> name.group())
+        .as("stale names")
+        .isEmpty();
+  }
+
+  private static boolean declares(String topLevelClass, MatchResult name) {
+    if (!topLevelClass.endsWith("." + name.group(1))) {
+      return false;
+    }
+    try {
+      Class<?> type = Class.forName(topLevelClass + name.group(2));
+      return name.group(3).isEmpty()
+          || Stream.of(type.getDeclaredFields())
+              .anyMatch(field -> field.getName().equals(name.group(3)));
+    } catch (ClassNotFoundException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,286 @@
+package io.bowline.raft.harness.groups;
+
+import static io.bowline.raft.harness.groups.DamageCluster.GROUP;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.GroupsOutcome;
+import io.bowline.raft.harness.groups.DamageCluster.Layout;
+import io.bowline.raft.harness.groups.DamageCluster.Machine;
+import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.model.LogShape;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
+import io.bowline.raft.storage.directory.HostRecovery;
+import io.bowline.raft.storage.directory.HostRecovery.GroupResult;
+import io.bowline.raft.storage.directory.HostSalvage;
+import io.bowline.raft.storage.directory.RecoveryWish;
+import io.bowline.raft.storage.directory.Restoration;
+import io.bowline.raft.storage.shared.offline.SharedLogInspection;
+import io.bowline.raft.testkit.disk.ProcessDisk;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessDied;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the offline commands recover, renew and restore on simulated host directories. */
+class HostRecoveryTest {
+  private static final RecoveryWish KEEP_ALL = RecoveryWish.keepingAll("test");
+  private static final GroupId OTHER = GroupId.of("g1");
+
+  private final DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY);
+  private final Path directory = cluster.directory(GROUP);
+  private final Machine survivor = cluster.machines.get(2);
+  private final Prng random = new Prng(1);
+
+  private void fillAndCrashAll() {
+    cluster.startAndFill().machines.forEach(Machine::crash);
+  }
+
+  private List<GroupResult> recover(RecoveryWish options, GroupId... groups) throws IOException {
+    return HostRecovery.recover(
+        survivor.disk.process(), directory, List.of(groups), options, random, result -> {});
+  }
+
+  private void assertServesAloneWithEveryWrite() {
+    survivor.disk.powerCut(0);
+    survivor.start();
+    cluster.groups.keySet().forEach(group -> cluster.write(group, "after the recovery"));
+    assertThat(survivor.hostDirectory().groups()).containsExactly(GROUP, OTHER);
+  }
+
+  @Test
+  void survivorKeepsEveryWriteAndItsDurableState() throws IOException {
+    Map<String, DurableHashingStateMachine> stores = new TreeMap<>();
+    cluster.stateMachines =
+        (group, slot) ->
+            stores.computeIfAbsent(
+                group.id + "@" + slot, any -> new DurableHashingStateMachine(group, slot));
+    fillAndCrashAll();
+
+    assertThat(recover(KEEP_ALL)).hasSize(2).allMatch(result -> result.refusal() == null);
+    assertThat(recover(KEEP_ALL)).allMatch(result -> result.text().contains("needs no recovery"));
+
+    assertServesAloneWithEveryWrite();
+  }
+
+  @Test
+  void recoveryCanBeRepeatedAfterAPowerCutAtAnyDiskOperation() throws IOException {
+    fillAndCrashAll();
+    List<StoredGroup> before = SharedLogInspection.of(survivor.disk.process(), directory);
+    AtomicBoolean crashed = new AtomicBoolean(true);
+    int step = 0;
+    while (crashed.getAndSet(false)) {
+      SimulatedDisk disk = survivor.disk.durableCopy(new Prng(++step));
+      ProcessDisk files = disk.mount();
+      files.arm(
+          step,
+          () -> {
+            crashed.set(true);
+            files.die();
+          });
+      try {
+        HostRecovery.recover(files, directory, List.of(), KEEP_ALL, random, result -> {});
+      } catch (IOException | ProcessDied e) {
+        assertThat(crashed).as("%s", e).isTrue();
+      }
+      disk.processCrash();
+      disk.powerCut(step % 2 * 0.5);
+
+      assertThat(
+              HostRecovery.recover(
+                  disk.mount(), directory, List.of(), KEEP_ALL, random, result -> {}))
+          .as("step %d", step)
+          .allMatch(result -> result.refusal() == null);
+      assertThat(SharedLogInspection.of(disk.process(), directory))
+          .zipSatisfy(
+              before,
+              (now, old) -> {
+                assertThat(now.log().runs()).containsAll(old.log().runs());
+                assertThat(now.log().last().index()).isEqualTo(old.log().last().index() + 1);
+              });
+    }
+    assertThat(step).isGreaterThan(20);
+  }
+
+  @Test
+  void corruptNewestSnapshotLosesNothing() throws IOException {
+    fillAndCrashAll();
+    survivor.flip(ByteKind.NEWEST_SNAPSHOT);
+
+    recover(KEEP_ALL);
+
+    assertServesAloneWithEveryWrite();
+  }
+
+  @Test
+  void groupWithoutAnIntactSnapshotIsRefusedWhileOthersRecover() throws IOException {
+    fillAndCrashAll();
+    survivor.flip(ByteKind.ALL_SNAPSHOTS);
+
+    assertThat(recover(KEEP_ALL))
+        .extracting(GroupResult::refusal)
+        .containsExactly(Reason.DAMAGED, null);
+  }
+
+  @Test
+  void refusesARunningHostAnUnknownGroupAndDroppingTheTail() {
+    cluster.startAndFill();
+    assertThatThrownBy(() -> recover(KEEP_ALL)).hasMessageContaining("stop its node first");
+    survivor.crash();
+    assertThatThrownBy(() -> recover(KEEP_ALL, GroupId.of("typo")))
+        .hasMessageContaining("does not store group 'typo'");
+    assertThatThrownBy(
+            () ->
+                recover(
+                    new RecoveryWish(true, null, 0, null, List.of(), "", Set.of(), 0, null, false)))
+        .hasMessageContaining("--drop-tail");
+
+    survivor.start();
+    cluster.awaitHealthy();
+  }
+
+  @Test
+  void renewedReplicasKeepTheirLogsAndBecomeVotersAgain() throws IOException {
+    cluster.startAndFill();
+    Incarnation old = survivor.incarnation(GROUP);
+    survivor.crash();
+    List<LogShape> logs =
+        SharedLogInspection.of(survivor.disk.process(), directory).stream()
+            .map(StoredGroup::log)
+            .toList();
+
+    HostRecovery.renew(survivor.disk.process(), directory, List.of(), random, result -> {});
+
+    assertThat(SharedLogInspection.of(survivor.disk.process(), directory))
+        .map(StoredGroup::log)
+        .isEqualTo(logs);
+    survivor.start();
+    Map<NodeId, String> peers =
+        Map.of(Names.id(0), Names.address(0), Names.id(1), Names.address(1));
+    cluster.get(() -> survivor.host().replaceLostReplicas(peers, Duration.ofMinutes(1), now -> {}));
+    cluster.awaitHealthy();
+    assertThat(survivor.incarnation(GROUP).high()).isNotEqualTo(old.high());
+  }
+
+  @Test
+  void renewedReplicaIsDestroyedOnlyWithItsOwnBootstrapId() throws IOException {
+    fillAndCrashAll();
+    HostRecovery.renew(survivor.disk.process(), directory, List.of(), random, result -> {});
+    FoundingId own =
+        SharedLogInspection.of(survivor.disk.process(), directory)
+            .get(0)
+            .identity()
+            .founding()
+            .id();
+    survivor.start();
+
+    assertThat(destroyOnSurvivor(new FoundingId(1, 2)).problems().get(Names.id(2)))
+        .startsWith("refused")
+        .contains("has bootstrap ID " + own);
+    assertThat(survivor.hostDirectory().groups()).containsExactly(GROUP, OTHER);
+
+    assertThat(destroyOnSurvivor(own).problems()).isEmpty();
+    assertThat(survivor.hostDirectory().groups()).containsExactly(OTHER);
+  }
+
+  private GroupsOutcome<NodeId> destroyOnSurvivor(FoundingId bootstrapId) {
+    return cluster.get(
+        () ->
+            GroupAdmin.of(survivor.host(), Duration.ofSeconds(10))
+                .destroy(GROUP, bootstrapId, List.of(Names.id(2))));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void salvagedHostServesEveryWriteAgain(int hosts) throws IOException {
+    DamageCluster damaged = new DamageCluster(2, Layout.HOST_DIRECTORY, hosts, 2).startAndFill();
+    Machine machine = damaged.machines.get(0);
+    Incarnation old = machine.incarnation(GROUP);
+    machine.crash();
+    // Only the peers could replace an entry that no snapshot covers.
+    machine.flip(hosts == 1 ? ByteKind.DEAD_BYTES : ByteKind.ENTRY);
+    Path corrupt = Path.of("/data/corrupt");
+    move(machine.disk, directory, corrupt);
+
+    HostSalvage salvage = HostSalvage.plan(machine.disk.process(), corrupt, null, null, any -> {});
+    salvage.writeTo(directory, salvage.confirmation(), random, group -> {});
+
+    machine.disk.powerCut(0);
+    machine.start();
+    if (hosts > 1) {
+      Map<NodeId, String> peers = Map.of(Names.id(1), Names.address(1));
+      damaged.get(
+          () -> machine.host().replaceLostReplicas(peers, Duration.ofMinutes(1), now -> {}));
+    }
+    damaged.awaitHealthy();
+    assertThat(machine.incarnation(GROUP)).isNotEqualTo(old);
+  }
+
+  private static void move(SimulatedDisk disk, Path from, Path to) throws IOException {
+    if (disk.fileAt(from) != null) {
+      disk.process().rename(from, to);
+      return;
+    }
+    disk.process().createDirectories(to);
+    for (String name : disk.list(from)) {
+      move(disk, from.resolve(name), to.resolve(name));
+    }
+    disk.process().delete(from);
+  }
+
+  @Test
+  void backupsOfSeveralGroupsAreRestoredIntoOneDirectory() throws IOException {
+    cluster.startAndFill();
+    Map<GroupId, byte[]> backups = new TreeMap<>();
+    for (GroupId group : cluster.groups.keySet()) {
+      ByteArrayOutputStream out = new ByteArrayOutputStream();
+      cluster.get(() -> survivor.node(group).admin().backup(out));
+      backups.put(group, out.toByteArray());
+    }
+    cluster.machines.forEach(Machine::crash);
+    survivor.disk.replaceWith(SimulatedDisk.standalone(random));
+
+    restore(GROUP, backups.get(GROUP));
+    assertThatThrownBy(() -> restore(GROUP, backups.get(GROUP)))
+        .hasMessageContaining("already stores group");
+    assertThatThrownBy(() -> restore(OTHER, Arrays.copyOf(backups.get(OTHER), 100)))
+        .hasMessageContaining("cut short");
+    restore(OTHER, backups.get(OTHER));
+
+    assertServesAloneWithEveryWrite();
+  }
+
+  private void restore(GroupId group, byte[] backup) throws IOException {
+    Restoration.restoreIntoHost(
+        new ByteArrayInputStream(backup),
+        survivor.disk.process(),
+        directory,
+        new Restoration.Wish(
+            Names.CLUSTER,
+            group,
+            survivor.id,
+            Names.address(survivor.slot),
+            GroupSettings.defaults()),
+        random);
+  }
+}

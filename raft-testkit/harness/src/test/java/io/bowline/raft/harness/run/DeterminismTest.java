@@ -1,0 +1,155 @@
+package io.bowline.raft.harness.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that a seed gives the same trace hash across JVM processes, JDK versions and garbage
+ * collectors, without the JIT, and with constant identity hashes (docs/development.md,
+ * "Determinism").
+ */
+@Tag("slow")
+class DeterminismTest {
+  private static final long FIRST = 0x70;
+
+  private static List<String> hashesInThisJvm(int seeds) {
+    List<String> lines = new ArrayList<>();
+    for (long seed = FIRST; seed < FIRST + seeds; seed++) {
+      lines.add(TraceHashPrinter.line(seed));
+    }
+    return lines;
+  }
+
+  private static List<String> hashesInChildJvm(Path javaHome, int seeds, String... options)
+      throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>();
+    command.add(javaHome.resolve("bin").resolve("java").toString());
+    command.addAll(List.of(options));
+    command.addAll(List.of("-cp", classPath()));
+    command.addAll(
+        List.of(TraceHashPrinter.class.getName(), String.valueOf(FIRST), String.valueOf(seeds)));
+    Path printed = Files.createTempFile("hashes", ".txt");
+    int code =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(printed.toFile())
+            .start()
+            .waitFor();
+    List<String> lines = Files.readAllLines(printed, StandardCharsets.UTF_8);
+    Files.delete(printed);
+    assertThat(code).as("%s printed %s", command, lines).isZero();
+    return lines.stream().filter(line -> line.startsWith("HASH")).toList();
+  }
+
+  private static Path thisJava() {
+    return Path.of(System.getProperty("java.home"));
+  }
+
+  /** Combines this JVM's class path and module path for the child process. */
+  private static String classPath() {
+    String modules = System.getProperty("jdk.module.path");
+    String classes = System.getProperty("java.class.path");
+    return modules == null ? classes : classes + File.pathSeparator + modules;
+  }
+
+  /**
+   * Returns the JDK set by {@code bowline.otherJava}, or another version installed next to the
+   * current one.
+   */
+  private static Path otherJava() throws IOException {
+    String given = System.getProperty("bowline.otherJava");
+    Path beside = thisJava().toRealPath().resolveSibling("");
+    Optional<Path> other = given == null ? newestOtherJdkIn(beside) : Optional.of(Path.of(given));
+    assumeTrue(
+        other.isPresent(), "no second JDK found in " + beside + "; set -Dbowline.otherJava=DIR");
+    return other.orElseThrow();
+  }
+
+  private static Optional<Path> newestOtherJdkIn(Path directory) throws IOException {
+    try (Stream<Path> all = Files.list(directory)) {
+      return all.filter(DeterminismTest::isOtherVersion).max(Comparator.naturalOrder());
+    }
+  }
+
+  private static boolean isOtherVersion(Path home) {
+    try {
+      return Files.isExecutable(home.resolve("bin").resolve("java"))
+          && !Files.readString(home.resolve("release"))
+              .contains("JAVA_VERSION=\"" + Runtime.version().feature());
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void constantIdentityHashesDoNotChangeTrace() throws Exception {
+    assertThat(
+            hashesInChildJvm(thisJava(), 2, "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2"))
+        .isEqualTo(hashesInThisJvm(2));
+  }
+
+  @Test
+  @Tag("long")
+  void anotherJdkWithAnotherCollectorGivesTheSameHashes() throws Exception {
+    assertThat(hashesInChildJvm(otherJava(), 2, "-XX:+UseParallelGC"))
+        .isEqualTo(hashesInThisJvm(2));
+  }
+
+  @Test
+  @Tag("long")
+  void traceHashesMatchAcrossJvmConfigurations() throws Exception {
+    List<String> expected = hashesInThisJvm(20);
+
+    assertThat(hashesInChildJvm(thisJava(), 20, "-XX:+UseSerialGC")).isEqualTo(expected);
+    assertThat(hashesInChildJvm(thisJava(), 20, "-XX:+UseG1GC")).isEqualTo(expected);
+    assertThat(hashesInChildJvm(otherJava(), 20)).isEqualTo(expected);
+    assertThat(hashesInChildJvm(thisJava(), 4, "-Xint")).isEqualTo(expected.subList(0, 4));
+  }
+
+  /** Simulations must exercise the production log rather than an in-memory substitute. */
+  @Test
+  void simulationLoadsNoInMemoryStorage() throws Exception {
+    List<String> loaded = new ArrayList<>();
+    List<String> command =
+        List.of(
+            thisJava().resolve("bin").resolve("java").toString(),
+            "-Xlog:class+load",
+            "-cp",
+            classPath(),
+            TraceHashPrinter.class.getName(),
+            String.valueOf(FIRST),
+            "1");
+    Path printed = Files.createTempFile("loaded", ".txt");
+    int code =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(printed.toFile())
+            .start()
+            .waitFor();
+    for (String line : Files.readAllLines(printed, StandardCharsets.UTF_8)) {
+      if (line.contains("io.bowline.raft.storage.")) {
+        loaded.add(
+            line.replaceAll(".*io\\.bowline\\.raft\\.storage\\.([a-z]+\\.)*", "").split(" ", 2)[0]);
+      }
+    }
+    Files.delete(printed);
+
+    assertThat(code).isZero();
+    assertThat(loaded).contains("SegmentedLog", "DirectoryStorage");
+    assertThat(loaded).noneMatch(name -> name.contains("Memory"));
+  }
+}

@@ -1,9 +1,0 @@
-/**
- * The stricter checks that apply while no faults are injected. Start with {@code FaultFreeChecks}.
- *
- * <p>Internal to the testkit; may change in any release.
- */
-@NullMarked
-package io.bowline.raft.testkit.cluster.faultfree;
-
-import org.jspecify.annotations.NullMarked;

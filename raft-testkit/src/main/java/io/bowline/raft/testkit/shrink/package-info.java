@@ -1,0 +1,5 @@
+/** Repeats, shrinks and draws a failed run. Start with {@code Shrinker}. */
+@NullMarked
+package io.bowline.raft.testkit.shrink;
+
+import org.jspecify.annotations.NullMarked;
