@@ -1,6 +1,6 @@
 /**
- * End-to-end benchmarks of server processes over loopback and real disks, compared with raw fsync
- * and gRPC throughput. The servers use only the public API. Start with {@code BenchMain}.
+ * End-to-end benchmarks of server processes over loopback and real disks. The servers use only the
+ * public API. Start with {@code BenchMain}.
  */
 @NullMarked
 package io.bowline.raft.benchmarks;

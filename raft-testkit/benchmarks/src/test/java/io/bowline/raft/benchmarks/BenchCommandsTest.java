@@ -28,20 +28,13 @@ class BenchCommandsTest {
 
   /** A short run of one command, and a pattern for one of the last lines that it prints. */
   enum ShortRun {
-    BENCH(
-        "--payloads=32 --outstanding=4 --seconds=0.5 --warmup=0.2 --prewarm=1 --failovers=1",
-        "[1-9][\\d,]* fdatasyncs by the servers"),
     RESTART("restart --mib=8 --rounds=1 --keep-page-cache", "CRC32C: [\\d,]+ MiB/s"),
     DATABASE("database --small=2 --large=8 --rate=200 --seconds=1", "scans, large: \\d"),
     OVERLOAD("overload --minutes=0.05 --capacity=100", "charts: "),
-    ENDURANCE(
-        "endurance --minutes=0.05 --outstanding=4", "restart after kill -9: .* has applied all"),
     KILLS("kills --kills=1 --rate=200 --warmup=1 --rest=0", "worst gap, ms: \\d"),
     ROLLING(
         "rolling --rounds=1 --rate=200 --warmup=1 --rest=0",
         "longest gap while a node comes up, ms: \\d"),
-    TERMS("terms --minutes=0.03 --outstanding=4", "unexplained term changes: \\d"),
-    STOPPED("stopped --minutes=0.03 --rate=200 --warmup=1 --row=1", "nothing is lost or doubled"),
     READS(
         "reads --outstanding=1 --spread=2 --seconds=0.2 --rounds=1 --warmup-rounds=1",
         "server CPU per read"),
@@ -49,11 +42,9 @@ class BenchCommandsTest {
         "watchers --watchers=500 --seconds=0.2 --rounds=1 --warmup-rounds=0 --samples=20",
         "p50 delay of a watch"),
     CLIENTS("clients --clients=10 --seconds=2", "connections of this process: \\d"),
-    TLS("tls --prewarm=0.6 --windows=1", "\\| cell \\| plaintext ops/s"),
     STRANGERS(
         "strangers --attacks=TLS_TO_PLAINTEXT --rate=200 --seconds=1 --prewarm=1",
         "\\| attack \\| connections"),
-    SHOUTING("shouting --seconds=1 --prewarm=2", "connections that were closed: \\d"),
     GROUPS("groups --parts=DEATH --prewarm=0", "from the restart until leaders are balanced: \\d");
 
     final String arguments;
@@ -66,7 +57,7 @@ class BenchCommandsTest {
 
     List<String> argumentsFor(Path directory) {
       return Stream.concat(
-              Stream.of(BenchMain.splitArguments(arguments)), Stream.of("--directory=" + directory))
+              Stream.of(arguments.split(" ", -1)), Stream.of("--directory=" + directory))
           .toList();
     }
   }
@@ -77,14 +68,12 @@ class BenchCommandsTest {
     for (ShortRun run : ShortRun.values()) {
       List<CommandLine> parsed =
           new CommandLine(new BenchMain())
-              .parseArgs(BenchMain.splitArguments(run.arguments))
+              .parseArgs(run.arguments.split(" ", -1))
               .asCommandLineList();
       commands.add(parsed.get(parsed.size() - 1).getCommandName());
     }
 
-    assertThat(commands)
-        .contains("bench")
-        .containsAll(new CommandLine(new BenchMain()).getSubcommands().keySet());
+    assertThat(commands).containsAll(new CommandLine(new BenchMain()).getSubcommands().keySet());
   }
 
   @ParameterizedTest

@@ -1,6 +1,5 @@
 package io.bowline.raft.benchmarks.cluster;
 
-import io.bowline.raft.benchmarks.measure.GcStats;
 import io.bowline.raft.benchmarks.measure.Sleeper;
 import io.bowline.raft.benchmarks.measure.SystemStats;
 import io.bowline.raft.client.RaftClient;
@@ -37,39 +36,6 @@ public final class BenchCluster implements AutoCloseable {
   public final @Nullable OpenSslCa authority;
 
   private final @Nullable Tls tls;
-
-  /**
-   * Cumulative resource use.
-   *
-   * @param cpuSeconds CPU time of all servers, excluding JIT compilation
-   * @param compilerSeconds CPU time of the servers' JIT compilers
-   * @param fsyncs fsyncs on the leader
-   * @param bytes bytes written by all servers, excluding log preallocation
-   * @param zeros zero bytes written to preallocate logs
-   * @param applied the leader's last applied index
-   * @param allocated heap bytes allocated
-   */
-  public record Usage(
-      double cpuSeconds,
-      double compilerSeconds,
-      long fsyncs,
-      long bytes,
-      long zeros,
-      long applied,
-      long leaderTerm,
-      GcStats.Allocated allocated) {
-    public Usage minus(Usage before) {
-      return new Usage(
-          cpuSeconds - before.cpuSeconds,
-          compilerSeconds - before.compilerSeconds,
-          fsyncs - before.fsyncs,
-          bytes - before.bytes,
-          zeros - before.zeros,
-          applied - before.applied,
-          leaderTerm - before.leaderTerm,
-          allocated.minus(before.allocated));
-    }
-  }
 
   public BenchCluster(Path directory, int size, List<String> jvmFlags) throws IOException {
     this(directory, size, jvmFlags, false);
@@ -191,79 +157,18 @@ public final class BenchCluster implements AutoCloseable {
     List<String> flags = new ArrayList<>(jvmFlags);
     flags.replaceAll(flag -> flag.replace(NODE_PATH_PLACEHOLDER, cluster.data(number).toString()));
     flags.add(SystemStats.KEEP_COMPILER_THREADS);
-    flags.add(GcStats.flag(gcLog(cluster, number)));
     return ProcessCluster.java(
         flags, server.getName(), NodeArguments.format(cluster, number, arguments));
   }
 
-  private static Path gcLog(ProcessCluster cluster, int number) {
-    return cluster.log(number).resolveSibling(cluster.name(number) + ".gc");
-  }
-
-  /** Returns all servers' GC pauses between two times, given in epoch milliseconds. */
-  public List<GcStats.Pause> pauses(long from, long to) throws IOException {
-    List<GcStats.Pause> all = new ArrayList<>();
-    for (int number = 0; number < nodes.size(); number++) {
-      all.addAll(GcStats.pauses(gcLog(nodes, number), from, to));
-    }
-    return all;
-  }
-
-  public Usage usage() throws IOException {
-    double cpuSeconds = 0;
-    double compilerSeconds = 0;
-    long bytes = 0;
-    long zeros = 0;
-    long allocated = 0;
-    Report leader = new Report(java.util.Map.of());
+  /** Returns the CPU time of all servers so far, excluding JIT compilation. */
+  public double cpuSeconds() throws IOException {
+    double seconds = 0;
     for (int number = 0; number < nodes.size(); number++) {
       long pid = nodes.process(number).pid();
-      cpuSeconds += SystemStats.cpuSeconds(pid);
-      compilerSeconds += SystemStats.compilerSeconds(pid);
-      Report report =
-          nodes
-              .report(number)
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "cannot measure resource use: a benchmark server did not answer the "
-                              + "status request"));
-      bytes += report.number("bytes");
-      zeros += report.number("zeros");
-      allocated += report.number("allocated");
-      if (report.isLeader() && report.number("term") >= leader.number("term")) {
-        leader = report;
-      }
+      seconds += SystemStats.cpuSeconds(pid) - SystemStats.compilerSeconds(pid);
     }
-    return new Usage(
-        cpuSeconds - compilerSeconds,
-        compilerSeconds,
-        leader.number("forces"),
-        bytes,
-        zeros,
-        leader.number("applied"),
-        leader.number("term"),
-        new GcStats.Allocated(
-            GcStats.allocatedBytes(),
-            leader.number("allocated"),
-            allocated - leader.number("allocated")));
-  }
-
-  public long totalFsyncs() {
-    long fsyncs = 0;
-    for (int number = 0; number < nodes.size(); number++) {
-      fsyncs += nodes.report(number).map(report -> report.number("forces")).orElse(0L);
-    }
-    return fsyncs;
-  }
-
-  /** Resident memory of all servers together. */
-  public long residentBytes() throws IOException {
-    long bytes = 0;
-    for (int number = 0; number < nodes.size(); number++) {
-      bytes += SystemStats.residentBytes(nodes.process(number).pid());
-    }
-    return bytes;
+    return seconds;
   }
 
   @Override

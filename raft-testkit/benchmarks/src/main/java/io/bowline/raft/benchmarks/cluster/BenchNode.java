@@ -4,9 +4,8 @@ import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.benchmarks.measure.CountingDisk;
-import io.bowline.raft.benchmarks.measure.GcStats;
+import io.bowline.raft.benchmarks.measure.MemoryStats;
 import io.bowline.raft.benchmarks.measure.ResourceCounts;
-import io.bowline.raft.benchmarks.measure.StallMonitor;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.fixtures.NodeArguments;
 import io.bowline.raft.fixtures.ParentLink;
@@ -43,7 +42,7 @@ public final class BenchNode {
 
   public static void main(String[] args) throws Exception {
     NodeArguments arguments = NodeArguments.parse(args);
-    CountingDisk disk = new CountingDisk(StallMonitor.monitorIfEnabled(new FileDisk()));
+    CountingDisk disk = new CountingDisk(new FileDisk());
     try (RaftHost host =
         arguments.hostBuilder(CLUSTER).transport(arguments.newTransport()).disk(disk).open()) {
       boolean watches = Boolean.getBoolean(WATCHES);
@@ -60,8 +59,8 @@ public final class BenchNode {
                 case "snapshot" -> node.snapshot().join().toString();
                 case ResourceCounts.COMMAND -> ResourceCounts.report(disk);
                 case "memory" ->
-                    "live=" + GcStats.liveHeapBytes() + " direct=" + GcStats.directBytes();
-                default -> report(node.status().join(), disk);
+                    "live=" + MemoryStats.liveHeapBytes() + " direct=" + MemoryStats.directBytes();
+                default -> report(node.status().join());
               });
     }
   }
@@ -80,22 +79,7 @@ public final class BenchNode {
             1));
   }
 
-  private static String report(NodeStatus status, CountingDisk disk) {
-    return "role="
-        + status.role()
-        + " term="
-        + status.term()
-        + " applied="
-        + status.lastApplied()
-        + " forces="
-        + disk.fsyncs()
-        + " bytes="
-        + disk.bytesWritten()
-        + " zeros="
-        + disk.zerosWritten()
-        + " allocated="
-        + GcStats.allocatedBytes()
-        + " heap="
-        + GcStats.heapBytesAfterCollection();
+  private static String report(NodeStatus status) {
+    return "role=" + status.role() + " term=" + status.term() + " applied=" + status.lastApplied();
   }
 }

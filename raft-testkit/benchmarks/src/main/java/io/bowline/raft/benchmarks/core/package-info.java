@@ -1,7 +1,4 @@
-/**
- * JMH microbenchmarks without disk, network or threads. {@code CoreBenchmark} uses internal APIs
- * that applications cannot access.
- */
+/** A JMH benchmark of the pure core, which uses APIs that applications cannot access. */
 @NullMarked
 package io.bowline.raft.benchmarks.core;
 

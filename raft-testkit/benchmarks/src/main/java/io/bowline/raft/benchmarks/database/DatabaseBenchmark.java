@@ -5,7 +5,6 @@ import io.bowline.raft.benchmarks.cluster.BenchNode;
 import io.bowline.raft.benchmarks.cluster.Benchmark;
 import io.bowline.raft.benchmarks.load.ClosedLoop;
 import io.bowline.raft.benchmarks.load.OpenLoopLoadGenerator;
-import io.bowline.raft.benchmarks.measure.Cell;
 import io.bowline.raft.benchmarks.measure.PerformanceTargetChecker;
 import io.bowline.raft.benchmarks.measure.Sleeper;
 import io.bowline.raft.benchmarks.measure.SystemStats;
@@ -198,7 +197,7 @@ public final class DatabaseBenchmark extends Benchmark {
     for (int cycle = 0; cycle <= MEASURED_COMPACTIONS; cycle++) {
       Report start = ask(nodes, leader, "status");
       long enoughLog = start.number("logBytes") + 2 * DatabaseNode.COMPACTION_BYTES;
-      ClosedLoop writes = new ClosedLoop(cluster.client, Cell.Op.WRITE, 4096);
+      ClosedLoop writes = new ClosedLoop(cluster.client, 4096);
       writes.start(16);
       await(
           "compaction",

@@ -8,7 +8,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.benchmarks.cluster.BenchNode;
 import io.bowline.raft.benchmarks.measure.CountingDisk;
-import io.bowline.raft.benchmarks.measure.GcStats;
+import io.bowline.raft.benchmarks.measure.MemoryStats;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
@@ -111,7 +111,7 @@ public final class DatabaseNode implements RaftListener {
     var admin = node.admin().within(JOB_TIMEOUT);
     switch (words[0]) {
       case "memory" -> {
-        return "live=" + GcStats.liveHeapBytes();
+        return "live=" + MemoryStats.liveHeapBytes();
       }
       case "snapshot" -> start(() -> expect(SnapshotOutcome.Taken.class, admin.snapshot()));
       case "add" -> start(() -> expect(MembershipOutcome.Done.class, admin.add(id(3), words[1])));

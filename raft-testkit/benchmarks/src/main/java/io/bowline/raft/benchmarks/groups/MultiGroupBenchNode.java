@@ -10,7 +10,7 @@ import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.benchmarks.cluster.BenchNode;
 import io.bowline.raft.benchmarks.cluster.CommandCounter;
 import io.bowline.raft.benchmarks.measure.CountingDisk;
-import io.bowline.raft.benchmarks.measure.GcStats;
+import io.bowline.raft.benchmarks.measure.MemoryStats;
 import io.bowline.raft.benchmarks.measure.ResourceCounts;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.fixtures.NodeArguments;
@@ -122,7 +122,7 @@ final class MultiGroupBenchNode {
         return ResourceCounts.report(counts);
       }
       case "heap" -> {
-        return "heap=" + GcStats.liveHeapBytes();
+        return "heap=" + MemoryStats.liveHeapBytes();
       }
       case "close" -> {
         return "closed=" + (host.close(Duration.ofSeconds(30)) ? 1 : 0);

@@ -3,7 +3,6 @@ package io.bowline.raft.benchmarks.groups;
 import io.bowline.raft.benchmarks.cluster.Benchmark;
 import io.bowline.raft.benchmarks.groups.MultiGroupCluster.Measurement;
 import io.bowline.raft.benchmarks.load.ClosedLoop;
-import io.bowline.raft.benchmarks.measure.Cell;
 import io.bowline.raft.benchmarks.measure.PerformanceTargetChecker;
 import io.bowline.raft.benchmarks.measure.ResourceCounts;
 import io.bowline.raft.benchmarks.measure.Sleeper;
@@ -315,7 +314,7 @@ public final class MultiGroupBenchmark extends Benchmark {
   }
 
   private static double p99WithHotGroup(MultiGroupCluster cluster, int seconds, LongAdder written) {
-    ClosedLoop hot = new ClosedLoop(cluster.client(0), Cell.Op.WRITE, 32);
+    ClosedLoop hot = new ClosedLoop(cluster.client(0), 32);
     hot.start(OUTSTANDING);
     p99OfOthers(cluster, 3);
     long before = hot.committed.sum();

@@ -2,8 +2,8 @@ package io.bowline.raft.benchmarks.hostile;
 
 import io.bowline.raft.benchmarks.cluster.BenchCluster;
 import io.bowline.raft.benchmarks.cluster.Benchmark;
+import io.bowline.raft.benchmarks.load.ClosedLoop;
 import io.bowline.raft.benchmarks.load.OpenLoopLoadGenerator;
-import io.bowline.raft.benchmarks.load.WorkloadRunner;
 import io.bowline.raft.benchmarks.measure.PerformanceTargetChecker;
 import io.bowline.raft.benchmarks.measure.Sleeper;
 import io.bowline.raft.benchmarks.measure.SystemStats;
@@ -145,7 +145,10 @@ public final class HostileTrafficBenchmark extends Benchmark {
 
   private void runAttacks(BenchCluster cluster, List<Attack> applicable)
       throws IOException, InterruptedException {
-    new WorkloadRunner(cluster, 0, 0, millis -> {}).prewarm(prewarm / 3);
+    ClosedLoop writes = new ClosedLoop(cluster.client, 32);
+    writes.start(256);
+    Sleeper.seconds(prewarm / 3);
+    writes.drain(15);
     try (OpenLoopLoadGenerator honest = new OpenLoopLoadGenerator(cluster, false);
         NodeProcess attacker = attacker(cluster)) {
       honest.start(rate, 1);

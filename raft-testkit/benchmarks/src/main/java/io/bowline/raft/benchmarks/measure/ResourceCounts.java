@@ -85,7 +85,7 @@ public record ResourceCounts(
         grpcMessages(),
         disk.fsyncs(),
         disk.bytesWritten() + disk.zerosWritten(),
-        GcStats.allocatedBytes());
+        MemoryStats.allocatedBytes());
   }
 
   /**

@@ -66,12 +66,6 @@ public final class SystemStats {
     return (Long.parseLong(fields.get(11)) + Long.parseLong(fields.get(12))) / TICKS_PER_SECOND;
   }
 
-  /** Returns the cumulative CPU time stolen by the hypervisor, summed over all CPUs. */
-  public static long stolenMillis() throws IOException {
-    String all = Files.readAllLines(Path.of("/proc/stat")).get(0);
-    return (long) (Long.parseLong(all.split(" +", -1)[8]) * 1000 / TICKS_PER_SECOND);
-  }
-
   /** Returns the size of a file tree. Files deleted concurrently count as empty. */
   public static long bytes(File file) {
     File[] inside = file.listFiles();

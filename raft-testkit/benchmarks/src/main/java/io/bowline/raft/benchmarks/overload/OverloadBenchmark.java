@@ -6,7 +6,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.benchmarks.cluster.BenchNode;
 import io.bowline.raft.benchmarks.cluster.Benchmark;
 import io.bowline.raft.benchmarks.cluster.CommandCounter;
-import io.bowline.raft.benchmarks.measure.GcStats;
+import io.bowline.raft.benchmarks.measure.MemoryStats;
 import io.bowline.raft.benchmarks.measure.Sleeper;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
@@ -140,7 +140,7 @@ public final class OverloadBenchmark extends Benchmark {
         Sleeper.seconds(second - (System.nanoTime() - begun) / 1e9);
         double elapsed = (System.nanoTime() - begun) / 1e9;
         if (samples.size() % SECONDS_BETWEEN_COLLECTIONS == 0) {
-          heapBytes = GcStats.liveHeapBytes();
+          heapBytes = MemoryStats.liveHeapBytes();
         }
         samples.add(sample(elapsed, waiting));
         if (samples.size() % 10 == 0) {

@@ -1,4 +1,4 @@
-/** Benchmarks that offer a node or a cluster ten times its capacity. */
+/** The benchmark that offers a node ten times its capacity. */
 @NullMarked
 package io.bowline.raft.benchmarks.overload;
 

@@ -42,7 +42,7 @@ final class MeasurementSeries {
   /** Runs the workload for the given time and records the result as one measurement. */
   void measure(BenchCluster cluster, double seconds) throws IOException {
     List<ClosedLoop> loops = clients.stream().map(ClosedLoop::new).toList();
-    double cpuBefore = cluster.usage().cpuSeconds();
+    double cpuBefore = cluster.cpuSeconds();
     loops.forEach(loop -> loop.start(outstanding));
     Sleeper.seconds(LEAD_IN_SECONDS);
     loops.forEach(loop -> loop.measure(true));
@@ -69,7 +69,7 @@ final class MeasurementSeries {
             latencies.getTotalCount() / elapsed,
             latencies.getValueAtPercentile(50) / 1e3,
             latencies.getValueAtPercentile(99) / 1e3,
-            (cluster.usage().cpuSeconds() - cpuBefore) * 1e6 / calls));
+            (cluster.cpuSeconds() - cpuBefore) * 1e6 / calls));
   }
 
   /** Discards the measurements taken during warm-up. */

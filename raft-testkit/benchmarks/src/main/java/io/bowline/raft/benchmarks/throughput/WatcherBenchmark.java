@@ -7,7 +7,7 @@ import io.bowline.raft.benchmarks.cluster.BenchCluster;
 import io.bowline.raft.benchmarks.cluster.BenchNode;
 import io.bowline.raft.benchmarks.cluster.Benchmark;
 import io.bowline.raft.benchmarks.cluster.ServerOptions;
-import io.bowline.raft.benchmarks.measure.GcStats;
+import io.bowline.raft.benchmarks.measure.MemoryStats;
 import io.bowline.raft.benchmarks.measure.PerformanceTargetChecker;
 import io.bowline.raft.benchmarks.measure.Sleeper;
 import io.bowline.raft.client.RaftClient;
@@ -64,7 +64,7 @@ public final class WatcherBenchmark extends Benchmark {
     }
     PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     try (BenchCluster cluster =
-            servers.start(directory, 3, BenchNode.WATCHES_FLAG, GcStats.TRACK_DIRECT);
+            servers.start(directory, 3, BenchNode.WATCHES_FLAG, MemoryStats.TRACK_DIRECT);
         GrpcClientTransport transport = cluster.transport()) {
       cluster.client.submitAndWait(new byte[1]).orElseThrow();
       long term = cluster.term();

@@ -1,4 +1,4 @@
-/** Benchmarks of read modes, TLS and many clients, and the raw disk and gRPC baselines. */
+/** Benchmarks of read modes, watchers and many clients. */
 @NullMarked
 package io.bowline.raft.benchmarks.throughput;
 
