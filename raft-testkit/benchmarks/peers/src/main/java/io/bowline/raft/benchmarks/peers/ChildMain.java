@@ -6,6 +6,7 @@ import io.bowline.raft.benchmarks.peers.adapter.Certificates;
 import io.bowline.raft.benchmarks.peers.adapter.Client;
 import io.bowline.raft.benchmarks.peers.adapter.CounterServer;
 import io.bowline.raft.benchmarks.peers.adapter.Endpoints;
+import io.bowline.raft.benchmarks.peers.adapter.StallingDisk;
 import io.bowline.raft.fixtures.ParentLink;
 import io.bowline.raft.fixtures.Report;
 import java.io.IOException;
@@ -76,6 +77,10 @@ final class ChildMain {
           Report command = Report.parse(line);
           if (command.text("do").equals("rest")) {
             adapter.setResting(command.number("resting") == 1);
+            return "ready=1";
+          }
+          if (command.text("do").equals("stall")) {
+            StallingDisk.setEnabled(command.flag("enabled"));
             return "ready=1";
           }
           return handler.apply(command);

@@ -4,6 +4,7 @@ import io.bowline.raft.benchmarks.measure.Sleeper;
 import io.bowline.raft.benchmarks.measure.SystemStats;
 import io.bowline.raft.benchmarks.peers.adapter.Certificates;
 import io.bowline.raft.benchmarks.peers.adapter.Endpoints;
+import io.bowline.raft.benchmarks.peers.adapter.StallingDisk;
 import io.bowline.raft.fixtures.NodeProcess;
 import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.fixtures.Report;
@@ -36,6 +37,7 @@ final class Deployment implements AutoCloseable {
   private static final int KEYS_PER_STEP = 100_000;
   private static final double WARM_UP_STEP_SECONDS = 2;
   private static final int WARM_UP_RATE = 2_000;
+  private static final int STALLED_RATE = 500;
 
   /** Below this many busy cores, the JIT compilers or the processes count as quiet. */
   private static final double QUIET_CORES = 0.2;
@@ -165,7 +167,10 @@ final class Deployment implements AutoCloseable {
           List.of(workload), perSecond, REWARM_STEP_SECONDS, MAX_REWARM_SECONDS, step -> {});
     }
     Usage before = usage();
-    Report result = run(workload, seconds, perSecond);
+    Report result =
+        workload == Workload.STALLED_WRITE
+            ? runWithStalls(seconds)
+            : run(workload, seconds, perSecond);
     double compilerCores = usage().compilerCoresSince(before);
     List<Work> servers = settle().workSince(before);
     Work leader =
@@ -192,6 +197,16 @@ final class Deployment implements AutoCloseable {
     return ask(
         workload.shape == Workload.Shape.THREADS ? leader() : Endpoints.SERVERS,
         "do=run workload=" + workload + " seconds=" + seconds + " rate=" + perSecond);
+  }
+
+  /** Runs for whole periods, so that every window has the same share of stalls. */
+  private Report runWithStalls(double minSeconds) throws IOException {
+    double period = StallingDisk.PERIOD_MILLIS / 1e3;
+    askServers("do=stall enabled=true");
+    Report result =
+        run(Workload.STALLED_WRITE, Math.ceil(minSeconds / period) * period, STALLED_RATE);
+    askServers("do=stall enabled=false");
+    return result;
   }
 
   private int leader() throws IOException {
@@ -322,8 +337,12 @@ final class Deployment implements AutoCloseable {
   }
 
   private void restoreLeader() throws IOException {
+    askServers("do=restoreLeader");
+  }
+
+  private void askServers(String command) throws IOException {
     for (int number = 0; number < Endpoints.SERVERS; number++) {
-      ask(number, "do=restoreLeader");
+      ask(number, command);
     }
   }
 

@@ -98,6 +98,9 @@ enum Peer {
     if (this != GROUPS && this != PLAIN && this != AERON) {
       all.addAll(EnumSet.range(Workload.CONNECTIONS_WRITE, Workload.THREADS_READ));
     }
+    if (this == BOWLINE || this == BASELINE) {
+      all.add(Workload.STALLED_WRITE);
+    }
     return all;
   }
 

@@ -210,7 +210,7 @@ final class PeersMain extends Benchmark {
   private void measure(Deployment deployment, Workload workload, int round) throws IOException {
     double etcdRate = results.rate(Peer.ETCD, workload.bytes == 0 ? Workload.GET : Workload.PUT);
     long perSecond = rate > 0 ? rate : Math.round(etcdRate / 2);
-    if (workload.isPaced() && perSecond == 0) {
+    if (deployment.system.isStore() && workload.isPaced() && perSecond == 0) {
       return;
     }
     Window window = deployment.measure(workload, round, seconds, perSecond);

@@ -17,6 +17,7 @@ enum Workload {
   THREADS_WRITE("writes, 200 threads on the leader", 32, 200, Shape.THREADS),
   THREADS_MIXED("nine reads to each write, 64 threads on the leader", 32, 64, Shape.THREADS),
   THREADS_READ("reads, 64 threads on the leader", 0, 64, Shape.THREADS),
+  STALLED_WRITE("500 writes/s, while each disk stalls in turn", 32, 0),
   PUT("writes x 64", KeySpace.VALUE_BYTES, 64),
   GET("reads x 64", 0, 64),
   WATCHED_PUT("writes x 64, 1,000 watchers", KeySpace.VALUE_BYTES, 64),

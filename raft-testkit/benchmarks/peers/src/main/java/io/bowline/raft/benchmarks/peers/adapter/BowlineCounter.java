@@ -61,7 +61,9 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
       throws RaftException {
     AppendCounter appends = new AppendCounter();
     RaftHost host =
-        hostBuilder(number, appends.observe(transport(number, endpoints, certificates))).open();
+        hostBuilder(number, appends.observe(transport(number, endpoints, certificates)))
+            .disk(new StallingDisk(number))
+            .open();
     RaftNode<byte[], Long> node =
         counter(host, group(0)).directory(directory).bootstrapOrResume(members(endpoints));
     return new CounterServer(node::isLeader, new LocalClient(node), appends, host::close);
