@@ -44,7 +44,7 @@ public final class AutopilotConfig {
    * Reads the list of hosts from a file, once a second. While the file is missing or invalid, the
    * previous list stays in force, and the status of the host's groups shows the error.
    *
-   * @param file at most 1 MiB of UTF-8, ISO 8859-1, or UTF-16 with a byte order mark
+   * @param file at most 1 MiB of UTF-8, with or without a byte order mark
    * @return settings with defaults for everything else
    */
   public static AutopilotConfig watching(Path file) {

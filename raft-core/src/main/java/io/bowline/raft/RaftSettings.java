@@ -76,7 +76,7 @@ public final class RaftSettings {
   /**
    * Reads and parses a properties file.
    *
-   * @param file at most 1 MiB of UTF-8, ISO 8859-1, or UTF-16 with a byte order mark
+   * @param file at most 1 MiB of UTF-8, with or without a byte order mark
    * @return the settings
    * @throws IOException if the file cannot be read or is not a properties file
    * @throws io.bowline.raft.model.ConfigException if values are invalid; it lists every problem

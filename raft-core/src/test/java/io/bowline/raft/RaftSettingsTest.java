@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class RaftSettingsTest {
@@ -176,10 +177,26 @@ class RaftSettingsTest {
   }
 
   @Test
-  void encodingDoesNotChangeTheResult() throws IOException {
-    assertMatchesSample(load(BOM + SAMPLE, UTF_16LE));
-    assertMatchesSample(load(BOM + SAMPLE, UTF_16BE));
-    assertMatchesSample(load(SAMPLE.replace("5s", "5\u00A0s\u00A0"), ISO_8859_1));
+  void commentMayBeInAnyEncoding() throws IOException {
+    String comments = "# für\n  ! für\n#\0\n" + SAMPLE.replace("\n", " # später\n");
+
+    assertMatchesSample(load(comments, ISO_8859_1));
+  }
+
+  static Stream<Arguments> otherEncodings() {
+    return Stream.of(
+        Arguments.of(BOM + SAMPLE, UTF_16LE),
+        Arguments.of(BOM + SAMPLE, UTF_16BE),
+        Arguments.of("# settings\n" + SAMPLE, UTF_16LE),
+        Arguments.of(SAMPLE.replace("5s", "5\u00A0s"), ISO_8859_1),
+        Arguments.of(SAMPLE.replace("pre-vote", "pré-vote"), ISO_8859_1));
+  }
+
+  @ParameterizedTest
+  @MethodSource("otherEncodings")
+  void otherEncodingIsRefusedWithTheFileAndTheRemedy(String text, Charset charset) {
+    assertThatThrownBy(() -> load(text, charset))
+        .hasMessageContainingAll(directory.toString(), "save it as UTF-8");
   }
 
   private static void assertMatchesSample(RaftSettings settings) {

@@ -3,16 +3,18 @@ package io.bowline.raft.host.config;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
+import java.util.regex.Pattern;
 
-/** Reads a file of settings in any of the encodings in which common editors save it. */
+/** Reads a small file of settings in UTF-8. A comment may be in any encoding. */
 public final class PropertiesFile {
   private static final int MAX_BYTES = 1 << 20;
+
+  /** Matches a line with an undecodable byte, or with a NUL as in UTF-16, outside a comment. */
+  private static final Pattern NOT_UTF_8 = Pattern.compile("^(?!\\h*!)[^#]*[\uFFFD\0]");
 
   private PropertiesFile() {}
 
@@ -26,11 +28,11 @@ public final class PropertiesFile {
       bytes = in.readNBytes(MAX_BYTES + 1);
     }
     if (bytes.length > MAX_BYTES) {
-      throw new IOException(file + " exceeds the limit of 1 MiB for settings: check the path");
+      throw new IOException(file + " exceeds the limit of 1 MiB: check the path");
     }
-    String text = decode(bytes).replace("\uFEFF", "");
-    if (text.indexOf('\0') >= 0) {
-      throw new IOException(file + " contains NUL bytes: save it as UTF-8 text");
+    String text = new String(bytes, StandardCharsets.UTF_8).replace("\uFEFF", "");
+    if (text.lines().anyMatch(NOT_UTF_8.asPredicate())) {
+      throw new IOException(file + " is in another encoding: save it as UTF-8");
     }
     return text;
   }
@@ -50,17 +52,5 @@ public final class PropertiesFile {
           file + " has a 'bowline' section: write full keys, such as bowline.election-timeout=1s");
     }
     return properties;
-  }
-
-  private static String decode(byte[] bytes) {
-    char byteOrderMark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
-    if (byteOrderMark == 0xFEFF || byteOrderMark == 0xFFFE) {
-      return new String(bytes, StandardCharsets.UTF_16);
-    }
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException notUtf8) {
-      return new String(bytes, StandardCharsets.ISO_8859_1);
-    }
   }
 }

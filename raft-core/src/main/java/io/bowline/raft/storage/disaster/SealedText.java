@@ -52,7 +52,12 @@ public final class SealedText {
     String command = "bowline disaster " + kind;
     if (all.isEmpty() || !all.get(0).startsWith(title(kind))) {
       throw new IllegalArgumentException(
-          name + " is not a " + kind + ": give a file that was written by " + command);
+          name
+              + " is not a "
+              + kind
+              + ": give a file that was written by "
+              + command
+              + ", in UTF-8");
     }
     if (!all.get(0).equals(title(kind) + VERSION)) {
       throw new IllegalArgumentException(

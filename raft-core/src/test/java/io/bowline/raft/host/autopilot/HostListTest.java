@@ -12,7 +12,6 @@ import io.bowline.raft.host.config.PropertiesFile;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,10 +46,9 @@ class HostListTest {
     return read(() -> text(count));
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void fileMayHaveAByteOrderMarkCommentsBlankLinesAndWindowsLineEndings(
-      String charset, @TempDir Path directory) throws IOException {
+  @Test
+  void fileMayHaveAByteOrderMarkCommentsBlankLinesAndWindowsLineEndings(@TempDir Path directory)
+      throws IOException {
     String text =
         String.join(
             "\r\n",
@@ -59,7 +57,7 @@ class HostListTest {
             "# two more",
             "\tn1 = host1:7101   zone=a, n2=[::1]:7102,",
             "");
-    Path file = Files.writeString(directory.resolve("hosts"), text, Charset.forName(charset));
+    Path file = Files.writeString(directory.resolve("hosts"), text);
 
     assertThat(read(() -> PropertiesFile.readText(file)).hosts())
         .containsExactly(

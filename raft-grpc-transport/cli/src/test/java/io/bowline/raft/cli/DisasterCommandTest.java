@@ -3,7 +3,7 @@ package io.bowline.raft.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how {@code disaster} treats the files and options that operators give it. */
 class DisasterCommandTest {
@@ -23,16 +22,25 @@ class DisasterCommandTest {
 
   @TempDir Path temp;
 
-  /** Windows PowerShell redirects to UTF-16 with a byte order mark. */
-  @ParameterizedTest
-  @ValueSource(strings = {"UTF-16LE", "UTF-16BE", "UTF-8"})
-  void reportWithAByteOrderMarkGivesTheSamePlan(String charset) throws IOException {
-    Path saved = temp.resolve("n1.report");
-    Files.writeString(saved, "\uFEFF" + Files.readString(REPORT), Charset.forName(charset));
+  @Test
+  void reportWithAByteOrderMarkGivesTheSamePlan() throws IOException {
+    Path saved = Files.writeString(temp.resolve("n1.report"), "\uFEFF" + Files.readString(REPORT));
 
     assertThat(CommandOutput.of("disaster", "plan", saved.toString()).out())
         .contains("n1 at ")
         .isEqualTo(CommandOutput.of("disaster", "plan", REPORT.toString()).out());
+  }
+
+  /** Windows PowerShell redirects to UTF-16. */
+  @Test
+  void reportInUtf16IsRefusedWithTheFileAndTheEncodingToUse() throws IOException {
+    Path saved = temp.resolve("n1.report");
+    Files.writeString(saved, Files.readString(REPORT), StandardCharsets.UTF_16);
+
+    CommandOutput output = CommandOutput.of("disaster", "plan", saved.toString());
+
+    assertThat(output.exit()).isEqualTo(2);
+    assertThat(output.err()).contains("n1.report", "UTF-8");
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.bowline.raft.compatibility;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.GroupBuilder;
@@ -35,7 +37,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -117,11 +118,7 @@ final class ShardHost implements AutoCloseable {
     public void destroyed(RaftHost host, GroupId group) throws IOException {
       Path database = databases.resolve(group.value());
       if (Files.exists(database)) {
-        try (Stream<Path> files = Files.walk(database)) {
-          for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-            Files.delete(file);
-          }
-        }
+        MoreFiles.deleteRecursively(database, RecursiveDeleteOption.ALLOW_INSECURE);
       }
     }
   }

@@ -46,8 +46,7 @@ final class Demo implements Callable<Integer> {
   @Parameters(
       paramLabel = "FILE",
       arity = "0..*",
-      description =
-          "UTF-8 or UTF-16 files to count (default: up to 1 MiB of this project's files).")
+      description = "UTF-8 files to count (default: up to 1 MiB of this project's files).")
   List<Path> files = new ArrayList<>();
 
   @Option(

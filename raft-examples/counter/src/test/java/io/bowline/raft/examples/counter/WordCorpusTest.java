@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class WordCorpusTest {
   private static final String BYTE_ORDER_MARK = "\uFEFF";
@@ -24,10 +23,9 @@ class WordCorpusTest {
     return WordCorpus.read(List.of(file), Long.MAX_VALUE).words();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void byteOrderMarkSelectsTheEncoding(String charset) throws IOException {
-    assertThat(words(BYTE_ORDER_MARK + "Café 2\r\nnoir", charset))
+  @Test
+  void byteOrderMarkIsIgnored() throws IOException {
+    assertThat(words(BYTE_ORDER_MARK + "Café 2\r\nnoir", "UTF-8"))
         .containsExactly("café", "2", "noir");
   }
 
@@ -43,7 +41,7 @@ class WordCorpusTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"café noir, ISO-8859-1", "noir, UTF-16LE", "noir, X-UTF-32LE-BOM"})
+  @CsvSource({"café noir, ISO-8859-1", "noir, UTF-16", "noir, UTF-16LE", "noir, X-UTF-32LE-BOM"})
   void otherEncodingIsRefusedWithTheFileAndTheRemedy(String text, String charset) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> words(text, charset))

@@ -1,6 +1,5 @@
 package io.bowline.raft.cli.offline;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.raft.cli.output.EscapingPrinter;
@@ -327,8 +326,6 @@ public final class DisasterCommand {
     if (!Files.isRegularFile(file) || Files.size(file) > MAX_FILE_BYTES) {
       throw new IllegalArgumentException(file + " is no report or plan: check the path");
     }
-    byte[] bytes = Files.readAllBytes(file);
-    // Windows PowerShell redirects to UTF-16, whose byte order mark cannot begin UTF-8.
-    return new String(bytes, bytes.length > 0 && (bytes[0] & 0xFE) == 0xFE ? UTF_16 : UTF_8);
+    return new String(Files.readAllBytes(file), UTF_8);
   }
 }

@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.net;
 
+import io.bowline.raft.logging.ControlCharacters;
 import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Message;
 import java.io.IOException;
@@ -95,20 +96,10 @@ public final class NetworkInputChecks {
     return text;
   }
 
-  /** Makes untrusted text safe to log by truncating it and replacing control characters. */
+  /** Makes untrusted text safe to log by escaping control characters and truncating it. */
   public static String sanitize(String untrusted) {
-    String cut =
-        untrusted.length() <= MAX_TEXT_LENGTH
-            ? untrusted
-            : untrusted.substring(0, MAX_TEXT_LENGTH) + "…";
-    StringBuilder line = null;
-    for (int i = 0; i < cut.length(); i++) {
-      if (Character.isISOControl(cut.charAt(i))) {
-        line = line == null ? new StringBuilder(cut) : line;
-        line.setCharAt(i, '?');
-      }
-    }
-    return line == null ? cut : line.toString();
+    String line = ControlCharacters.escape(untrusted);
+    return line.length() <= MAX_TEXT_LENGTH ? line : line.substring(0, MAX_TEXT_LENGTH) + "…";
   }
 
   /** Returns the exception's sanitized message, or its class name if it has no message. */

@@ -1,27 +1,19 @@
 package io.bowline.raft.testkit;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.linearizability.Call;
 import io.bowline.raft.testkit.linearizability.HistoryText;
 import io.bowline.raft.testkit.shrink.PlanFile;
-import java.io.IOException;
-import java.nio.charset.Charset;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that schedules, plans and histories mean the same however they were typed and saved. */
-class TextFilesTest {
+/** Tests that schedules, plans and histories mean the same however they were typed. */
+class TextFormatsTest {
   private static final String SCHEDULE =
       """
       1s for 0.5s Crash node=n1
@@ -36,20 +28,18 @@ class TextFilesTest {
       2 gets café
       """;
 
-  @TempDir Path directory;
-
   @Test
-  void scheduleSurvivesEditing() throws IOException {
+  void scheduleSurvivesEditing() {
     assertSameResult(FaultSchedule::parse, SCHEDULE, retyped(SCHEDULE));
   }
 
   @Test
-  void planSurvivesEditing() throws IOException {
+  void planSurvivesEditing() {
     assertSameResult(PlanFile::parse, PLAN, retyped(PLAN));
   }
 
   @Test
-  void historySurvivesEditing() throws IOException {
+  void historySurvivesEditing() {
     // Parsed operations have line numbers as their times, and only their order has a meaning.
     HistoryText<Call, String> form = HistoryText.ofCalls();
     assertSameResult(
@@ -71,24 +61,14 @@ class TextFilesTest {
         clean.replace("PT90S", "1m30s").replace("DISK", "disk").replace("true", "TRUE"));
   }
 
-  private void assertSameResult(Function<String, Object> parser, String clean, List<String> retyped)
-      throws IOException {
+  private void assertSameResult(
+      Function<String, Object> parser, String clean, List<String> retyped) {
     Object expected = parser.apply(clean);
     List<String> texts = new ArrayList<>(retyped);
     Stream.of("\r\n", "\r", " \t\n", "\n\n").forEach(end -> texts.add(clean.replace("\n", end)));
     texts.addAll(List.of("\uFEFF" + clean, "\n# note\n" + clean, clean.indent(2), clean.strip()));
     for (String text : texts) {
       assertThat(parser.apply(text)).as(text).isEqualTo(expected);
-    }
-    String marked = "\uFEFF" + clean;
-    for (byte[] saved :
-        List.of(
-            marked.getBytes(UTF_8),
-            marked.getBytes(UTF_16LE),
-            clean.getBytes(UTF_16),
-            clean.getBytes(Charset.forName("windows-1252")))) {
-      Path file = Files.write(directory.resolve("saved.txt"), saved);
-      assertThat(parser.apply(TextFiles.read(file))).isEqualTo(expected);
     }
   }
 }
