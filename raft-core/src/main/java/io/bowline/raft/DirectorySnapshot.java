@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.disk.bulk.PeriodicSyncFile;
+import io.bowline.raft.disk.internal.PeriodicSyncFile;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -18,10 +18,8 @@ import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.AutopilotStatus;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.CommandType;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
@@ -29,16 +27,18 @@ import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.Reply;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.Submitter;
+import io.bowline.raft.model.internal.Problems;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.SnapshotCall;
 import io.bowline.raft.runtime.TickScheduler;
@@ -48,7 +48,7 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.threads.StackSpaceProbe;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.watch.WatchProtocol;
 import io.bowline.raft.watch.WatchPublisher;
 import java.time.Duration;
@@ -618,7 +618,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * Processes a remote client's requests for this group. The caller must flush {@code replies}
    * afterwards.
    */
-  void handleClientRequests(List<ClientRequest> batch, Greetings greetings, ReplyBuffer replies) {
+  void handleClientRequests(
+      List<ClientRequest> batch, ClientHandshakes handshakes, ReplyBuffer replies) {
     BlockedCallDetector.Call call = runtime.guard().watch("the command codec or the tracer");
     try {
       new ClientRequestBatch(
@@ -629,7 +630,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
               clientLimits,
               host.environment().nanoTime(),
               replies)
-          .process(batch, greetings);
+          .process(batch, handshakes);
     } finally {
       call.end();
     }

@@ -1,10 +1,10 @@
 package io.bowline.raft;
 
 import io.bowline.raft.model.CommandType;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 

@@ -24,8 +24,9 @@ import java.util.regex.Pattern;
  * listed in docs/operations/configuration.md.
  *
  * <p>Keys ignore case, dashes and underscores. Values use the formats of {@link
- * io.bowline.raft.model.Units}, and a blank value means the default. An unknown {@code bowline.*}
- * key is logged as a warning rather than refused, so that a file still loads after a rollback.
+ * io.bowline.raft.model.internal.Units}, and a blank value means the default. An unknown {@code
+ * bowline.*} key is logged as a warning rather than refused, so that a file still loads after a
+ * rollback.
  *
  * <p>Immutable.
  */

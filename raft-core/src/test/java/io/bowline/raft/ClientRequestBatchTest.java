@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.bowline.raft.host.InboundRouter;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.FoundingId;
@@ -17,9 +15,11 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -113,7 +113,7 @@ class ClientRequestBatchTest {
     assertThat(client.awaitReply(2)).isInstanceOf(ClientReply.Done.class);
     // Change the group identity recorded for this connection, as if the group had been destroyed
     // and recreated since the handshake.
-    client.greetings.tell(GROUP, OTHER);
+    client.handshakes.record(GROUP, OTHER);
 
     client.send(query(3));
 
@@ -214,7 +214,7 @@ class ClientRequestBatchTest {
     Client broken =
         new Client() {
           @Override
-          public Refusal noRoom() {
+          public Refusal checkCapacity() {
             throw new IllegalStateException("gone");
           }
         };
@@ -298,7 +298,7 @@ class ClientRequestBatchTest {
 
   /** A fake client connection that records its replies. */
   private class Client implements ReplySink {
-    final Greetings greetings = new Greetings();
+    final ClientHandshakes handshakes = new ClientHandshakes();
     private final LinkedBlockingQueue<ClientReply> replies = new LinkedBlockingQueue<>();
     private final List<ClientReply> seen = new ArrayList<>();
     volatile @Nullable Error thrown;
@@ -325,8 +325,8 @@ class ClientRequestBatchTest {
     }
 
     @Override
-    public Greetings greetings() {
-      return greetings;
+    public ClientHandshakes handshakes() {
+      return handshakes;
     }
   }
 }

@@ -6,14 +6,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.runtime.request.ReplyBuffer;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ class FairAdmissionTest {
   /** A fake client connection with an open session. */
   private static final class Client implements ReplySink {
     private final RaftNode<String, Long> node;
-    private final Greetings greetings = new Greetings();
+    private final ClientHandshakes handshakes = new ClientHandshakes();
     private final Map<Long, CompletableFuture<ClientReply>> answers = new ConcurrentHashMap<>();
     private final SessionKey key;
     private final long session;
@@ -62,7 +62,7 @@ class FairAdmissionTest {
 
     private void send(List<ClientRequest> batch) {
       ReplyBuffer buffer = new ReplyBuffer(this);
-      node.handleClientRequests(batch, greetings, buffer);
+      node.handleClientRequests(batch, handshakes, buffer);
       buffer.flush();
     }
 
@@ -76,8 +76,8 @@ class FairAdmissionTest {
     }
 
     @Override
-    public Greetings greetings() {
-      return greetings;
+    public ClientHandshakes handshakes() {
+      return handshakes;
     }
   }
 

@@ -4,14 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
@@ -19,13 +15,17 @@ import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -121,7 +121,7 @@ final class GoldenDataHost implements AutoCloseable {
    */
   ClientReply send(ClientRequest request) {
     CompletableFuture<ClientReply> result = new CompletableFuture<>();
-    Greetings greetings = new Greetings("client");
+    ClientHandshakes handshakes = new ClientHandshakes("client");
     TransportHandler.ReplySink sink =
         new TransportHandler.ReplySink() {
           @Override
@@ -130,8 +130,8 @@ final class GoldenDataHost implements AutoCloseable {
           }
 
           @Override
-          public Greetings greetings() {
-            return greetings;
+          public ClientHandshakes handshakes() {
+            return handshakes;
           }
         };
     endpoint

@@ -11,16 +11,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.FileDisk;
-import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.directory.SegmentedStorage;
@@ -143,7 +143,7 @@ class GoldenDataTest {
     Path identity = data.resolve("host/identity");
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(identity)).order(ByteOrder.LITTLE_ENDIAN);
     int end = bytes.limit() - Integer.BYTES;
-    bytes.putInt(8, 99).putInt(end, Fields.checksum(bytes, 0, end, new CRC32C()));
+    bytes.putInt(8, 99).putInt(end, FieldCodec.checksum(bytes, 0, end, new CRC32C()));
     Files.write(identity, bytes.array());
     Map<Path, ByteBuffer> before = GoldenDataArchives.contents(data);
 

@@ -6,15 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.host.common.HostMessage;
 import io.bowline.raft.host.common.HostMessageCodec;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -246,8 +246,9 @@ class HostDirectoryGuardsTest {
     return proxy(
         RaftStorage.class,
         (self, method, arguments) -> {
-          if (method.getName().equals("onRoom")) {
-            ((RaftStorage.RoomListener) arguments[0]).room(new IOException("disk full"));
+          if (method.getName().equals("onDiskSpace")) {
+            ((RaftStorage.DiskSpaceListener) arguments[0])
+                .diskSpaceChanged(new IOException("disk full"));
           } else if (method.getName().equals("onFailure")) {
             ((Consumer<IOException>) arguments[0]).accept(new IOException("fsync failed"));
           }

@@ -8,12 +8,12 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
+import io.bowline.raft.protocol.TermRun;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.SegmentedStorage;
@@ -112,7 +112,7 @@ class LogBehindSnapshotTest {
     SnapshotMeta later;
     try (RaftStorage storage = openStorage()) {
       later = publishLaterSnapshot(storage.snapshots());
-      storage.beginBehind(later, failure -> assertThat(failure).isNull());
+      storage.resetAfter(later, failure -> assertThat(failure).isNull());
       Files.write(storage.snapshots().path(later.last()), new byte[200]);
     }
     try (RaftStorage storage = openStorage()) {

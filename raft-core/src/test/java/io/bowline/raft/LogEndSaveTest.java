@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.CrashingReplica.Layout;
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.DiskReserve;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.storage.StorageOptions;
 import java.io.IOException;

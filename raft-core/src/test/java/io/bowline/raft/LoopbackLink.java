@@ -2,11 +2,11 @@ package io.bowline.raft;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import org.jspecify.annotations.Nullable;
 
 /** One end of a {@link LoopbackNetwork} connection. Each connection carries a single group. */
@@ -86,14 +86,15 @@ final class LoopbackLink implements GroupLink {
   }
 
   @Override
-  public void say(GroupWord message) {
-    if (message instanceof GroupWord.Hello hello) {
+  public void sendHandshake(HandshakeMessage message) {
+    if (message instanceof HandshakeMessage.Hello hello) {
       localIncarnation = hello.self().incarnation();
-    } else if (message instanceof GroupWord.Answer answer) {
+    } else if (message instanceof HandshakeMessage.Answer answer) {
       localIncarnation = answer.self().incarnation();
     }
     if (!localEndpoint.isCutFrom(remoteEndpoint)) {
-      remoteEndpoint.deliver(() -> remoteEndpoint.handler().said(remoteEnd(), message));
+      remoteEndpoint.deliver(
+          () -> remoteEndpoint.handler().handshakeReceived(remoteEnd(), message));
     }
   }
 

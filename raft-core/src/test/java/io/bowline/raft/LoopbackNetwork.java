@@ -2,9 +2,9 @@ package io.bowline.raft;
 
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import io.bowline.raft.transport.LocalNode;

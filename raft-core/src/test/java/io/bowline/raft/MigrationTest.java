@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.CrashPairSweep;
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.EntryId;
@@ -117,7 +117,7 @@ class MigrationTest {
     ByteBuffer identity =
         ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).put(offset, (byte) 0x7f);
     int end = identity.limit() - Integer.BYTES;
-    identity.putInt(end, Fields.checksum(identity, 0, end, new CRC32C()));
+    identity.putInt(end, FieldCodec.checksum(identity, 0, end, new CRC32C()));
     Files.write(old.resolve("n1/identity"), bytes);
 
     assertThatThrownBy(() -> plan("n1 n2"))
@@ -138,11 +138,12 @@ class MigrationTest {
     CRC32C headers = new CRC32C();
     int end = block + 128 + log.getInt(block + 92);
     for (int frame = block + 128; frame < end; frame += 40 + log.getInt(frame)) {
-      log.putLong(frame + 24, 0).putInt(frame + 36, Fields.checksum(log, frame, 36, new CRC32C()));
+      log.putLong(frame + 24, 0)
+          .putInt(frame + 36, FieldCodec.checksum(log, frame, 36, new CRC32C()));
       headers.update(bytes, frame, 40);
     }
     log.putInt(block + 104, (int) headers.getValue());
-    log.putInt(block + 124, Fields.checksum(log, block, 124, new CRC32C()));
+    log.putInt(block + 124, FieldCodec.checksum(log, block, 124, new CRC32C()));
     Files.write(file, bytes);
 
     assertThatThrownBy(() -> write(plan("n1 n2-deposed"), new FileDisk(), target))

@@ -4,16 +4,16 @@ import static io.bowline.raft.Polling.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Outcome.Committed;
 import io.bowline.raft.model.Outcome.NotCommitted;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.runtime.request.ReplyBuffer;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,14 +88,14 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
   @Test
   void closingLeaderLingersToRedirectClients() {
     NodeId old = hosts.leader();
-    Greetings connection = new Greetings();
+    ClientHandshakes connection = new ClientHandshakes();
     ReplySink client =
         new ReplySink() {
           @Override
           public void reply(List<ClientReply> replies) {}
 
           @Override
-          public Greetings greetings() {
+          public ClientHandshakes handshakes() {
             return connection;
           }
         };

@@ -88,7 +88,7 @@ class TransportFailureTest {
     for (String told : List.of("start", "openGroup", "address", "close", "supportsHostMessages")) {
       ROWS.put("Transport." + told, ExpectedEffect.TOLD);
     }
-    for (String lost : List.of("say", "admit", "refuse")) {
+    for (String lost : List.of("sendHandshake", "admit", "refuse")) {
       ROWS.put("GroupLink." + lost, ExpectedEffect.LOST);
     }
     for (String of : List.of("group", "peer", "isDialled", "isForEntries", "remote")) {
@@ -103,7 +103,7 @@ class TransportFailureTest {
    * two nodes must serve without n1.
    */
   private static final Set<String> CALLED_ON_RESTART =
-      Set.of("Transport.send", "Transport.peers", "GroupLink.say", "GroupLink.admit");
+      Set.of("Transport.send", "Transport.peers", "GroupLink.sendHandshake", "GroupLink.admit");
 
   private static final Set<String> HOST_MESSAGE_METHODS =
       Set.of("Transport.sendHostMessage", "Transport.supportsHostMessages");

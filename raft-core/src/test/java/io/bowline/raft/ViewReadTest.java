@@ -7,16 +7,16 @@ import static io.bowline.raft.OneNodeGroups.outcome;
 import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.runtime.request.ReplyBuffer;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler;
 import io.bowline.raft.watch.WatchProtocol;
 import java.nio.file.Path;
@@ -202,18 +202,18 @@ class ViewReadTest {
   }
 
   private final class Client implements TransportHandler.ReplySink {
-    private final Greetings greetings = new Greetings();
+    private final ClientHandshakes handshakes = new ClientHandshakes();
     private final BlockingQueue<ClientReply> received = new LinkedBlockingQueue<>();
 
     void watch(String offset, long waitNanos) {
       Payload query = Payload.of(COUNT.requests().encode(offset));
       Payload watch = WatchProtocol.encode(new WatchProtocol.Request(waitNanos, "", query));
       long timeout = Duration.ofMinutes(1).toNanos();
-      greetings.tell(node.group(), Objects.requireNonNull(node.runtime().bootstrapId()));
+      handshakes.record(node.group(), Objects.requireNonNull(node.runtime().bootstrapId()));
       node.handleClientRequests(
           List.of(
               new ClientRequest.Query(1, node.group(), timeout, watch, ReadMode.linearizable())),
-          greetings,
+          handshakes,
           new ReplyBuffer(this));
     }
 
@@ -228,8 +228,8 @@ class ViewReadTest {
     }
 
     @Override
-    public Greetings greetings() {
-      return greetings;
+    public ClientHandshakes handshakes() {
+      return handshakes;
     }
   }
 

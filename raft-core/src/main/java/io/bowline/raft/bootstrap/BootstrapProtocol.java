@@ -5,8 +5,8 @@ import io.bowline.raft.model.FoundingStatus;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +39,7 @@ public class BootstrapProtocol {
   private final Map<NodeId, PeerBootstrapState> peers = new TreeMap<>();
   private final ConnectedReplicas connected;
 
-  private DirectoryState state;
+  private ReplicaState state;
   private @Nullable Founding pendingWrite;
 
   /**
@@ -67,7 +67,7 @@ public class BootstrapProtocol {
    */
   public BootstrapProtocol(
       NodeId self,
-      DirectoryState state,
+      ReplicaState state,
       Membership initialMembers,
       boolean waitsForPeers,
       long nowNanos,
@@ -92,7 +92,7 @@ public class BootstrapProtocol {
    * Returns the identity and bootstrap progress that this replica reports to peers in handshakes. A
    * change appears here only once it is on disk.
    */
-  public DirectoryState state() {
+  public ReplicaState state() {
     return state;
   }
 
@@ -122,7 +122,7 @@ public class BootstrapProtocol {
    * Returns whether Raft messages may flow: both replicas must have completed bootstrap with the
    * same first membership.
    */
-  public boolean allowsMessagesWith(DirectoryState theirs) {
+  public boolean allowsMessagesWith(ReplicaState theirs) {
     return isComplete()
         && theirs.founding().isComplete()
         && BootstrapRecords.same(theirs.founding().record(), state.founding().record());
@@ -186,7 +186,7 @@ public class BootstrapProtocol {
    * peer state in it is not trusted to advance the bootstrap. If that state has changed, this
    * replica sends its own request to get a current answer (identity.md rule 5).
    */
-  public List<BootstrapEffect> onHello(GroupLink link, DirectoryState theirs) {
+  public List<BootstrapEffect> onHello(GroupLink link, ReplicaState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
     PeerBootstrapState peer = peerState(link.peer());
     boolean hasChanged = !theirs.equals(peer.lastReported);
@@ -203,7 +203,7 @@ public class BootstrapProtocol {
    * that was not an initial member joins the group. Even a delayed report can be trusted, because
    * it remains true that the replica was once added (identity.md rule 16).
    */
-  public List<BootstrapEffect> onAddedToMembership(DirectoryState theirs) {
+  public List<BootstrapEffect> onAddedToMembership(ReplicaState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
     Membership record = theirs.founding().record();
     boolean isCompatible =
@@ -216,7 +216,7 @@ public class BootstrapProtocol {
   }
 
   /** Handles a peer's reply to the handshake request that had the given sequence number. */
-  public List<BootstrapEffect> onHelloReply(GroupLink link, long number, DirectoryState theirs) {
+  public List<BootstrapEffect> onHelloReply(GroupLink link, long number, ReplicaState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
     PeerBootstrapState peer = peerState(link.peer());
     if (isLatestReply(peer, link, number)) {
@@ -235,7 +235,7 @@ public class BootstrapProtocol {
     }
     pendingWrite = null;
     state =
-        new DirectoryState(
+        new ReplicaState(
             state.incarnation(),
             state.start(),
             durable,
@@ -292,10 +292,7 @@ public class BootstrapProtocol {
    * replica may use that state to advance its own bootstrap.
    */
   private boolean validatePeer(
-      GroupLink link,
-      PeerBootstrapState peer,
-      DirectoryState theirs,
-      List<BootstrapEffect> effects) {
+      GroupLink link, PeerBootstrapState peer, ReplicaState theirs, List<BootstrapEffect> effects) {
     peer.lastReported = theirs;
     peer.hasOtherList = false;
     connected.onHandshake(link, theirs);
@@ -364,7 +361,7 @@ public class BootstrapProtocol {
       return null;
     }
     for (PeerBootstrapState peer : peers.values()) {
-      DirectoryState answer = peer.reply;
+      ReplicaState answer = peer.reply;
       // If a peer has completed bootstrap, adopt its initial membership. This is safe because its
       // reply was kept only if that membership includes this replica.
       if (answer != null && answer.founding().isComplete()) {
@@ -393,7 +390,7 @@ public class BootstrapProtocol {
   boolean allHaveWritten(Membership record) {
     for (Member member : record.members()) {
       if (!member.id().equals(self)) {
-        DirectoryState answer = peerState(member.id()).reply;
+        ReplicaState answer = peerState(member.id()).reply;
         if (answer == null
             || !answer.incarnation().equals(member.incarnation())
             || !BootstrapRecords.same(answer.founding().record(), record)) {
@@ -434,13 +431,16 @@ public class BootstrapProtocol {
     int level = initialMembers.settings().featureLevel();
     int application = state.applicationLevel();
     for (Member member : initialMembers.members()) {
-      DirectoryState one = member.id().equals(self) ? state : peerState(member.id()).reply;
+      ReplicaState one = member.id().equals(self) ? state : peerState(member.id()).reply;
       if (one == null) {
         return null;
       }
       level = Math.min(level, one.featureLevel());
       application = Math.min(application, one.applicationLevel());
-      members.add(member.named(one.incarnation()).able(one.featureLevel(), one.applicationLevel()));
+      members.add(
+          member
+              .withIncarnation(one.incarnation())
+              .withLevels(one.featureLevel(), one.applicationLevel()));
     }
     return new Membership(members, initialMembers.settings().withLevels(level, application));
   }
@@ -451,7 +451,7 @@ public class BootstrapProtocol {
    * rule 3).
    */
   final @Nullable Membership adoptRecord(NodeId first) {
-    DirectoryState answer = peerState(first).reply;
+    ReplicaState answer = peerState(first).reply;
     Membership record = answer == null ? null : answer.founding().record();
     boolean isForMe =
         record != null

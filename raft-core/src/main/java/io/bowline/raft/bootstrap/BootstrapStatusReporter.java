@@ -3,7 +3,7 @@ package io.bowline.raft.bootstrap;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingStatus;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.transport.DirectoryState;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -19,7 +19,7 @@ final class BootstrapStatusReporter implements Supplier<FoundingStatus> {
   private final List<PeerSnapshot> peers = new ArrayList<>();
 
   private record PeerSnapshot(
-      NodeId id, @Nullable DirectoryState lastReported, boolean hasOtherList) {}
+      NodeId id, @Nullable ReplicaState lastReported, boolean hasOtherList) {}
 
   /** Copies the current state, so that any thread can build the status later. */
   BootstrapStatusReporter(

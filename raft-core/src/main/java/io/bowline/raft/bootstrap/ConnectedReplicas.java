@@ -2,8 +2,8 @@ package io.bowline.raft.bootstrap;
 
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class ConnectedReplicas {
   private final NodeId self;
   private final Incarnation own;
-  private final Map<GroupLink, DirectoryState> statesByLink = new LinkedHashMap<>();
+  private final Map<GroupLink, ReplicaState> statesByLink = new LinkedHashMap<>();
 
   ConnectedReplicas(NodeId self, Incarnation own) {
     this.self = self;
@@ -31,7 +31,7 @@ final class ConnectedReplicas {
     return copy;
   }
 
-  void onHandshake(GroupLink link, DirectoryState theirs) {
+  void onHandshake(GroupLink link, ReplicaState theirs) {
     statesByLink.put(link, theirs);
   }
 
@@ -48,7 +48,7 @@ final class ConnectedReplicas {
     Map<NodeId, Incarnation> seen = new LinkedHashMap<>();
     seen.put(self, own);
     NodeId lowest = null;
-    for (Map.Entry<GroupLink, DirectoryState> each : statesByLink.entrySet()) {
+    for (Map.Entry<GroupLink, ReplicaState> each : statesByLink.entrySet()) {
       NodeId id = each.getKey().peer();
       Incarnation incarnation = each.getValue().incarnation();
       Incarnation other = seen.putIfAbsent(id, incarnation);
@@ -65,9 +65,9 @@ final class ConnectedReplicas {
    */
   List<String> addresses(NodeId id) {
     Set<String> addresses = new LinkedHashSet<>();
-    for (Map.Entry<GroupLink, DirectoryState> each : statesByLink.entrySet()) {
+    for (Map.Entry<GroupLink, ReplicaState> each : statesByLink.entrySet()) {
       if (each.getKey().peer().equals(id)) {
-        DirectoryState state = each.getValue();
+        ReplicaState state = each.getValue();
         addresses.add(
             state.address() + " from " + each.getKey().remote() + ", " + state.incarnation());
       }

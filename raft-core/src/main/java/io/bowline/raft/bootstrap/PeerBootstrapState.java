@@ -1,7 +1,7 @@
 package io.bowline.raft.bootstrap;
 
-import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
+import io.bowline.raft.transport.ReplicaState;
 import org.jspecify.annotations.Nullable;
 
 /** The state that {@link BootstrapProtocol} keeps for one peer. */
@@ -20,13 +20,13 @@ final class PeerBootstrapState {
    * use only this reply, because any other message from the peer may be out of date (identity.md
    * rule 5).
    */
-  @Nullable DirectoryState reply;
+  @Nullable ReplicaState reply;
 
   /**
    * The state that the peer last reported in any handshake message. It may be out of date, so it is
    * used only for status reports and to notice that the peer has changed.
    */
-  @Nullable DirectoryState lastReported;
+  @Nullable ReplicaState lastReported;
 
   /** Whether the peer was rejected for having a different initial member list. */
   boolean hasOtherList;

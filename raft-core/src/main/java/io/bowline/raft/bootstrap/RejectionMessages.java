@@ -3,8 +3,8 @@ package io.bowline.raft.bootstrap;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
+import io.bowline.raft.transport.ReplicaState;
 
 /** Messages that explain why bootstrap rejected a peer or excluded this replica. */
 final class RejectionMessages {
@@ -17,7 +17,7 @@ final class RejectionMessages {
    * different bootstrap IDs show (identity.md rule 7).
    */
   static String bootstrapIdMismatch(
-      NodeId self, DirectoryState mine, NodeId peer, DirectoryState theirs) {
+      NodeId self, ReplicaState mine, NodeId peer, ReplicaState theirs) {
     return self
         + " has bootstrap ID "
         + mine.founding().id()
@@ -33,7 +33,7 @@ final class RejectionMessages {
    * Explains that a peer completed bootstrap with a membership that omits this replica (identity.md
    * rule 7).
    */
-  static String excluded(NodeId self, DirectoryState mine, GroupLink link, DirectoryState theirs) {
+  static String excluded(NodeId self, ReplicaState mine, GroupLink link, ReplicaState theirs) {
     return self
         + " with incarnation "
         + mine.incarnation()

@@ -1,8 +1,8 @@
 package io.bowline.raft.client;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

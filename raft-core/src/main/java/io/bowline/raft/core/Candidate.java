@@ -1,10 +1,10 @@
 package io.bowline.raft.core;
 
 import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,18 +1,18 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SnapshotMeta;
+import io.bowline.raft.protocol.TermRun;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

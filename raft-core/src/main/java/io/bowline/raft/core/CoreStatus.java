@@ -1,13 +1,13 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -4,14 +4,14 @@ import io.bowline.raft.model.CatchUp;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch;
 import java.util.Arrays;
 
 /**

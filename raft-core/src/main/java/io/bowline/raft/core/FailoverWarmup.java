@@ -1,14 +1,14 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.Frame;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +52,7 @@ public final class FailoverWarmup {
   private FailoverWarmup() {}
 
   private static Member voter(Peer peer) {
-    return Member.voter(peer.id(), peer.id() + ":1").named(peer.incarnation());
+    return Member.voter(peer.id(), peer.id() + ":1").withIncarnation(peer.incarnation());
   }
 
   /** Runs the warm-up, which has no side effects, and returns the throwaway core's final status. */

@@ -1,12 +1,12 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.TermRun;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -355,7 +355,7 @@ final class Follower implements Role {
 
   // ---- quiescence
 
-  void onQuiesceOffer(Message.Rest offer, Peer sender) {
+  void onQuiesceOffer(Message.Quiesce offer, Peer sender) {
     isQuiescent = Quiescence.tryAcceptOffer(state, offer, sender);
   }
 

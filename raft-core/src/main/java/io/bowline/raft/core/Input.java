@@ -2,12 +2,12 @@ package io.bowline.raft.core;
 
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.MemberChange;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Reach;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,11 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.TransferOutcome;
 import io.bowline.raft.model.TransferOutcome.Reason;
 import io.bowline.raft.model.TransferOutcome.Refused;
+import io.bowline.raft.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**

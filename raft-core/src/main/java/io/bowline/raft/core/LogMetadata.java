@@ -1,10 +1,10 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.TermRun;
-import io.bowline.raft.model.TermRuns;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.TermRun;
+import io.bowline.raft.protocol.internal.TermRuns;
 import java.util.List;
 
 /**

@@ -1,9 +1,9 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,7 +118,7 @@ final class PeerMessageValidator {
     }
     long time = entries.timeAt(first);
     long timeBefore = state.log.timeAt(first - 1);
-    return time < timeBefore || entries.lastTime() > Message.MAX_NUMBER
+    return time < timeBefore || entries.lastTime() > EntryId.MAX_NUMBER
         ? "invalid replicated time: entry "
             + first
             + " has "
@@ -133,7 +133,7 @@ final class PeerMessageValidator {
   static boolean isLeaderMessage(Message message) {
     return message instanceof Message.AppendEntries
         || message instanceof Message.Heartbeat
-        || message instanceof Message.Rest
+        || message instanceof Message.Quiesce
         || message instanceof Message.SnapshotChunk
         || message instanceof Message.TimeoutNow
         || message instanceof Message.Release
@@ -144,7 +144,7 @@ final class PeerMessageValidator {
     EntryBatch entries = append.entries();
     return entries.firstIndex() == append.prev().index() + 1
         && entries.firstIndex() > 0
-        && entries.lastIndex() <= Message.MAX_NUMBER
+        && entries.lastIndex() <= EntryId.MAX_NUMBER
         && entries.termAt(entries.firstIndex()) >= append.prev().term()
         && entries.termAt(entries.lastIndex()) <= append.term();
   }

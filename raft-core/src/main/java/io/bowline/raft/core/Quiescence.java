@@ -2,8 +2,8 @@ package io.bowline.raft.core;
 
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -59,7 +59,7 @@ final class Quiescence {
   static boolean isEndedBy(Input input) {
     if (input instanceof Input.Receive in) {
       return !(in.message() instanceof Message.HeartbeatReply
-          || in.message() instanceof Message.RestReply);
+          || in.message() instanceof Message.QuiesceReply);
     }
     return !(input instanceof Input.Wake
         || input instanceof Input.Applied
@@ -80,7 +80,7 @@ final class Quiescence {
    * Accepts the leader's offer to stop heartbeats and election timers, if this follower is healthy
    * and has the entire log. Returns whether it accepted.
    */
-  static boolean tryAcceptOffer(CoreState state, Message.Rest offer, Peer leader) {
+  static boolean tryAcceptOffer(CoreState state, Message.Quiesce offer, Peer leader) {
     boolean accepts =
         state.config.mayQuiesce()
             && state.willingness.isLastReportFinal()
@@ -89,7 +89,7 @@ final class Quiescence {
     if (accepts) {
       state.emit(new Effect.Quiesced(leader, state.term(), offer.round(), List.of(leader)));
       state.sendAfterTermAndVote(
-          leader, new Message.RestReply(state.self(), state.term(), offer.round()));
+          leader, new Message.QuiesceReply(state.self(), state.term(), offer.round()));
     }
     return accepts;
   }
@@ -148,7 +148,8 @@ final class Quiescence {
     state.emit(new Effect.Quiesced(state.selfPeer(), state.term(), round, participants));
     for (FollowerProgress peer : reachable) {
       state.sendAfterTermAndVote(
-          peer.peer(), new Message.Rest(state.self(), state.term(), peer.streamId(), round, last));
+          peer.peer(),
+          new Message.Quiesce(state.self(), state.term(), peer.streamId(), round, last));
     }
     return true;
   }
@@ -182,7 +183,7 @@ final class Quiescence {
         && peer.caughtUpIndex() >= state.log.lastIndex();
   }
 
-  void onOfferAccepted(Peer member, Message.RestReply reply) {
+  void onOfferAccepted(Peer member, Message.QuiesceReply reply) {
     if (reply.round() == round) {
       awaitingReply.remove(member);
     }

@@ -1,12 +1,12 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SnapshotMeta;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -305,7 +305,7 @@ public final class RaftCore {
       follow(sender).onHeartbeat(heartbeat, sender);
     } else if (message instanceof Message.RequestVote request) {
       onRequestVote(request, sender);
-    } else if (message instanceof Message.Rest offer) {
+    } else if (message instanceof Message.Quiesce offer) {
       follow(sender).onQuiesceOffer(offer, sender);
     } else if (message instanceof Message.TimeoutNow) {
       become(follow(sender).onTimeoutNow());
@@ -427,8 +427,8 @@ public final class RaftCore {
     } else if (message instanceof Message.Heartbeat) {
       state.sendAfterTermAndVote(
           sender, new Message.HeartbeatReply(self, term, 0, 0, 0, false, 0, false));
-    } else if (message instanceof Message.Rest) {
-      state.sendAfterTermAndVote(sender, new Message.RestReply(self, term, 0));
+    } else if (message instanceof Message.Quiesce) {
+      state.sendAfterTermAndVote(sender, new Message.QuiesceReply(self, term, 0));
     } else if (message instanceof Message.RequestVote) {
       state.sendAfterTermAndVote(sender, new Message.VoteReply(self, term, false));
     }

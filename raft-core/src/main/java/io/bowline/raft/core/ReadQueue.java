@@ -1,8 +1,8 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.Message;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,13 +1,13 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.TermRun;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

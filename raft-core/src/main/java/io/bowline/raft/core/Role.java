@@ -1,9 +1,9 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,6 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.SnapshotId;
+import io.bowline.raft.protocol.SnapshotId;
 import org.jspecify.annotations.Nullable;
 
 /**

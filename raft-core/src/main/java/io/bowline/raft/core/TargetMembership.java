@@ -9,7 +9,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -261,8 +261,8 @@ final class TargetMembership {
     }
     Member fresh =
         Member.voter(id, address)
-            .named(connected.incarnation())
-            .able(connected.featureLevel(), connected.applicationLevel());
+            .withIncarnation(connected.incarnation())
+            .withLevels(connected.featureLevel(), connected.applicationLevel());
     OptionalLong removedAt = current.removedAt(connected.incarnation());
     if (removedAt.isPresent()) {
       refuse(
@@ -367,7 +367,7 @@ final class TargetMembership {
   private void applySettings(GroupSettings next) {
     try {
       Problems problems = new Problems("the group's settings");
-      next.check(problems);
+      problems.check(next);
       problems.throwIfAny();
       settings = next;
     } catch (ConfigException e) {
@@ -405,7 +405,7 @@ final class TargetMembership {
                   + "' does not answer and may run an older version: start it, or remove it");
       return member;
     }
-    Member updated = member.able(connected.featureLevel(), connected.applicationLevel());
+    Member updated = member.withLevels(connected.featureLevel(), connected.applicationLevel());
     requireSupportedLevels(updated, next);
     return updated;
   }

@@ -8,7 +8,7 @@ import java.nio.ByteOrder;
 /** An open file. A write may run concurrently with reads, and with writes to other regions. */
 public interface DiskFile extends Closeable {
   /** The maximum {@link #writeUnit}, in bytes. */
-  int MOST_UNIT = 4096;
+  int MAX_UNIT = 4096;
 
   /**
    * Allocates a zeroed, little-endian direct buffer that is aligned to every possible {@link
@@ -16,9 +16,9 @@ public interface DiskFile extends Closeable {
    */
   static ByteBuffer memory(int bytes) {
     // Round the size up, because alignedSlice would cut off an unaligned end.
-    int alignedBytes = bytes + MOST_UNIT - 1 & -MOST_UNIT;
-    return ByteBuffer.allocateDirect(alignedBytes + MOST_UNIT)
-        .alignedSlice(MOST_UNIT)
+    int alignedBytes = bytes + MAX_UNIT - 1 & -MAX_UNIT;
+    return ByteBuffer.allocateDirect(alignedBytes + MAX_UNIT)
+        .alignedSlice(MAX_UNIT)
         .slice(0, bytes)
         .order(ByteOrder.LITTLE_ENDIAN);
   }

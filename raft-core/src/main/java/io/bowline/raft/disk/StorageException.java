@@ -44,7 +44,7 @@ public final class StorageException extends IOException {
   }
 
   /** Creates an exception that is not retryable, regardless of its cause. */
-  static StorageException permanent(String message, Throwable cause) {
+  public static StorageException permanent(String message, Throwable cause) {
     return new StorageException(message, cause, false);
   }
 
@@ -88,6 +88,11 @@ public final class StorageException extends IOException {
         : new StorageException(what + " (" + DiskError.describe(cause) + ")", cause);
   }
 
+  /** Returns whether the error is retryable and concerns disk space, not file descriptors. */
+  public static boolean isLackOfSpace(IOException error) {
+    return DiskError.isRetryable(error) && !DiskError.isNoDescriptors(error);
+  }
+
   /** Returns whether the error is a temporary shortage of disk space or file descriptors. */
   public static boolean isRetryable(IOException error) {
     return DiskError.isRetryable(error);
@@ -105,7 +110,7 @@ public final class StorageException extends IOException {
    * If the error means that too many files are open, wraps it in an exception that gives the
    * context {@code what} and advises raising the limit. Returns other errors unchanged.
    */
-  public static IOException inWords(String what, IOException error) {
+  public static IOException withRemedy(String what, IOException error) {
     return DiskError.isNoDescriptors(error) ? of(what, error) : error;
   }
 

@@ -35,7 +35,7 @@ import java.util.function.Predicate;
  * <p>Thread-safe.
  */
 public final class CoalescedHeartbeats implements QuiescentGroups {
-  private static final int MAX_FINGERPRINTS = Transport.MAX_WORD_BYTES / Long.BYTES - 4;
+  private static final int MAX_FINGERPRINTS = Transport.MAX_HOST_MESSAGE_BYTES / Long.BYTES - 4;
 
   private final NodeEnvironment environment;
   private final HostMessageSender sender;

@@ -5,7 +5,7 @@ import io.bowline.raft.host.rebuild.ReplicaReplacer;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.HostReplacement;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;

@@ -2,13 +2,19 @@ package io.bowline.raft.model;
 
 import java.util.List;
 
-/** Thrown for an invalid configuration, listing all of its problems. See {@link Problems}. */
+/** Thrown for an invalid configuration, listing all of its problems. */
 public final class ConfigException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
   private final transient List<String> problems;
 
-  ConfigException(String subject, List<String> problems) {
+  /**
+   * Creates an exception.
+   *
+   * @param subject names the configuration, such as {@code RaftConfig}
+   * @param problems one message for each problem
+   */
+  public ConfigException(String subject, List<String> problems) {
     super(
         problems.size()
             + (problems.size() == 1 ? " problem in " : " problems in ")

@@ -5,6 +5,12 @@ package io.bowline.raft.model;
  * index 1.
  */
 public record EntryId(long index, long term) {
+  /**
+   * The largest valid term, index, round or time. It leaves headroom so that additions cannot
+   * overflow.
+   */
+  public static final long MAX_NUMBER = (1L << 62) - 1;
+
   /** The position before the first entry. */
   public static final EntryId ZERO = new EntryId(0, 0);
 

@@ -1,6 +1,5 @@
 package io.bowline.raft.model;
 
-import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -32,22 +31,6 @@ public record GroupSettings(
     int applicationLevel) {
   /** The default of {@code maxReplyBytes}: 64 MiB. */
   public static final long DEFAULT_REPLY_BYTES = 64L << 20;
-
-  /** Validates user-supplied settings, adding each out-of-range value to {@code problems}. */
-  public void check(Problems problems) {
-    problems.within(
-        "sessionLifetime",
-        Duration.ofNanos(sessionLifetimeNanos),
-        Duration.ofSeconds(1),
-        Duration.ofDays(365));
-    problems.within("maxSessions", maxSessions, 1, 1_000_000);
-    problems.within("maxRepliesPerSession", maxRepliesPerSession, 1, 1 << 20);
-    problems.within("maxReplyBytes", maxReplyBytes, 1 << 10, 1L << 40);
-    problems.within(
-        "leaseBound", Duration.ofNanos(leaseBoundNanos), Duration.ZERO, Duration.ofMinutes(1));
-    problems.within("featureLevel", featureLevel, 1, Membership.FEATURE_LEVEL);
-    problems.within("applicationLevel", applicationLevel, 1, Integer.MAX_VALUE);
-  }
 
   /**
    * Returns whether the limits are large enough for client sessions to work. A membership entry

@@ -156,7 +156,7 @@ public record Member(
   }
 
   /** Returns a copy with the given incarnation (the ID of the member's data directory). */
-  public Member named(Incarnation newIncarnation) {
+  public Member withIncarnation(Incarnation newIncarnation) {
     return new Member(
         id, newIncarnation, address, role, priority, featureLevel, applicationLevel, attributes);
   }
@@ -183,7 +183,7 @@ public record Member(
    * Returns a copy with the given highest supported versions of the library's formats (feature
    * level) and of the application's commands (application level).
    */
-  public Member able(int features, int application) {
+  public Member withLevels(int features, int application) {
     return new Member(id, incarnation, address, role, priority, features, application, attributes);
   }
 }

@@ -188,7 +188,7 @@ public record Membership(
    */
   public Membership naming(NodeId id, Incarnation replica) {
     return new Membership(
-        members.stream().map(m -> m.id().equals(id) ? m.named(replica) : m).toList(),
+        members.stream().map(m -> m.id().equals(id) ? m.withIncarnation(replica) : m).toList(),
         settings,
         removed,
         origin);

@@ -38,7 +38,7 @@ public final class Payload {
   }
 
   /** Writes the bytes to a sink without copying. */
-  public <X extends Exception> void writeTo(EntryBatch.Sink<X> sink) throws X {
+  public <X extends Exception> void writeTo(Sink<X> sink) throws X {
     sink.write(bytes, offset, length);
   }
 
@@ -73,5 +73,12 @@ public final class Payload {
   @Override
   public String toString() {
     return length + " bytes";
+  }
+
+  /** Receives bytes. It must not modify the array or retain it after the call. */
+  @FunctionalInterface
+  public interface Sink<X extends Exception> {
+    /** Consumes {@code length} bytes starting at {@code offset}. */
+    void write(byte[] bytes, int offset, int length) throws X;
   }
 }

@@ -1,6 +1,7 @@
 package io.bowline.raft.model;
 
 import java.time.Duration;
+import java.util.List;
 
 /**
  * The consistency of a read, which also determines the members that can serve it. See
@@ -39,19 +40,16 @@ public sealed interface ReadMode {
      * Validates the arguments.
      *
      * @throws ConfigException if {@code founding} is null or the index is outside 0 to {@link
-     *     Message#MAX_NUMBER}
+     *     EntryId#MAX_NUMBER}
      */
     public AtLeast {
-      if (founding == null
-          // Check first, so that a valid query does not allocate a Problems collector.
-          || !EntryValidator.isInRange(index)) {
-        Problems problems = new Problems("ReadMode.atLeast");
-        problems.given(
-            "founding",
-            founding,
-            "pass founding() of the Outcome.Committed that the index came from");
-        problems.within("index", index, 0, Message.MAX_NUMBER);
-        problems.throwIfAny();
+      if (founding == null) {
+        throw invalid(
+            "ReadMode.atLeast",
+            "founding=null is not set: pass founding() of the Outcome.Committed that the index came from");
+      } else if (index < 0 || index > EntryId.MAX_NUMBER) {
+        throw invalid(
+            "ReadMode.atLeast", "index=" + index + " is not within 0 to " + EntryId.MAX_NUMBER);
       }
     }
   }
@@ -75,13 +73,13 @@ public sealed interface ReadMode {
     }
 
     private static Duration require(Duration age) {
-      Problems problems = new Problems("ReadMode.atMostOld");
-      problems.unless(
-          age != null && !age.isNegative() && !age.isZero() && age.compareTo(MAX_AGE) <= 0,
-          "age=%s must be positive and at most 365 days: use anyMember() for an "
-              + "up-to-date read",
-          age);
-      problems.throwIfAny();
+      if (age == null || age.isNegative() || age.isZero() || age.compareTo(MAX_AGE) > 0) {
+        throw invalid(
+            "ReadMode.atMostOld",
+            "age="
+                + age
+                + " must be positive and at most 365 days: use anyMember() for an up-to-date read");
+      }
       return age;
     }
   }
@@ -127,5 +125,9 @@ public sealed interface ReadMode {
    */
   static ReadMode atMostOld(Duration age) {
     return new AtMostOld(AtMostOld.require(age).toNanos());
+  }
+
+  private static ConfigException invalid(String mode, String problem) {
+    return new ConfigException(mode, List.of(problem));
   }
 }

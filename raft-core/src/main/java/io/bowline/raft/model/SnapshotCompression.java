@@ -19,7 +19,7 @@ public interface SnapshotCompression {
   int LEAST_OWN_CODE = 16;
 
   /** The highest {@link #code}. */
-  int MOST_CODE = 255;
+  int MAX_CODE = 255;
 
   /**
    * Returns zlib compression (RFC 1950), which every node can read regardless of its configuration.

@@ -8,9 +8,6 @@
  *   <li>{@link io.bowline.raft.model.ReadMode} says how fresh a read must be.
  * </ul>
  *
- * <p>{@code Message}, {@code EntryBatch}, {@code Frame} and the other protocol types are needed
- * only by a custom storage or transport.
- *
  * <p>The types are immutable unless documented otherwise, and depend on no other package.
  */
 @NullMarked

@@ -1,11 +1,11 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.AppliedEntries;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.AppliedEntries;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.runtime.apply.ApplyPipeline;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;

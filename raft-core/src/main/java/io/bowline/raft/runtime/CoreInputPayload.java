@@ -1,7 +1,7 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.request.Proposal;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.Input;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.apply.ApplyPipeline;
 import io.bowline.raft.runtime.log.TailCache;
 import io.bowline.raft.runtime.request.ProposalTracker;

@@ -1,10 +1,10 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.Input;
-import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.Frame;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.log.LogWriter;
 import io.bowline.raft.runtime.peer.ReplicationIoResult;

@@ -2,8 +2,8 @@ package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Input;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.exec.Actor;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;

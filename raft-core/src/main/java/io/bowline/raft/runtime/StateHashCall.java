@@ -1,11 +1,11 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateHash;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.runtime.apply.StateHasher;
 import io.bowline.raft.runtime.compare.HashReport;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;

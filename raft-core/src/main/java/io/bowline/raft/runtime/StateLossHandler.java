@@ -4,7 +4,7 @@ import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.runtime.exec.HaltHandler;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.storage.RaftStorage;

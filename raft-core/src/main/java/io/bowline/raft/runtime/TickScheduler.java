@@ -1,7 +1,7 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.core.Input;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
@@ -48,7 +48,7 @@ public final class TickScheduler implements LeaderServices.Service {
   private static final long NONE = -1;
 
   /** A deadline that is pending but never reached, because replicated time ends before it. */
-  private static final long UNREACHABLE = Message.MAX_NUMBER + 1;
+  private static final long UNREACHABLE = EntryId.MAX_NUMBER + 1;
 
   private static final String NEXT_DEADLINE = "nextDeadline";
 

@@ -2,7 +2,7 @@ package io.bowline.raft.storage;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +29,7 @@ public interface BootArchive {
    * @param remembered the boot ID
    * @return whether it is a start of this storage
    */
-  Verdict find(Incarnation self, Incarnation peer, StartPair remembered);
+  Verdict find(Incarnation self, Incarnation peer, BootId remembered);
 
   /**
    * Notes in memory that a peer is about to store the current boot ID.
@@ -39,7 +39,7 @@ public interface BootArchive {
    * @param remembered the verified boot ID that the peer has stored so far, or {@code null}
    * @return whether the note is durable; if not, the handshake must wait for {@link #save}
    */
-  boolean add(Incarnation self, Incarnation peer, @Nullable StartPair remembered);
+  boolean add(Incarnation self, Incarnation peer, @Nullable BootId remembered);
 
   /**
    * Makes all earlier notes durable.

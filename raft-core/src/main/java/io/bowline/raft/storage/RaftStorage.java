@@ -2,13 +2,13 @@ package io.bowline.raft.storage;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.util.List;
@@ -22,26 +22,26 @@ import org.jspecify.annotations.Nullable;
  * The open durable state of one replica: identity, term and vote, log and snapshots.
  *
  * <p>The node's log stage, the serial task that performs its disk writes, calls {@link
- * #saveBallot}, {@link #append}, {@link #beginBehind}, {@link #idle} and {@link #saveLogEnd} one at
+ * #saveBallot}, {@link #append}, {@link #resetAfter}, {@link #idle} and {@link #saveLogEnd} one at
  * a time, each after the previous one has completed. Other threads may call {@link #read}
  * concurrently. A write may complete only when it would survive a power cut. After a write fails,
  * every later write must fail too (durability.md rule D-e).
  *
  * <p>A crash inside a write must leave a valid log: its indexes are contiguous, its terms and times
  * never decrease, and its recorded start is the entry just before its first one. The simplest way
- * is to make each call one transaction. {@link #append}, {@link #compact} and {@link #beginBehind}
+ * is to make each call one transaction. {@link #append}, {@link #compact} and {@link #resetAfter}
  * each state which partial results are allowed.
  *
- * <p>To support snapshots, override {@link #snapshots} and {@link #beginBehind}, and follow the
+ * <p>To support snapshots, override {@link #snapshots} and {@link #resetAfter}, and follow the
  * rules of {@link StorageProvider#resume}. To free the log's space, also override {@link #compact}
- * and {@link #beginsBehind}. {@link StorageProvider} lists the limits of a custom storage.
+ * and {@link #compactedIndex}. {@link StorageProvider} lists the limits of a custom storage.
  */
 public interface RaftStorage extends AutoCloseable {
   /**
    * The maximum number of peers whose latest start (boot ID) is stored. It is four times the
    * maximum group size.
    */
-  int MOST_REMEMBERED = 256;
+  int MAX_REMEMBERED_PEERS = 256;
 
   /** Returns the replica's identity, including its current boot ID and bootstrap state. */
   Identity identity();
@@ -70,7 +70,7 @@ public interface RaftStorage extends AutoCloseable {
    * Returns the latest boot ID (start counter and nonce) of each peer passed to {@link #remember}.
    * The handshake uses them to detect a peer restored from an old copy (identity.md rule 11).
    */
-  Map<Incarnation, StartPair> remembered();
+  Map<Incarnation, BootId> remembered();
 
   /**
    * Returns the newest boot ID (start counter and nonce) that any group sharing this storage has
@@ -82,20 +82,20 @@ public interface RaftStorage extends AutoCloseable {
    * @param peer the unique ID of the peer's replica
    * @return {@code null} if none is known or, by default, if groups do not share boot IDs
    */
-  default @Nullable StartPair sharedBootId(Incarnation peer) {
+  default @Nullable BootId sharedBootId(Incarnation peer) {
     return null;
   }
 
   /**
    * Durably stores a peer's latest boot ID (start counter and nonce), so that the node can later
-   * detect if that peer was restored from an old copy. If {@link #MOST_REMEMBERED} other peers are
-   * stored, evicts the least recently updated one that is not a member.
+   * detect if that peer was restored from an old copy. If {@link #MAX_REMEMBERED_PEERS} other peers
+   * are stored, evicts the least recently updated one that is not a member.
    *
    * @param isMember tests whether a peer is in the current membership
    * @return the ID of the evicted peer, or {@code null}
    * @throws StorageException if the boot ID could not be made durable
    */
-  @Nullable Incarnation remember(Incarnation of, StartPair pair, Predicate<Incarnation> isMember)
+  @Nullable Incarnation remember(Incarnation of, BootId pair, Predicate<Incarnation> isMember)
       throws StorageException;
 
   /**
@@ -105,7 +105,7 @@ public interface RaftStorage extends AutoCloseable {
    */
   default void rememberAsync(
       Incarnation of,
-      StartPair pair,
+      BootId pair,
       Predicate<Incarnation> isMember,
       BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
     Incarnation evicted;
@@ -229,12 +229,12 @@ public interface RaftStorage extends AutoCloseable {
 
   /** Notified when the storage runs out of disk space and when space is available again. */
   @FunctionalInterface
-  interface RoomListener {
+  interface DiskSpaceListener {
     /**
      * Reports that disk space has run out, or that it is available again if {@code lack} is {@code
      * null}. Called on any thread; must not block.
      */
-    void room(@Nullable IOException lack);
+    void diskSpaceChanged(@Nullable IOException lack);
   }
 
   /**
@@ -244,9 +244,9 @@ public interface RaftStorage extends AutoCloseable {
    * is available.
    *
    * <p>A storage that cannot wait for space may ignore the listener and fail the write, which halts
-   * the node. {@link #seekRoom} and {@link #waitNoLonger} then have nothing to do.
+   * the node. {@link #retryAllocation} and {@link #stopWaitingForSpace} then have nothing to do.
    */
-  void onRoom(RoomListener listener);
+  void onDiskSpace(DiskSpaceListener listener);
 
   /**
    * Sets a listener for fatal errors that did not arise from this group's own calls, as can happen
@@ -267,21 +267,21 @@ public interface RaftStorage extends AutoCloseable {
    * Retries allocating disk space. The node calls this periodically while the disk is full, even
    * during an append, because an append that lacks space stays pending until this call finds some.
    */
-  void seekRoom();
+  void retryAllocation();
 
   /**
    * Makes pending and future appends fail instead of waiting for disk space. Called before closing.
    * Otherwise an append on a full disk could delay the close, and the release of the directory
    * lock, forever.
    */
-  void waitNoLonger();
+  void stopWaitingForSpace();
 
   /**
    * Reads entries from {@code firstIndex}: at most {@code maxBytes} of encoded entries, but at
    * least one. The result is empty if the log ends earlier, and may omit entries whose append has
    * not completed.
    *
-   * <p>The result must also be empty if {@link #compact} or {@link #beginBehind} has discarded the
+   * <p>The result must also be empty if {@link #compact} or {@link #resetAfter} has discarded the
    * entry at {@code firstIndex}. Such reads are normal, because they race with both methods. If
    * either overtakes a read in progress, the read returns the old entries or an empty batch. An
    * exception would halt the node, and a batch must never start at another index.
@@ -310,9 +310,9 @@ public interface RaftStorage extends AutoCloseable {
    * log's recorded start must match its first entry. Delete entries and record the new start in one
    * transaction. A large compaction may take several such transactions, oldest entries first.
    *
-   * <p>The node calls this between log writes, or during one while the storage {@linkplain #onRoom
-   * lacks space}. It may block. An exception halts the node, so log a failure instead, and retry on
-   * the next call.
+   * <p>The node calls this between log writes, or during one while the storage {@linkplain
+   * #onDiskSpace lacks space}. It may block. An exception halts the node, so log a failure instead,
+   * and retry on the next call.
    */
   default void compact(long upTo) {}
 
@@ -332,13 +332,13 @@ public interface RaftStorage extends AutoCloseable {
   }
 
   /**
-   * Returns whether {@link #saveBallot}, {@link #append}, {@link #beginBehind}, {@link #idle},
-   * {@link #compact} and {@link #seekRoom} are non-blocking. If so, they are called directly on the
-   * thread that produces the work, still one at a time.
+   * Returns whether {@link #saveBallot}, {@link #append}, {@link #resetAfter}, {@link #idle},
+   * {@link #compact} and {@link #retryAllocation} are non-blocking. If so, they are called directly
+   * on the thread that produces the work, still one at a time.
    *
    * @return a constant value; false by default
    */
-  default boolean onlyHandsOver() {
+  default boolean isNonBlocking() {
     return false;
   }
 
@@ -359,7 +359,7 @@ public interface RaftStorage extends AutoCloseable {
    * Returns the index just before the first entry that compaction has retained. The node calls this
    * on the log stage after {@link #compact}, and expects {@link #read} to find every later entry.
    */
-  default long beginsBehind() {
+  default long compactedIndex() {
     return 0;
   }
 
@@ -372,7 +372,7 @@ public interface RaftStorage extends AutoCloseable {
    * <p>A crash must leave either the old log, which {@link StorageProvider#resume} then discards,
    * or the empty new one. It must never leave an old entry after the new start.
    */
-  default void beginBehind(SnapshotMeta snapshot, Completion done) {
+  default void resetAfter(SnapshotMeta snapshot, Completion done) {
     throw new IllegalStateException("this storage does not support snapshots");
   }
 

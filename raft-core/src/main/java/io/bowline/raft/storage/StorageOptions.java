@@ -1,6 +1,6 @@
 package io.bowline.raft.storage;
 
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 
 /**
  * Size settings of a segmented log.

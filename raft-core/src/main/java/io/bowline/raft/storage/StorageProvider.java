@@ -74,13 +74,13 @@ public interface StorageProvider {
    * ID with {@link Identity#nextStart}. That ID must be durable before this call returns.
    *
    * <p>A process can die after it has published the leader's snapshot, but before {@link
-   * RaftStorage#beginBehind}. A storage with snapshots must therefore also do the following
+   * RaftStorage#resetAfter}. A storage with snapshots must therefore also do the following
    * (durability.md rule D-i):
    *
    * <ol>
    *   <li>Call {@link SnapshotFiles#settle}, and then {@link SnapshotFiles#newest}.
    *   <li>If the log ends before that snapshot's last entry, or has another term at its index,
-   *       durably discard the whole log as {@code beginBehind} does. The node refuses to open
+   *       durably discard the whole log as {@code resetAfter} does. The node refuses to open
    *       otherwise.
    *   <li>Keep any other log, even if it starts after the snapshot. That happens when a newer
    *       snapshot is corrupt, and the node then asks the leader for one.
@@ -91,4 +91,14 @@ public interface StorageProvider {
    */
   RaftStorage resume(ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
       throws StorageException;
+
+  /**
+   * Returns a provider whose {@link #resume} refuses a group above an application level, before it
+   * changes any data. The default returns this provider, and the node checks the level afterwards.
+   *
+   * @param level the highest level that the application supports, at least 1
+   */
+  default StorageProvider withApplicationLevel(int level) {
+    return this;
+  }
 }

@@ -1,7 +1,7 @@
 package io.bowline.raft.storage;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.LogShape;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.LogShape;
 
 /**
  * The stored state of one Raft group in a directory that several groups share, as the host would

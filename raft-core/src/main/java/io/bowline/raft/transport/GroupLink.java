@@ -38,7 +38,7 @@ public interface GroupLink {
    * Sends a handshake message, even if the send queue is full. It must arrive in order and once. If
    * it cannot be queued, close the stream.
    */
-  void say(GroupWord message);
+  void sendHandshake(HandshakeMessage message);
 
   /**
    * Allows the group's Raft messages on this link after a successful handshake, and attributes

@@ -3,9 +3,9 @@ package io.bowline.raft.watch;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.model.Problems;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.internal.Problems;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;

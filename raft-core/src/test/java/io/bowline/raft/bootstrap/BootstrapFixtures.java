@@ -7,10 +7,10 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.StartPair;
-import io.bowline.raft.transport.DirectoryState;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -47,7 +47,7 @@ final class BootstrapFixtures {
     }
 
     @Override
-    public void say(GroupWord word) {}
+    public void sendHandshake(HandshakeMessage word) {}
 
     @Override
     public void admit(Peer peer) {}
@@ -90,16 +90,16 @@ final class BootstrapFixtures {
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < incarnations.length; i++) {
       if (incarnations[i] >= 0) {
-        members.add(list.members().get(i).named(incarnation(i + 1, incarnations[i])));
+        members.add(list.members().get(i).withIncarnation(incarnation(i + 1, incarnations[i])));
       }
     }
     return new Membership(members, list.settings());
   }
 
-  static DirectoryState state(int node, int incarnation, Founding founding, Membership list) {
-    return new DirectoryState(
+  static ReplicaState state(int node, int incarnation, Founding founding, Membership list) {
+    return new ReplicaState(
         incarnation(node, incarnation),
-        new StartPair(1, 1),
+        new BootId(1, 1),
         founding,
         list.listHash(),
         1,

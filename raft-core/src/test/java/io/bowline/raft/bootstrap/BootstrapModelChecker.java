@@ -6,8 +6,8 @@ import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -218,7 +218,7 @@ final class BootstrapModelChecker {
     return listOf(encodedState).member(BootstrapFixtures.id(member + 1)) != null;
   }
 
-  private DirectoryState stateOf(int member, int encodedState) {
+  private ReplicaState stateOf(int member, int encodedState) {
     boolean joins = BootstrapStateEncoder.isFresh(encodedState) && !isListed(member, encodedState);
     return BootstrapFixtures.state(
         member + 1,
@@ -306,7 +306,7 @@ final class BootstrapModelChecker {
     for (int b = 0; b < size; b++) {
       if (choice[b] != 0) {
         GroupLink link = BootstrapFixtures.link(b + 1, "to");
-        DirectoryState theirs = stateOf(b, choice[b] - 1);
+        ReplicaState theirs = stateOf(b, choice[b] - 1);
         long number = without.newestAnswers() ? 0 : requireNonNull(numbers.get(link));
         acts.addAll(protocol.onHelloReply(link, number, theirs));
       }
@@ -341,7 +341,7 @@ final class BootstrapModelChecker {
     return next < 0 && !isExcluded ? NONE : new Decision(next, isExcluded);
   }
 
-  private BootstrapProtocol newProtocol(NodeId self, DirectoryState state, Membership list) {
+  private BootstrapProtocol newProtocol(NodeId self, ReplicaState state, Membership list) {
     if (without == Without.NOTHING) {
       return new BootstrapProtocol(self, state, list, false, 0, 1);
     }

@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.transport.DirectoryState;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -53,11 +53,11 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   @Test
   void initialMembershipUsesConfiguredAddressesAndLowestVersionsThatPeersReport() {
     startAs(1, Founding.FRESH);
-    DirectoryState n2 = fresh(2);
+    ReplicaState n2 = fresh(2);
 
     replyFrom(
         2,
-        new DirectoryState(
+        new ReplicaState(
             n2.incarnation(), n2.start(), n2.founding(), n2.listHash(), 0, 4, "elsewhere:9"));
     replyFrom(3, fresh(3));
 
@@ -83,8 +83,8 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   }
 
   private static int bootstrappedLevel(Membership list, int supported) {
-    DirectoryState own =
-        new DirectoryState(
+    ReplicaState own =
+        new ReplicaState(
             fresh(1).incarnation(),
             fresh(1).start(),
             Founding.FRESH,
@@ -103,8 +103,8 @@ class BootstrapProtocolTest extends BootstrapTestBase {
         Membership.of(Member.voter(id(1), "host1:1").described(3, List.of("zone a")))
             .withFeatureLevel(1);
 
-    DirectoryState own =
-        new DirectoryState(
+    ReplicaState own =
+        new ReplicaState(
             fresh(1).incarnation(), fresh(1).start(), Founding.FRESH, list.listHash(), 1, 1, "");
 
     Membership record = new BootstrapProtocol(id(1), own, list, false, 0, 1).createRecord();

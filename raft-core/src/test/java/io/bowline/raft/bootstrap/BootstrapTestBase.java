@@ -10,8 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,15 +31,15 @@ abstract class BootstrapTestBase {
         id(node), state(node, 0, stored, INITIAL_LIST), INITIAL_LIST, false, 0, 100);
   }
 
-  static DirectoryState fresh(int node) {
+  static ReplicaState fresh(int node) {
     return state(node, 0, Founding.FRESH, INITIAL_LIST);
   }
 
-  static DirectoryState written(int node, Membership record) {
+  static ReplicaState written(int node, Membership record) {
     return state(node, 0, Founding.written(record), INITIAL_LIST);
   }
 
-  static DirectoryState complete(int node, Membership record) {
+  static ReplicaState complete(int node, Membership record) {
     return state(node, 0, Founding.complete(record), INITIAL_LIST);
   }
 
@@ -65,7 +65,7 @@ abstract class BootstrapTestBase {
     return requireNonNull(helloNumbers.get(link));
   }
 
-  void replyFrom(int node, DirectoryState theirs) {
+  void replyFrom(int node, ReplicaState theirs) {
     GroupLink link = link(node, "to");
     capture(protocol.onHelloReply(link, helloNumber(link), theirs));
   }

@@ -3,7 +3,7 @@ package io.bowline.raft.bootstrap;
 import io.bowline.raft.bootstrap.BootstrapFixtures.FakeLink;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.transport.DirectoryState;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -52,7 +52,7 @@ final class RandomBootstrapRun {
       FakeLink line,
       int node,
       long number,
-      DirectoryState senderState) {}
+      ReplicaState senderState) {}
 
   RandomBootstrapRun(long seed, int size) {
     this.random = new Random(seed);
@@ -65,7 +65,7 @@ final class RandomBootstrapRun {
   }
 
   private void start(int i, int incarnation, Founding durable) {
-    DirectoryState state = BootstrapFixtures.state(i + 1, incarnation, durable, list);
+    ReplicaState state = BootstrapFixtures.state(i + 1, incarnation, durable, list);
     BootstrapProtocol protocol =
         new BootstrapProtocol(BootstrapFixtures.id(i + 1), state, list, false, 0, 1);
     nodes[i] = new Node(incarnation, durable, protocol, size);
@@ -172,7 +172,7 @@ final class RandomBootstrapRun {
     FakeLink line = BootstrapFixtures.link(message.node + 1, message.line.name());
     if (message.isHello) {
       runEffects(to, message.to.protocol.onHello(line, message.senderState));
-      DirectoryState senderState = message.to.protocol.state();
+      ReplicaState senderState = message.to.protocol.state();
       inFlight.add(
           new Handshake(
               false, message.to, message.from, message.line, to, message.number, senderState));

@@ -1,9 +1,9 @@
 package io.bowline.raft.client;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -4,9 +4,9 @@ import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.ClientRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,13 +4,13 @@ import static io.bowline.raft.client.ScriptedNodes.payload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.SessionHeader;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -3,10 +3,10 @@ package io.bowline.raft.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
-import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.ClientReply;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;

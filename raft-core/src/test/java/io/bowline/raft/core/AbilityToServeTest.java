@@ -3,8 +3,8 @@ package io.bowline.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.MembershipOutcome.Reason;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.protocol.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

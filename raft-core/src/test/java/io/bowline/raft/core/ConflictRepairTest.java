@@ -2,15 +2,15 @@ package io.bowline.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.RecordText;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
@@ -28,8 +28,8 @@ class ConflictRepairTest {
   private static final long TERM = 10_000;
   private static final Membership MEMBERS =
       Membership.of(
-          Member.voter(LEADER, "").named(ScenarioCoreHarness.incarnationOf(LEADER)),
-          Member.voter(FOLLOWER, "").named(ScenarioCoreHarness.incarnationOf(FOLLOWER)));
+          Member.voter(LEADER, "").withIncarnation(ScenarioCoreHarness.incarnationOf(LEADER)),
+          Member.voter(FOLLOWER, "").withIncarnation(ScenarioCoreHarness.incarnationOf(FOLLOWER)));
 
   /**
    * The worst case: one divergent entry per term, with odd terms on the leader and even ones on the

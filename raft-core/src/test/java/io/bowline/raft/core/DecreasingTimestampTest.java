@@ -2,11 +2,11 @@ package io.bowline.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -59,6 +59,6 @@ class DecreasingTimestampTest {
 
   @Test
   void timeAboveTheMaximumIsRejected() {
-    assertRejected(receiveAppend(2, EntryId.ZERO, entry(1, 2, Message.MAX_NUMBER + 1)));
+    assertRejected(receiveAppend(2, EntryId.ZERO, entry(1, 2, EntryId.MAX_NUMBER + 1)));
   }
 }

@@ -2,14 +2,14 @@ package io.bowline.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -45,7 +45,7 @@ class ElectionBackoffTest {
   private static RaftCore core(long quiesceAfterNanos) {
     Member[] members =
         Stream.of(SELF, OTHER, NodeId.of("n3"))
-            .map(id -> Member.voter(id, "").named(ScenarioCoreHarness.incarnationOf(id)))
+            .map(id -> Member.voter(id, "").withIncarnation(ScenarioCoreHarness.incarnationOf(id)))
             .toArray(Member[]::new);
     CoreConfig config =
         new CoreConfig(

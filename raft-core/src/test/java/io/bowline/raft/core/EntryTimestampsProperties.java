@@ -2,8 +2,8 @@ package io.bowline.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.protocol.EntryBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -3,8 +3,8 @@ package io.bowline.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.RecordText;
+import io.bowline.raft.protocol.Message;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -56,7 +56,8 @@ class ExternalMembershipCasesTest {
         int id = Integer.parseInt(word.substring(1));
         if (id != 0 && now == null) {
           now =
-              Membership.of(Member.voter(peer(id).id(), "n" + id).named(peer(id).incarnation()))
+              Membership.of(
+                      Member.voter(peer(id).id(), "n" + id).withIncarnation(peer(id).incarnation()))
                   .withFeatureLevel(1);
         } else if (id != 0) {
           last.merge(id, word.charAt(0), (was, next) -> next == 'u' ? was : next);

@@ -2,14 +2,14 @@ package io.bowline.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.TermRun;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ExtremeMessageValuesTest {
   private static final NodeId N3 = NodeId.of("n3");
   private static final long[] BOUNDARY_VALUES = {
-    Long.MIN_VALUE, -1, 0, 1, 2, 3, Message.MAX_NUMBER, Message.MAX_NUMBER + 1, Long.MAX_VALUE
+    Long.MIN_VALUE, -1, 0, 1, 2, 3, EntryId.MAX_NUMBER, EntryId.MAX_NUMBER + 1, Long.MAX_VALUE
   };
   private static final long[] TERMS = {1, 2, 3};
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SnapshotId;
+import io.bowline.raft.protocol.SnapshotId;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -3,17 +3,17 @@ package io.bowline.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.TermRun;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -211,6 +211,6 @@ class InvariantTest {
   }
 
   private static Member member(Peer peer) {
-    return Member.voter(peer.id(), "").named(peer.incarnation());
+    return Member.voter(peer.id(), "").withIncarnation(peer.incarnation());
   }
 }

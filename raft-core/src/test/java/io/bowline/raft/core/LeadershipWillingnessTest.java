@@ -2,13 +2,13 @@ package io.bowline.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.LogShape;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -25,7 +25,7 @@ class LeadershipWillingnessTest {
           TestNode.config(SELF, INCARNATION),
           new Ballot(1, null),
           new LogShape(EntryId.ZERO, List.of(), List.of(), 0),
-          Membership.of(Member.voter(SELF, "n1:1").named(INCARNATION)),
+          Membership.of(Member.voter(SELF, "n1:1").withIncarnation(INCARNATION)),
           null,
           () -> 0);
   private final LeadershipWillingness willingness = state.willingness;

@@ -3,19 +3,19 @@ package io.bowline.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.Problems;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.model.internal.Problems;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -70,7 +70,7 @@ class LeaseAfterRestartTest {
   void noGroupCanConfigureALongerLeaseThanARestartedVoterAssumes() {
     Problems problems = new Problems("settings");
 
-    settings(LeaseGrant.MAX_LEASE_NANOS + 1).check(problems);
+    problems.check(settings(LeaseGrant.MAX_LEASE_NANOS + 1));
 
     assertThatThrownBy(problems::throwIfAny).hasMessageContaining("leaseBound");
   }
@@ -113,7 +113,7 @@ class LeaseAfterRestartTest {
   }
 
   private static Membership membership(long leaseBoundNanos) {
-    Member self = Member.voter(SELF.id(), "").named(SELF.incarnation());
+    Member self = Member.voter(SELF.id(), "").withIncarnation(SELF.incarnation());
     return new Membership(List.of(self), settings(leaseBoundNanos), List.of(), Origin.NONE);
   }
 

@@ -3,9 +3,9 @@ package io.bowline.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.TermRun;
-import io.bowline.raft.model.TermRuns;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.TermRun;
+import io.bowline.raft.protocol.internal.TermRuns;
 import java.util.ArrayList;
 import java.util.List;
 import net.jqwik.api.Arbitraries;

@@ -2,7 +2,6 @@ package io.bowline.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
@@ -11,6 +10,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Removal;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class MembershipLogTest {
   private static final Peer N3 = ScenarioCoreHarness.peerOf(NodeId.of("n3"));
 
   private static Member member(Peer peer) {
-    return Member.voter(peer.id(), "").named(peer.incarnation());
+    return Member.voter(peer.id(), "").withIncarnation(peer.incarnation());
   }
 
   private static MembershipAt at(long index, Peer... members) {

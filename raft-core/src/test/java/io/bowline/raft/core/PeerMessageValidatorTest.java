@@ -3,9 +3,9 @@ package io.bowline.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -1,15 +1,15 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

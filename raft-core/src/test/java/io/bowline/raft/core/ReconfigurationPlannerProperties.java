@@ -85,7 +85,10 @@ class ReconfigurationPlannerProperties {
     Membership now =
         Membership.of(
                 IntStream.rangeClosed(1, 3)
-                    .mapToObj(i -> Member.voter(id(i), id(i) + ":0").named(newIncarnation(id(i))))
+                    .mapToObj(
+                        i ->
+                            Member.voter(id(i), id(i) + ":0")
+                                .withIncarnation(newIncarnation(id(i))))
                     .toArray(Member[]::new))
             .withFeatureLevel(1);
     for (int round = 0; round < ROUNDS; round++) {

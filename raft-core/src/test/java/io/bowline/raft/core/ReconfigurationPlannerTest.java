@@ -56,7 +56,8 @@ class ReconfigurationPlannerTest {
   private static Membership voters(int count) {
     return Membership.of(
             IntStream.rangeClosed(1, count)
-                .mapToObj(i -> Member.voter(id(i), "n" + i + ":1").named(new Incarnation(0, i)))
+                .mapToObj(
+                    i -> Member.voter(id(i), "n" + i + ":1").withIncarnation(new Incarnation(0, i)))
                 .toArray(Member[]::new))
         .withFeatureLevel(1);
   }

@@ -1,15 +1,15 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.RecordText;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.Message;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -105,7 +105,11 @@ final class ScenarioSetup {
     Membership membership = ((Effect.MembershipChanged) read).membership();
     List<Member> named =
         membership.members().stream()
-            .map(m -> m.peer() != null ? m : m.named(ScenarioCoreHarness.incarnationOf(m.id())))
+            .map(
+                m ->
+                    m.peer() != null
+                        ? m
+                        : m.withIncarnation(ScenarioCoreHarness.incarnationOf(m.id())))
             .toList();
     return new Membership(named, membership.settings());
   }

@@ -1,14 +1,14 @@
 package io.bowline.raft.core;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -87,7 +87,7 @@ final class SlowDiskCluster {
     List<Member> members = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
       NodeId id = NodeId.of("n" + i);
-      members.add(Member.voter(id, "").named(ScenarioCoreHarness.incarnationOf(id)));
+      members.add(Member.voter(id, "").withIncarnation(ScenarioCoreHarness.incarnationOf(id)));
     }
     Membership initial = Membership.of(members.toArray(new Member[0]));
     for (Member member : members) {

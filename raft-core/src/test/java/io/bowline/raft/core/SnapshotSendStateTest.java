@@ -2,7 +2,7 @@ package io.bowline.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.SnapshotId;
+import io.bowline.raft.protocol.SnapshotId;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.Message;
 import java.util.ArrayList;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -21,7 +21,7 @@ class StartupCatchUpTrackerTest {
 
   private static Member voter(String name) {
     NodeId id = NodeId.of(name);
-    return Member.voter(id, "").named(ScenarioCoreHarness.incarnationOf(id));
+    return Member.voter(id, "").withIncarnation(ScenarioCoreHarness.incarnationOf(id));
   }
 
   /** Delivers the next entry from the leader of term 2. */

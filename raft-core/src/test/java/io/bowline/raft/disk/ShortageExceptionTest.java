@@ -31,7 +31,7 @@ class ShortageExceptionTest {
           ShortageException.diagnoseOpenDirectory(directory, translated)
         }) {
       assertThat(StorageException.isRetryable(error)).isTrue();
-      assertThat(DiskReserve.isLackOfSpace(error)).isFalse();
+      assertThat(StorageException.isLackOfSpace(error)).isFalse();
       assertThat(StorageException.of("cannot open", error))
           .hasMessageContaining("raise the open file limit")
           .hasMessageContaining("Zu viele offene Dateien");
@@ -41,7 +41,7 @@ class ShortageExceptionTest {
   @Test
   void failedCreationWithSpareDescriptorsMeansNoSpace() {
     IOException error = ShortageException.diagnoseOpen(directory.resolve("new"), true, translated);
-    assertThat(DiskReserve.isLackOfSpace(error)).isTrue();
+    assertThat(StorageException.isLackOfSpace(error)).isTrue();
   }
 
   @Test

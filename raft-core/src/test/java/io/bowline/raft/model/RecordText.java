@@ -1,5 +1,7 @@
 package io.bowline.raft.model;
 
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.TermRun;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;

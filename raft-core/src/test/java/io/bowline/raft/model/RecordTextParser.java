@@ -1,5 +1,8 @@
 package io.bowline.raft.model;
 
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.TermRun;
 import java.lang.reflect.ParameterizedType;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.core.Input;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,7 +94,8 @@ class RecordTextTest {
 
   @Test
   void arbitraryRecordRoundTrips() {
-    Membership members = Membership.of(Member.voter(N1, "").named(INCARNATION)).withFeatureLevel(1);
+    Membership members =
+        Membership.of(Member.voter(N1, "").withIncarnation(INCARNATION)).withFeatureLevel(1);
     CoreStatus status =
         new CoreStatus(
             N1,

@@ -2,7 +2,7 @@ package io.bowline.raft.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.runtime.log.TailCacheTest;
 import org.junit.jupiter.api.Test;
 

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.SnapshotCompression;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.exec.Actor;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.log.TailCacheTest;

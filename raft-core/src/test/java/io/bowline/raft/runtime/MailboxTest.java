@@ -2,15 +2,15 @@ package io.bowline.raft.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
-import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Frame;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.runtime.log.TailCache;
 import io.bowline.raft.runtime.log.TailCacheTest;

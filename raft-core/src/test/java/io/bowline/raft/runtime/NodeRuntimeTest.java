@@ -5,9 +5,9 @@ import static io.bowline.raft.runtime.exec.ManualEnvironment.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;

@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.CrashPairSweep;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.storage.common.LostReplica;
 import io.bowline.raft.storage.common.RebuildJournal;
@@ -130,7 +130,7 @@ class CrashPairTest {
           RaftStorage storage = start(layout, disk);
           Snapshots.publish(Objects.requireNonNull(storage.snapshots()), 9, 0, 10);
           acknowledged = 9;
-          storage.beginBehind(Snapshots.meta(9), ignored -> {});
+          storage.resetAfter(Snapshots.meta(9), ignored -> {});
         });
   }
 

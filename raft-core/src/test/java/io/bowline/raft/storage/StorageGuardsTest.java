@@ -16,9 +16,9 @@ import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -317,7 +317,7 @@ class StorageGuardsTest {
         storage.compact(index - 1);
       }
       if (faulty.fsyncsUntilFailure < 0) {
-        storage.seekRoom();
+        storage.retryAllocation();
         assertThat(StorageFixture.trySaveBallot(storage, new Ballot(9, null)))
             .as("write after fsync %d failed", failing)
             .hasMessageContaining("No space left");
@@ -340,7 +340,7 @@ class StorageGuardsTest {
     assertThat(append).isNotDone();
 
     faulty.failsToGrow = false;
-    storage.seekRoom();
+    storage.retryAllocation();
     assertThat(append).isCompletedWithValue(null);
   }
 

@@ -10,7 +10,7 @@ import io.bowline.raft.grpc.internal.tls.TlsContext;
 import io.bowline.raft.grpc.internal.tls.TrustSources;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.bowline.raft.grpc;
 
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 
 /**
  * Limits on the resources that all clients of a host may use together

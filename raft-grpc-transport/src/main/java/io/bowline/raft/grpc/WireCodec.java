@@ -6,11 +6,11 @@ import io.bowline.raft.grpc.internal.wire.ClientRequestCodec;
 import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
 import io.bowline.raft.grpc.internal.wire.Packet;
 import io.bowline.raft.grpc.internal.wire.PeerBatchCodec;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.transport.HandshakeMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -59,7 +59,7 @@ public final class WireCodec {
   }
 
   /** Encodes a handshake message. */
-  public static byte[] encode(GroupWord message) {
+  public static byte[] encode(HandshakeMessage message) {
     return toBytes(PeerBatchCodec.encode(List.of(new Packet.Handshake(GROUP_NUMBER, message))));
   }
 
@@ -107,7 +107,7 @@ public final class WireCodec {
    * @return the message, or null if only a later release knows its kind; skip such a message
    * @throws IOException if the bytes are not one valid handshake message
    */
-  public static @Nullable GroupWord decodeHandshake(byte[] bytes) throws IOException {
+  public static @Nullable HandshakeMessage decodeHandshake(byte[] bytes) throws IOException {
     Packet.Handshake packet =
         decodePacket(bytes, null, Packet.Handshake.class, "handshake message");
     return packet == null ? null : packet.message();

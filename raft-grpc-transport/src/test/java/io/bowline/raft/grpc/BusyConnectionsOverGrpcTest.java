@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
-import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.threads.DeferredWakeups;
 import java.util.ArrayList;
 import java.util.List;

@@ -17,12 +17,12 @@ import io.bowline.raft.grpc.internal.wire.PeerBatchCodec;
 import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.grpc.proto.ClientBatch;
 import io.bowline.raft.grpc.proto.PeerBatch;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
 import io.grpc.health.v1.HealthCheckRequest;
 import java.io.IOException;
@@ -403,7 +403,8 @@ class FloodTest {
           stream,
           new Packet.Handshake(
               i,
-              new GroupWord.Hello(GroupId.of("g" + i), i, TestHost.replicaState("n9", 1), false)));
+              new HandshakeMessage.Hello(
+                  GroupId.of("g" + i), i, TestHost.replicaState("n9", 1), false)));
     }
 
     awaitWarning("groups that are not served here");

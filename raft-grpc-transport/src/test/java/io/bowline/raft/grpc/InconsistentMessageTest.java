@@ -4,9 +4,9 @@ import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.TermRun;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;

@@ -3,10 +3,10 @@ package io.bowline.raft.grpc;
 import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.junit.conformance.Cable;
 import java.io.IOException;
 import java.time.Duration;

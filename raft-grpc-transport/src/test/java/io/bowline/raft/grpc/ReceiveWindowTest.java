@@ -4,9 +4,9 @@ import static io.bowline.raft.grpc.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SnapshotId;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SnapshotId;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -3,7 +3,7 @@ package io.bowline.raft.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.tcp.TcpProxy;
 import java.io.IOException;
 import java.net.Socket;

@@ -2,23 +2,23 @@ package io.bowline.raft.grpc;
 
 import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.grpc.internal.net.SystemScheduler;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.StartPair;
-import io.bowline.raft.transport.DirectoryState;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
+import io.bowline.raft.transport.ReplicaState;
 import io.bowline.raft.transport.TransportHandler;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -40,7 +40,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
 
   public record Received(GroupId group, Peer from, Message message) {}
 
-  public record Connected(GroupLink link, DirectoryState replicaState) {}
+  public record Connected(GroupLink link, ReplicaState replicaState) {}
 
   public record Gone(GroupId group, NodeId peer, long connection, int receivedBefore) {}
 
@@ -51,13 +51,13 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   public final Queue<GroupLink> opened = new ConcurrentLinkedQueue<>();
   public final Queue<GroupLink> closed = new ConcurrentLinkedQueue<>();
   public final Queue<Gone> gone = new ConcurrentLinkedQueue<>();
-  private final Map<GroupId, DirectoryState> replicas = new ConcurrentHashMap<>();
-  private final Map<GroupLink, DirectoryState> remoteReplicas = new ConcurrentHashMap<>();
+  private final Map<GroupId, ReplicaState> replicas = new ConcurrentHashMap<>();
+  private final Map<GroupLink, ReplicaState> remoteReplicas = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
   final AtomicLong requests = new AtomicLong();
   private final Queue<Runnable> held = new ConcurrentLinkedQueue<>();
   volatile boolean holdAnswers;
-  public volatile Function<DirectoryState, @Nullable String> refusalPolicy = replicaState -> null;
+  public volatile Function<ReplicaState, @Nullable String> refusalPolicy = replicaState -> null;
   volatile Function<ClientRequest, ClientReply> answer =
       request -> new ClientReply.Unknown(request.id(), "default test reply");
 
@@ -105,10 +105,10 @@ public final class TestHost implements TransportHandler, AutoCloseable {
    * Returns the state that a replica reports in a group handshake. {@code start} is the number of
    * times that its node has started.
    */
-  static DirectoryState replicaState(String node, long start) {
-    return new DirectoryState(
+  static ReplicaState replicaState(String node, long start) {
+    return new ReplicaState(
         new Incarnation(node.hashCode(), start),
-        new StartPair(start, 99),
+        new BootId(start, 99),
         Founding.FRESH,
         0x1234_5678L,
         1,
@@ -142,7 +142,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   }
 
   public Peer peer(GroupId group) {
-    DirectoryState own = replicas.getOrDefault(group, replicaState(id.value(), 1));
+    ReplicaState own = replicas.getOrDefault(group, replicaState(id.value(), 1));
     return new Peer(id, own.incarnation());
   }
 
@@ -166,31 +166,33 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   @Override
   public void opened(GroupLink link) {
     opened.add(link);
-    DirectoryState own = replicas.get(link.group());
+    ReplicaState own = replicas.get(link.group());
     if (own != null) {
-      link.say(new GroupWord.Hello(link.group(), numbers.incrementAndGet(), own, false));
+      link.sendHandshake(
+          new HandshakeMessage.Hello(link.group(), numbers.incrementAndGet(), own, false));
     }
   }
 
   @Override
-  public void said(GroupLink link, GroupWord handshake) {
-    DirectoryState own = replicas.get(link.group());
+  public void handshakeReceived(GroupLink link, HandshakeMessage handshake) {
+    ReplicaState own = replicas.get(link.group());
     if (own == null) {
       link.refuse("no replica of this group");
-    } else if (handshake instanceof GroupWord.Hello hello) {
+    } else if (handshake instanceof HandshakeMessage.Hello hello) {
       if (acceptOrRefuse(link, hello.self())) {
-        link.say(new GroupWord.Answer(link.group(), hello.number(), own, false, null));
+        link.sendHandshake(
+            new HandshakeMessage.Answer(link.group(), hello.number(), own, false, null));
       }
-    } else if (handshake instanceof GroupWord.Answer answer) {
+    } else if (handshake instanceof HandshakeMessage.Answer answer) {
       if (acceptOrRefuse(link, answer.self())) {
-        link.say(new GroupWord.Confirm(link.group(), answer.number(), null));
+        link.sendHandshake(new HandshakeMessage.Confirm(link.group(), answer.number(), null));
       }
     } else {
-      DirectoryState replicaState = remoteReplicas.get(link);
+      ReplicaState replicaState = remoteReplicas.get(link);
       if (replicaState != null) {
         link.admit(new Peer(link.peer(), replicaState.incarnation()));
-        if (handshake instanceof GroupWord.Confirm confirm) {
-          link.say(new GroupWord.Confirmed(link.group(), confirm.number()));
+        if (handshake instanceof HandshakeMessage.Confirm confirm) {
+          link.sendHandshake(new HandshakeMessage.Confirmed(link.group(), confirm.number()));
         } else if (link.isForEntries()) {
           connected.add(new Connected(link, replicaState));
         }
@@ -198,7 +200,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
     }
   }
 
-  private boolean acceptOrRefuse(GroupLink link, DirectoryState other) {
+  private boolean acceptOrRefuse(GroupLink link, ReplicaState other) {
     String refusal = refusalPolicy.apply(other);
     if (refusal != null) {
       link.refuse(refusal);

@@ -1,12 +1,12 @@
 package io.bowline.raft.grpc;
 
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.Transport;
 import io.bowline.raft.transport.TransportHandler;
@@ -47,8 +47,8 @@ record TimedTransport(Transport real, Queue<Long> callbackNanos) implements Tran
     }
 
     @Override
-    public void said(GroupLink link, GroupWord word) {
-      host.said(link, word);
+    public void handshakeReceived(GroupLink link, HandshakeMessage word) {
+      host.handshakeReceived(link, word);
     }
 
     @Override

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.transport.LocalNode;
 import java.nio.file.Path;
 import java.time.Duration;

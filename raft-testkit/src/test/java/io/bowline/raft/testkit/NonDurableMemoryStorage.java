@@ -2,21 +2,21 @@ package io.bowline.raft.testkit;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.StartPair;
-import io.bowline.raft.model.TermRuns;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.internal.TermRuns;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageProvider;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NonDurableMemoryStorage implements StorageProvider {
   private final List<EntryBatch> batches = new ArrayList<>();
-  private final Map<Incarnation, StartPair> peers = new LinkedHashMap<>();
+  private final Map<Incarnation, BootId> peers = new LinkedHashMap<>();
   private @Nullable Identity identity;
   private Ballot ballot = Ballot.NONE;
   private boolean open;
@@ -144,7 +144,7 @@ public final class NonDurableMemoryStorage implements StorageProvider {
     }
 
     @Override
-    public Map<Incarnation, StartPair> remembered() {
+    public Map<Incarnation, BootId> remembered() {
       synchronized (NonDurableMemoryStorage.this) {
         return Map.copyOf(peers);
       }
@@ -152,10 +152,10 @@ public final class NonDurableMemoryStorage implements StorageProvider {
 
     @Override
     public @Nullable Incarnation remember(
-        Incarnation of, StartPair pair, Predicate<Incarnation> isMember) {
+        Incarnation of, BootId pair, Predicate<Incarnation> isMember) {
       synchronized (NonDurableMemoryStorage.this) {
         Incarnation forgotten = null;
-        if (peers.remove(of) == null && peers.size() >= MOST_REMEMBERED) {
+        if (peers.remove(of) == null && peers.size() >= MAX_REMEMBERED_PEERS) {
           forgotten = peers.keySet().stream().filter(isMember.negate()).findFirst().orElseThrow();
           peers.remove(forgotten);
         }
@@ -238,13 +238,13 @@ public final class NonDurableMemoryStorage implements StorageProvider {
     }
 
     @Override
-    public void onRoom(RoomListener listener) {}
+    public void onDiskSpace(DiskSpaceListener listener) {}
 
     @Override
-    public void seekRoom() {}
+    public void retryAllocation() {}
 
     @Override
-    public void waitNoLonger() {}
+    public void stopWaitingForSpace() {}
 
     @Override
     public EntryBatch read(long firstIndex, long maxBytes) {

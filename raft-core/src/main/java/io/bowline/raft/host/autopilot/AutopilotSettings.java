@@ -1,7 +1,7 @@
 package io.bowline.raft.host.autopilot;
 
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;

@@ -1,16 +1,16 @@
 package io.bowline.raft.host.call;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.Submitter;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionOpening;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
@@ -19,7 +19,7 @@ import io.bowline.raft.runtime.request.ProposalTracer;
 import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.runtime.request.ReplyBuffer;
 import io.bowline.raft.runtime.request.ViewCall;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.watch.WatchProtocol;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,23 +88,23 @@ public final class ClientRequestBatch {
    * group's bootstrap ID, which distinguishes this group from an earlier one with the same name.
    * Any other request is refused unless a handshake on its connection confirmed the current ID.
    */
-  public void process(List<ClientRequest> batch, Greetings greetings) {
+  public void process(List<ClientRequest> batch, ClientHandshakes handshakes) {
     FoundingId bootstrapId = runtime.bootstrapId();
     if (bootstrapId == null) {
       Refusal notYet = NodeRuntime.notBootstrapped(runtime.bootstrapStatus());
       batch.forEach(request -> refuse(request.id(), notYet));
       return;
     }
-    FoundingId confirmedId = greetings.told(group);
+    FoundingId confirmedId = handshakes.bootstrapId(group);
     if (bootstrapId.equals(confirmedId) && !containsHandshake(batch)) {
-      execute(batch, greetings);
+      execute(batch, handshakes);
       return;
     }
     List<ClientRequest> accepted = new ArrayList<>(batch.size());
     for (ClientRequest request : batch) {
       if (request instanceof ClientRequest.Greet greet) {
-        handleHandshake(greet, bootstrapId, greetings);
-        confirmedId = greetings.told(group);
+        handleHandshake(greet, bootstrapId, handshakes);
+        confirmedId = handshakes.bootstrapId(group);
       } else if (bootstrapId.equals(confirmedId)) {
         accepted.add(request);
       } else {
@@ -117,7 +117,7 @@ public final class ClientRequestBatch {
     }
     // Call execute() even if the batch held only a handshake. The JVM then loads the request
     // handling classes now, instead of delaying the first requests after this node becomes leader.
-    execute(accepted, greetings);
+    execute(accepted, handshakes);
   }
 
   private static boolean containsHandshake(List<ClientRequest> batch) {
@@ -130,24 +130,24 @@ public final class ClientRequestBatch {
   }
 
   private void handleHandshake(
-      ClientRequest.Greet greet, FoundingId bootstrapId, Greetings greetings) {
+      ClientRequest.Greet greet, FoundingId bootstrapId, ClientHandshakes handshakes) {
     FoundingId pinned = greet.pinned();
     if (pinned == null || pinned.equals(bootstrapId)) {
-      greetings.tell(greet.group(), bootstrapId);
+      handshakes.record(greet.group(), bootstrapId);
       replies.add(new ClientReply.Founded(greet.id(), bootstrapId, limits.maxCommandBytes()));
-      runtime.membershipPublisher().subscribe(greetings, replies);
+      runtime.membershipPublisher().subscribe(handshakes, replies);
     } else {
-      greetings.forget(greet.group());
+      handshakes.forget(greet.group());
       refuse(greet.id(), new Refusal.OtherFounding(pinned, bootstrapId));
     }
   }
 
-  private void execute(List<ClientRequest> batch, Greetings greetings) {
+  private void execute(List<ClientRequest> batch, ClientHandshakes handshakes) {
     List<RemoteProposal> proposals = new ArrayList<>(batch.size());
     List<RemoteQuery> queries = new ArrayList<>(0);
     for (ClientRequest request : batch) {
       if (request instanceof ClientRequest.Command command) {
-        Refusal invalid = validate(command.command(), greetings.submitter());
+        Refusal invalid = validate(command.command(), handshakes.submitter());
         if (invalid != null) {
           refuse(command.id(), invalid);
         } else {
@@ -164,7 +164,7 @@ public final class ClientRequestBatch {
       } else if (request instanceof ClientRequest.Query query) {
         queries.add(new RemoteQuery(query));
       } else if (request instanceof ClientRequest.OpenSession open) {
-        Payload opening = new SessionOpening(open.key(), greetings.name()).payload();
+        Payload opening = new SessionOpening(open.key(), handshakes.name()).payload();
         proposals.add(proposal(open, EntryType.SESSION_OPEN, null, opening));
       } else if (request instanceof ClientRequest.CloseSession close) {
         proposals.add(proposal(request, EntryType.SESSION_CLOSE, close.session(), Payload.EMPTY));

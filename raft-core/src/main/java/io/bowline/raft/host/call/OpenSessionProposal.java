@@ -1,10 +1,10 @@
 package io.bowline.raft.host.call;
 
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.Proposal;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,9 @@
 package io.bowline.raft.host.call;
 
-import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.runtime.request.ReplyBuffer;

@@ -1,11 +1,11 @@
 package io.bowline.raft.host.common;
 
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.ReplyBuffer;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +34,7 @@ public interface OpenGroups {
    * thread.
    */
   interface ClientRequestHandler {
-    void handle(List<ClientRequest> batch, Greetings greetings, ReplyBuffer replies);
+    void handle(List<ClientRequest> batch, ClientHandshakes handshakes, ReplyBuffer replies);
   }
 
   /** Returns the group's replica, or null if the group is not open. */

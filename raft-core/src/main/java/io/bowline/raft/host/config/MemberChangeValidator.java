@@ -3,7 +3,7 @@ package io.bowline.raft.host.config;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package io.bowline.raft.host.config;
 
 import io.bowline.raft.model.ConfigException;
-import io.bowline.raft.model.Problems;
-import io.bowline.raft.model.Units;
+import io.bowline.raft.model.internal.Problems;
+import io.bowline.raft.model.internal.Units;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -10,7 +10,7 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.common.ServiceDirectory;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.group.GroupStorageProvider;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import java.io.IOException;
@@ -45,7 +45,8 @@ public record StoragePrecheck(
    * Throws if the storage is empty and {@code other} holds a usable replica of this group and node.
    * A restore was then probably given the wrong path, and a new replica would hide its data.
    */
-  public void requireNotMisplacedIn(SegmentedStorage other, Path otherPath) throws HostException {
+  public void requireNotMisplacedIn(GroupStorageProvider other, Path otherPath)
+      throws HostException {
     Identity found;
     try {
       found = isEmpty() && other.exists() ? other.owner() : null;
@@ -96,7 +97,7 @@ public record StoragePrecheck(
 
   private static @Nullable Identity groupIdentity(Disk disk, Path directory) {
     try {
-      return new SegmentedStorage(disk, directory, StorageOptions.defaults(), Runnable::run)
+      return new GroupStorageProvider(disk, directory, StorageOptions.defaults(), Runnable::run)
           .owner();
     } catch (StorageException notAGroupDirectory) {
       return null;

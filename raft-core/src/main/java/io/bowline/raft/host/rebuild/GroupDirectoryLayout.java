@@ -7,7 +7,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.group.GroupStorageProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -23,7 +23,7 @@ public record GroupDirectoryLayout(
     NodeEnvironment environment,
     GroupId group,
     Path path,
-    SegmentedStorage storage)
+    GroupStorageProvider storage)
     implements DirectoryRebuilder.Layout {
   @Override
   public RebuildDecision.Contents inspect() throws IOException {

@@ -2,7 +2,7 @@ package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.LogThrottle;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;

@@ -1,17 +1,17 @@
 package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.model.TermRuns;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
+import io.bowline.raft.protocol.internal.TermRuns;
 import io.bowline.raft.runtime.compare.ReplyHashes;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;

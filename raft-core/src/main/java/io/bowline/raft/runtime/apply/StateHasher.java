@@ -1,13 +1,13 @@
 package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.logging.BlockedCallDetector;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateHash;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;

@@ -2,8 +2,8 @@ package io.bowline.raft.runtime.apply;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;

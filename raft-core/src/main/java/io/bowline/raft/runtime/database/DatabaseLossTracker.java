@@ -1,8 +1,8 @@
 package io.bowline.raft.runtime.database;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.state.StateContext;

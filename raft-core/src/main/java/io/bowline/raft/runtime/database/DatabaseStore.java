@@ -3,12 +3,12 @@ package io.bowline.raft.runtime.database;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.HaltHandler;

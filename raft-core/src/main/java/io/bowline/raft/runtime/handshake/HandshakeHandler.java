@@ -2,7 +2,7 @@ package io.bowline.raft.runtime.handshake;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 
 /** Receives the transport's handshake events for one group, on any thread. */
 public interface HandshakeHandler {
@@ -12,7 +12,7 @@ public interface HandshakeHandler {
   void onLinkOpened(GroupLink link);
 
   /** Called when a handshake message arrives. */
-  void onMessage(GroupLink link, GroupWord message);
+  void onMessage(GroupLink link, HandshakeMessage message);
 
   /** Called when the peer refuses to exchange this group's messages over the connection. */
   void onLinkRefused(GroupLink link, String reason);

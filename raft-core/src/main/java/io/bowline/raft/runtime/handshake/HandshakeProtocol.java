@@ -8,15 +8,15 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.BootArchive.Verdict;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +57,7 @@ final class HandshakeProtocol {
      * Reports which replica a handshake found under this node ID. It is a member or could be added
      * as one. {@code remote} is null if the replica is no longer reachable.
      */
-    void onIdentified(NodeId id, @Nullable DirectoryState remote);
+    void onIdentified(NodeId id, @Nullable ReplicaState remote);
 
     /** A peer reports that the membership entry at this index removed this replica. */
     void onRemoved(long index);
@@ -66,7 +66,7 @@ final class HandshakeProtocol {
      * A peer reports that the group needs a higher feature or application level than this node's
      * software supports.
      */
-    void onTooOld(NodeId witness, GroupWord.TooOld message);
+    void onTooOld(NodeId witness, HandshakeMessage.TooOld message);
 
     /**
      * Called when a connection that this node opened has completed its handshake and can carry Raft
@@ -107,13 +107,13 @@ final class HandshakeProtocol {
     boolean sentIsMember;
 
     /** The peer's description of itself. */
-    @Nullable DirectoryState remote;
+    @Nullable ReplicaState remote;
 
     /**
      * The boot ID of the peer's latest startup that this node knew of, as sent to the peer in this
      * handshake. The peer uses it to check that its own data is not an old copy.
      */
-    @Nullable StartPair sentBootId;
+    @Nullable BootId sentBootId;
 
     /**
      * Whether the latest {@link Listener#onIdentified} report for the peer's node ID came from this
@@ -193,7 +193,7 @@ final class HandshakeProtocol {
   /** Notifies joining replicas that the new membership includes them (identity.md rule 16). */
   void onMembershipChanged() {
     for (LinkState state : List.copyOf(links.values())) {
-      DirectoryState known = state.remote;
+      ReplicaState known = state.remote;
       if (state.link.isDialled()
           && known != null
           && !known.founding().isComplete()
@@ -214,11 +214,11 @@ final class HandshakeProtocol {
   }
 
   private boolean dismissIfExcluded(LinkState state) {
-    DirectoryState remote = state.remote;
+    ReplicaState remote = state.remote;
     if (committed == null || remote == null || state.link.isDialled()) {
       return false;
     }
-    GroupWord message = dismissal(committed, remote, state.number);
+    HandshakeMessage message = dismissal(committed, remote, state.number);
     if (message != null) {
       send(state, message);
     }
@@ -230,10 +230,12 @@ final class HandshakeProtocol {
    * version, or returns null. The peer cannot learn either from the log: a removed replica receives
    * no entries, and an old one cannot read them.
    */
-  private @Nullable GroupWord dismissal(Membership membership, DirectoryState remote, long number) {
+  private @Nullable HandshakeMessage dismissal(
+      Membership membership, ReplicaState remote, long number) {
     OptionalLong removedAt = membership.removedAt(remote.incarnation());
     if (removedAt.isPresent()) {
-      return new GroupWord.Removed(group, number, remote.incarnation(), removedAt.getAsLong());
+      return new HandshakeMessage.Removed(
+          group, number, remote.incarnation(), removedAt.getAsLong());
     }
     GroupSettings required = membership.settings();
     boolean tooOld =
@@ -242,11 +244,12 @@ final class HandshakeProtocol {
     boolean listed =
         membership.members().stream().anyMatch(m -> remote.incarnation().equals(m.incarnation()));
     return tooOld && listed
-        ? new GroupWord.TooOld(group, number, required.featureLevel(), required.applicationLevel())
+        ? new HandshakeMessage.TooOld(
+            group, number, required.featureLevel(), required.applicationLevel())
         : null;
   }
 
-  private boolean isKnownMember(@Nullable DirectoryState other) {
+  private boolean isKnownMember(@Nullable ReplicaState other) {
     return bootstrap.isComplete() && other != null && isMember.test(other.incarnation());
   }
 
@@ -254,7 +257,7 @@ final class HandshakeProtocol {
     state.number = number;
     state.sentComplete = bootstrap.isComplete();
     state.sentIsMember = isKnownMember(state.remote);
-    send(state, new GroupWord.Hello(group, number, bootstrap.state(), state.sentIsMember));
+    send(state, new HandshakeMessage.Hello(group, number, bootstrap.state(), state.sentIsMember));
   }
 
   // ---- transport events
@@ -276,30 +279,31 @@ final class HandshakeProtocol {
     }
   }
 
-  void onMessage(GroupLink link, GroupWord message) {
+  void onMessage(GroupLink link, HandshakeMessage message) {
     LinkState state = links.computeIfAbsent(link, LinkState::new);
-    boolean fromDialer = message instanceof GroupWord.Hello || message instanceof GroupWord.Confirm;
+    boolean fromDialer =
+        message instanceof HandshakeMessage.Hello || message instanceof HandshakeMessage.Confirm;
     if (fromDialer == link.isDialled()) {
       refuse(
           state,
           "handshake message "
               + message.getClass().getSimpleName()
               + " was sent by the wrong end of the connection, which violates the protocol");
-    } else if (message instanceof GroupWord.Hello hello) {
+    } else if (message instanceof HandshakeMessage.Hello hello) {
       onHello(state, hello);
-    } else if (message instanceof GroupWord.Removed removed) {
+    } else if (message instanceof HandshakeMessage.Removed removed) {
       if (removed.directory().equals(bootstrap.state().incarnation())) {
         listener.onRemoved(removed.index());
       }
     } else if (message.number() != state.number) {
       return; // ignore a late message from an earlier handshake attempt
-    } else if (message instanceof GroupWord.TooOld old) {
+    } else if (message instanceof HandshakeMessage.TooOld old) {
       if (state.remote != null && bootstrap.allowsMessagesWith(state.remote)) {
         listener.onTooOld(link.peer(), old);
       }
-    } else if (message instanceof GroupWord.Answer answer) {
+    } else if (message instanceof HandshakeMessage.Answer answer) {
       onAnswer(state, answer);
-    } else if (message instanceof GroupWord.Confirm confirm) {
+    } else if (message instanceof HandshakeMessage.Confirm confirm) {
       onConfirm(state, confirm);
     } else {
       onConfirmed(state);
@@ -313,8 +317,8 @@ final class HandshakeProtocol {
    * peer is then rejected, because it lets the peer detect that its data directory was restored
    * from a copy.
    */
-  private void onHello(LinkState state, GroupWord.Hello hello) {
-    DirectoryState remote = hello.self();
+  private void onHello(LinkState state, HandshakeMessage.Hello hello) {
+    ReplicaState remote = hello.self();
     state.remote = remote;
     state.number = hello.number();
     sendAnswer(state, remote);
@@ -333,19 +337,19 @@ final class HandshakeProtocol {
     }
   }
 
-  private void sendAnswer(LinkState state, DirectoryState remote) {
+  private void sendAnswer(LinkState state, ReplicaState remote) {
     state.sentComplete = bootstrap.isComplete();
     state.sentBootId = bootIds.latest(remote.incarnation());
     send(
         state,
-        new GroupWord.Answer(
+        new HandshakeMessage.Answer(
             group, state.number, bootstrap.state(), isKnownMember(remote), state.sentBootId));
   }
 
   /** Repeats the handshakes that the peer answered before its bootstrap was complete. */
   private void restartHandshakes(NodeId peer) {
     for (LinkState state : List.copyOf(links.values())) {
-      DirectoryState known = state.remote;
+      ReplicaState known = state.remote;
       if (state.link.isDialled()
           && state.link.peer().equals(peer)
           && known != null
@@ -356,8 +360,8 @@ final class HandshakeProtocol {
     }
   }
 
-  private void onConfirm(LinkState state, GroupWord.Confirm confirm) {
-    DirectoryState remote = state.remote;
+  private void onConfirm(LinkState state, HandshakeMessage.Confirm confirm) {
+    ReplicaState remote = state.remote;
     if (remote == null || !state.sentComplete || !bootstrap.allowsMessagesWith(remote)) {
       refuse(
           state,
@@ -369,14 +373,14 @@ final class HandshakeProtocol {
       sendAnswer(state, remote);
     } else if (verifyOwnBootId(state, remote, confirm.remembered())
         && archiveOwnBootId(state, remote, confirm.remembered(), confirm)) {
-      admit(state, remote, new GroupWord.Confirmed(group, state.number));
+      admit(state, remote, new HandshakeMessage.Confirmed(group, state.number));
     }
   }
 
   // ---- as the dialer
 
-  private void onAnswer(LinkState state, GroupWord.Answer answer) {
-    DirectoryState remote = answer.self();
+  private void onAnswer(LinkState state, HandshakeMessage.Answer answer) {
+    ReplicaState remote = answer.self();
     state.remote = remote;
     String stale = describeIfRestored(state, remote);
     boolean sameGroup = !remote.founding().excludes(bootstrap.state().founding());
@@ -409,7 +413,7 @@ final class HandshakeProtocol {
     } else if (verifyOwnBootId(state, remote, answer.remembered())
         && archiveOwnBootId(state, remote, answer.remembered(), answer)) {
       state.sentBootId = bootIds.latest(remote.incarnation());
-      send(state, new GroupWord.Confirm(group, state.number, state.sentBootId));
+      send(state, new HandshakeMessage.Confirm(group, state.number, state.sentBootId));
     }
   }
 
@@ -433,7 +437,7 @@ final class HandshakeProtocol {
    * Whether the peer's answer is outdated: it says that the peer has not completed bootstrap, but a
    * message on another connection has already shown that it has.
    */
-  private boolean hasSinceBootstrapped(DirectoryState answered) {
+  private boolean hasSinceBootstrapped(ReplicaState answered) {
     return !answered.founding().isComplete()
         && links.values().stream()
             .map(state -> state.remote)
@@ -445,7 +449,7 @@ final class HandshakeProtocol {
   }
 
   private void onConfirmed(LinkState state) {
-    DirectoryState remote = state.remote;
+    ReplicaState remote = state.remote;
     if (remote == null || !state.sentComplete || !bootstrap.allowsMessagesWith(remote)) {
       refuse(
           state,
@@ -466,7 +470,7 @@ final class HandshakeProtocol {
    * Allows Raft messages on the link once the peer's boot ID, which identifies its current startup,
    * is stored durably (identity.md rule 11).
    */
-  private void admit(LinkState state, DirectoryState remote, @Nullable GroupWord last) {
+  private void admit(LinkState state, ReplicaState remote, @Nullable HandshakeMessage last) {
     long number = state.number;
     bootIds.remember(
         remote.incarnation(),
@@ -492,7 +496,7 @@ final class HandshakeProtocol {
    * what the checks find.
    */
   private boolean archiveOwnBootId(
-      LinkState state, DirectoryState remote, @Nullable StartPair remembered, GroupWord message) {
+      LinkState state, ReplicaState remote, @Nullable BootId remembered, HandshakeMessage message) {
     return bootIds.archiveOwnBootId(
         remote.incarnation(),
         remembered,
@@ -508,7 +512,7 @@ final class HandshakeProtocol {
    * its data directory was restored from a copy, unless the records do not reach back that far.
    */
   private boolean verifyOwnBootId(
-      LinkState state, DirectoryState remote, @Nullable StartPair remembered) {
+      LinkState state, ReplicaState remote, @Nullable BootId remembered) {
     if (remembered == null || storage.identity().holds(remembered)) {
       return true;
     }
@@ -526,7 +530,7 @@ final class HandshakeProtocol {
   }
 
   /** Judges a boot ID that the identity's history lacks. */
-  private Verdict findInArchive(Incarnation peer, StartPair remembered) {
+  private Verdict findInArchive(Incarnation peer, BootId remembered) {
     Identity self = storage.identity();
     if (!self.starts().hasForgotten(remembered)) {
       return Verdict.FOREIGN;
@@ -539,15 +543,15 @@ final class HandshakeProtocol {
    * Returns an error message if the peer's boot ID (restart counter and nonce) shows that it was
    * restored from a copy, otherwise null (identity.md rule 12).
    */
-  private @Nullable String describeIfRestored(LinkState state, DirectoryState remote) {
+  private @Nullable String describeIfRestored(LinkState state, ReplicaState remote) {
     return bootIds.isStale(remote.incarnation(), remote.start())
         ? PeerDiagnostics.describeRestoredPeer(
             state.link.peer(), remote, bootIds.latest(remote.incarnation()))
         : null;
   }
 
-  private void send(LinkState state, GroupWord message) {
-    callTransport(state, () -> state.link.say(message));
+  private void send(LinkState state, HandshakeMessage message) {
+    callTransport(state, () -> state.link.sendHandshake(message));
   }
 
   /**

@@ -23,9 +23,9 @@ import io.bowline.raft.runtime.peer.PeerAddresses;
 import io.bowline.raft.runtime.state.CompatibilityLevels;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.threads.DeferredWakeups;
-import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
+import io.bowline.raft.transport.ReplicaState;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -154,7 +154,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
    * Builds the input that tells the core which replica is reachable under a node ID, or that none
    * is.
    */
-  public static Input replicaInput(NodeId id, @Nullable DirectoryState replica) {
+  public static Input replicaInput(NodeId id, @Nullable ReplicaState replica) {
     return new Input.ReplicaIdentified(
         id,
         replica == null
@@ -232,7 +232,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   }
 
   @Override
-  public void onMessage(GroupLink link, GroupWord message) {
+  public void onMessage(GroupLink link, HandshakeMessage message) {
     if (queuedMessages.get() >= MAX_QUEUED_MESSAGES) {
       link.refuse("too many handshake messages are queued; retry later");
       return;
@@ -476,7 +476,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     }
 
     @Override
-    public void onIdentified(NodeId id, @Nullable DirectoryState replica) {
+    public void onIdentified(NodeId id, @Nullable ReplicaState replica) {
       if (diagnostics.recordReplica(id, replica == null ? null : replica.incarnation())
           && describeMismatch(id) != null) {
         scheduleMismatchCheck(id);
@@ -490,7 +490,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     }
 
     @Override
-    public void onTooOld(NodeId witness, GroupWord.TooOld required) {
+    public void onTooOld(NodeId witness, HandshakeMessage.TooOld required) {
       String subject = "the group, according to " + witness + ",";
       String unsupported =
           levels.describeUnsupported(required.featureLevel(), required.applicationLevel(), subject);

@@ -2,7 +2,7 @@ package io.bowline.raft.runtime.handshake;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.RaftStorage;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ final class PeerBootRegistry {
   private final Consumer<Runnable> handshakeStage;
   private final Predicate<Incarnation> isMember;
   private final BiConsumer<String, StorageException> onWriteFailed;
-  private final Map<Incarnation, StartPair> durable;
+  private final Map<Incarnation, BootId> durable;
 
   /** Writes that failed for lack of disk space or file descriptors, oldest first. */
   private final List<Runnable> retries = new ArrayList<>();
@@ -59,10 +59,10 @@ final class PeerBootRegistry {
   }
 
   /** The latest boot ID (restart counter and nonce) seen from the replica, or null. */
-  @Nullable StartPair latest(Incarnation replica) {
+  @Nullable BootId latest(Incarnation replica) {
     // When several groups share one log, the storage keeps a single record of each peer's latest
     // startup for all of them. Prefer that record, because another group may have updated it.
-    StartPair shared = storage.sharedBootId(replica);
+    BootId shared = storage.sharedBootId(replica);
     return shared != null ? shared : durable.get(replica);
   }
 
@@ -70,8 +70,8 @@ final class PeerBootRegistry {
    * Whether the peer's boot ID (restart counter and nonce) is older than the last one seen from it
    * or conflicts with that one. If so, the peer's data directory was restored from a copy.
    */
-  boolean isStale(Incarnation replica, StartPair bootId) {
-    StartPair known = latest(replica);
+  boolean isStale(Incarnation replica, BootId bootId) {
+    BootId known = latest(replica);
     return known != null
         && (bootId.counter() < known.counter()
             || (bootId.counter() == known.counter() && !bootId.equals(known)));
@@ -81,7 +81,7 @@ final class PeerBootRegistry {
    * Stores the boot ID that identifies a peer's current startup. Runs {@code onDurable} once it is
    * on disk, unless the peer has restarted again by then.
    */
-  void remember(Incarnation replica, StartPair bootId, Runnable onDurable) {
+  void remember(Incarnation replica, BootId bootId, Runnable onDurable) {
     if (bootId.equals(durable.get(replica))) {
       onDurable.run();
     } else {
@@ -93,7 +93,7 @@ final class PeerBootRegistry {
    * Archives this replica's current boot ID as one that the peer may store. Returns true if that is
    * durable already. Otherwise {@code retry} runs after the write.
    */
-  boolean archiveOwnBootId(Incarnation peer, @Nullable StartPair remembered, Runnable retry) {
+  boolean archiveOwnBootId(Incarnation peer, @Nullable BootId remembered, Runnable retry) {
     BootArchive archive = storage.bootArchive();
     if (archive == null || archive.add(storage.identity().incarnation(), peer, remembered)) {
       return true;
@@ -117,7 +117,7 @@ final class PeerBootRegistry {
     due.forEach(Runnable::run);
   }
 
-  private void write(Incarnation replica, StartPair bootId, Runnable onDurable) {
+  private void write(Incarnation replica, BootId bootId, Runnable onDurable) {
     storage.rememberAsync(
         replica,
         bootId,
@@ -143,7 +143,7 @@ final class PeerBootRegistry {
 
   private void onFailure(String file, StorageException failure, Runnable retry) {
     if (failure.retryable()) {
-      if (retries.size() == RaftStorage.MOST_REMEMBERED) {
+      if (retries.size() == RaftStorage.MAX_REMEMBERED_PEERS) {
         retries.remove(0); // peers keep redialling, and the oldest links have closed
       }
       retries.add(retry);

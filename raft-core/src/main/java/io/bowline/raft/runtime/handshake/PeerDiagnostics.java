@@ -5,9 +5,9 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.Identity;
-import io.bowline.raft.transport.DirectoryState;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -133,7 +133,7 @@ public final class PeerDiagnostics {
    * Builds the error for a peer that was restored from a copy: its boot ID (restart counter and
    * nonce) cannot follow the one last seen from it.
    */
-  static String describeRestoredPeer(NodeId peer, DirectoryState remote, @Nullable StartPair seen) {
+  static String describeRestoredPeer(NodeId peer, ReplicaState remote, @Nullable BootId seen) {
     return "node "
         + peer
         + " at "
@@ -150,7 +150,7 @@ public final class PeerDiagnostics {
    * a startup that a peer remembers.
    */
   static String describeRestoredSelf(
-      NodeId peer, DirectoryState remote, StartPair remembered, StartPair now) {
+      NodeId peer, ReplicaState remote, BootId remembered, BootId now) {
     return peer
         + " at "
         + remote.address()
@@ -163,7 +163,7 @@ public final class PeerDiagnostics {
   }
 
   /** Builds the error for a start that a peer remembers, and that is older than all records. */
-  static String describeForgottenBoot(NodeId peer, Identity self, StartPair remembered) {
+  static String describeForgottenBoot(NodeId peer, Identity self, BootId remembered) {
     return peer
         + " remembers start "
         + remembered.counter()

@@ -1,7 +1,7 @@
 package io.bowline.raft.runtime.log;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.RaftStorage;
 import org.jspecify.annotations.Nullable;
 

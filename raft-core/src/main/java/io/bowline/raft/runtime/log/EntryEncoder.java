@@ -1,9 +1,9 @@
 package io.bowline.raft.runtime.log;
 
 import io.bowline.raft.core.Effect;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.runtime.request.Proposal;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.bowline.raft.runtime.log;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.EntryBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package io.bowline.raft.runtime.peer;
 
 import io.bowline.raft.core.Effect;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

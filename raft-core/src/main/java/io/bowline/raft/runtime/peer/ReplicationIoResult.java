@@ -3,8 +3,8 @@ package io.bowline.raft.runtime.peer;
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
 /** The result of background disk I/O for replication, on its way back to the Raft stage. */

@@ -1,12 +1,12 @@
 package io.bowline.raft.runtime.request;
 
-import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +28,7 @@ public final class MembershipPublisher {
   /**
    * The open connections that have completed a handshake. Its lock also guards {@link #published}.
    */
-  private final Map<Greetings, ReplyBuffer> subscribers = new LinkedHashMap<>();
+  private final Map<ClientHandshakes, ReplyBuffer> subscribers = new LinkedHashMap<>();
 
   private ClientReply.@Nullable Members published;
 
@@ -41,10 +41,10 @@ public final class MembershipPublisher {
    * Sends the member addresses to a client connection, now and on every change until it closes. The
    * caller must flush {@code replies} afterwards. Thread-safe.
    */
-  public void subscribe(Greetings connection, ReplyBuffer replies) {
+  public void subscribe(ClientHandshakes connection, ReplyBuffer replies) {
     // Use a local variable, so that the cleanup lambda does not retain this publisher. The
     // connection may outlive the node.
-    Map<Greetings, ReplyBuffer> all = subscribers;
+    Map<ClientHandshakes, ReplyBuffer> all = subscribers;
     synchronized (all) {
       all.put(connection, replies);
       if (published != null) {

@@ -1,10 +1,10 @@
 package io.bowline.raft.runtime.request;
 
 import io.bowline.raft.logging.GuardedLogger;
-import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +38,7 @@ public final class ReplyBuffer {
 
   /** Returns a refusal if the connection cannot accept another reply now, otherwise null. */
   public @Nullable Refusal checkCapacity() {
-    return sink.noRoom();
+    return sink.checkCapacity();
   }
 
   /** Returns a refusal if the client cannot receive a reply of this size, otherwise null. */
@@ -47,8 +47,8 @@ public final class ReplyBuffer {
   }
 
   /** The connection's handshake state, which is identical for all of its buffers. */
-  public Greetings connection() {
-    return sink.greetings();
+  public ClientHandshakes connection() {
+    return sink.handshakes();
   }
 
   /**

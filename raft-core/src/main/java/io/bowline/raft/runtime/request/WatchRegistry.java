@@ -6,7 +6,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.threads.DeferredWakeups;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -132,7 +132,7 @@ public final class WatchRegistry {
   /** Registers a client's topic, or returns the refusal. Called by the apply stage. */
   public @Nullable Refusal register(
       GroupId group, ReplyBuffer replies, String topic, long waitNanos, Recheck recheck) {
-    Greetings connection = replies.connection();
+    ClientHandshakes connection = replies.connection();
     Refusal refusal;
     synchronized (this) {
       boolean isNew = !isRegistered(connection, topic);
@@ -169,7 +169,8 @@ public final class WatchRegistry {
     replies.flush();
   }
 
-  private static void onDisconnected(@Nullable WatchRegistry registry, Greetings connection) {
+  private static void onDisconnected(
+      @Nullable WatchRegistry registry, ClientHandshakes connection) {
     if (registry != null) {
       registry.remove(connection);
     }
@@ -234,13 +235,13 @@ public final class WatchRegistry {
     changed = true;
   }
 
-  public synchronized boolean isRegistered(Greetings connection, String topic) {
+  public synchronized boolean isRegistered(ClientHandshakes connection, String topic) {
     Subscriber subscriber = subscribers.get(connection);
     return subscriber != null && subscriber.expiries.containsKey(topic);
   }
 
   /** Ends a client's registration. The notice makes any watch that still needs it read again. */
-  public void release(Greetings connection, String topic) {
+  public void release(ClientHandshakes connection, String topic) {
     synchronized (this) {
       if (isRegistered(connection, topic)) {
         end(Objects.requireNonNull(subscribers.get(connection)), topic);
@@ -250,7 +251,7 @@ public final class WatchRegistry {
   }
 
   /** Ends a client's registration. The caller sends the notice, with the reply that is ready. */
-  public synchronized void releaseSilently(Greetings connection, String topic) {
+  public synchronized void releaseSilently(ClientHandshakes connection, String topic) {
     if (isRegistered(connection, topic)) {
       unregister(Objects.requireNonNull(subscribers.get(connection)), topic);
     }

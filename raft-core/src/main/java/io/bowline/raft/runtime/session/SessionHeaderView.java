@@ -1,8 +1,8 @@
 package io.bowline.raft.runtime.session;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 
 /**
  * A reusable holder for the fields of a {@link SessionHeader}, so that applying a command allocates

@@ -1,9 +1,9 @@
 package io.bowline.raft.runtime.session;
 
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.SessionOpening;
 import io.bowline.raft.runtime.session.SessionSnapshot.Reply;
 import io.bowline.raft.runtime.session.SessionTable.Verdict;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 package io.bowline.raft.runtime.session;
 
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.SessionOpening;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.SessionOpening;
 import io.bowline.raft.runtime.session.SessionTable.Verdict;
 import java.io.EOFException;
 import java.io.IOException;

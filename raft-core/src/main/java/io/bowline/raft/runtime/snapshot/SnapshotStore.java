@@ -2,12 +2,12 @@ package io.bowline.raft.runtime.snapshot;
 
 import static java.util.Objects.requireNonNull;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotOutcome.NotTaken;
 import io.bowline.raft.model.SnapshotOutcome.Reason;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.runtime.state.Applier;
 import io.bowline.raft.runtime.state.ApplyStage;

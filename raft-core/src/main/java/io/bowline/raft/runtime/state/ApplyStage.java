@@ -1,7 +1,7 @@
 package io.bowline.raft.runtime.state;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.runtime.session.SessionTable;
 import org.jspecify.annotations.Nullable;
 

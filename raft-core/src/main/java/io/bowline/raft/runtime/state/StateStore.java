@@ -1,13 +1,13 @@
 package io.bowline.raft.runtime.state;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotOutcome.NotTaken;
 import io.bowline.raft.model.SnapshotOutcome.Reason;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.runtime.session.SessionTable;
 import java.util.List;
 import java.util.function.Consumer;

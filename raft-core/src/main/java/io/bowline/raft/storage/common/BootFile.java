@@ -1,11 +1,11 @@
 package io.bowline.raft.storage.common;
 
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.DiskReserve;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity.Starts;
 import io.bowline.raft.storage.common.BootRecords.Link;
@@ -30,7 +30,7 @@ public final class BootFile implements BootArchive {
   private final Disk disk;
   private final Path directory;
   private final DiskReserve reserve;
-  private final StartPair current;
+  private final BootId current;
 
   /** Held during a write, and taken before this object's lock. Guards {@link #closed}. */
   private final Object writeLock = new Object();
@@ -46,7 +46,7 @@ public final class BootFile implements BootArchive {
 
   /** Takes ownership of the records, for the start with the boot ID {@code current}. */
   public BootFile(
-      Disk disk, Path directory, DiskReserve reserve, BootRecords records, StartPair current) {
+      Disk disk, Path directory, DiskReserve reserve, BootRecords records, BootId current) {
     this.disk = disk;
     this.directory = directory;
     this.reserve = reserve;
@@ -59,7 +59,7 @@ public final class BootFile implements BootArchive {
    * the history. Must complete before the identity with that start is written.
    */
   public static BootRecords prepareStart(
-      Disk disk, Path directory, long owner, Starts history, StartPair next) throws IOException {
+      Disk disk, Path directory, long owner, Starts history, BootId next) throws IOException {
     BootRecords records = read(disk, directory, owner, history);
     if (history.counter() >= Starts.KEPT) {
       records.onStart(history, next);
@@ -99,13 +99,12 @@ public final class BootFile implements BootArchive {
   }
 
   @Override
-  public synchronized Verdict find(Incarnation self, Incarnation peer, StartPair remembered) {
+  public synchronized Verdict find(Incarnation self, Incarnation peer, BootId remembered) {
     return records.find(new Link(self.high(), peer.high()), remembered);
   }
 
   @Override
-  public synchronized boolean add(
-      Incarnation self, Incarnation peer, @Nullable StartPair remembered) {
+  public synchronized boolean add(Incarnation self, Incarnation peer, @Nullable BootId remembered) {
     Link link = new Link(self.high(), peer.high());
     if (records.add(link, remembered, current)) {
       unsaved.put(link, ++changes);

@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.common;
 
-import io.bowline.raft.disk.Fields;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.disk.internal.FieldCodec;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.BootArchive.Verdict;
 import io.bowline.raft.storage.Identity.Starts;
 import java.nio.BufferUnderflowException;
@@ -40,7 +40,7 @@ public final class BootRecords {
           + MAX_LINKS * (LINK_BYTES + BOOT_BYTES * MAX_BOOTS_PER_LINK)
           + Integer.BYTES;
 
-  private static final StartPair NO_START = new StartPair(0, 0);
+  private static final BootId NO_START = new BootId(0, 0);
 
   /**
    * The high halves of a local and a remote incarnation. The replicas of a host directory share
@@ -51,7 +51,7 @@ public final class BootRecords {
   private final long owner;
 
   /** The boot IDs that each peer may remember, oldest first. Ordered by the time of update. */
-  private final Map<Link, List<StartPair>> links = new LinkedHashMap<>();
+  private final Map<Link, List<BootId>> links = new LinkedHashMap<>();
 
   /** The identity's history when these records last lost track of the starts, or null. */
   private @Nullable Starts inherited;
@@ -63,8 +63,8 @@ public final class BootRecords {
   private long confirmedBelow;
 
   // The last call of onStart. A crash may have kept the later boot ID from reaching the identity.
-  private StartPair previousStart = NO_START;
-  private StartPair lastStart = NO_START;
+  private BootId previousStart = NO_START;
+  private BootId lastStart = NO_START;
 
   /** Creates the records of a new directory. */
   public BootRecords(long owner) {
@@ -72,7 +72,7 @@ public final class BootRecords {
   }
 
   /** Accounts for a start that pushes the oldest boot ID out of the history {@code before}. */
-  void onStart(Starts before, StartPair next) {
+  void onStart(Starts before, BootId next) {
     if (!before.current().equals(lastStart) && !before.current().equals(previousStart)) {
       inherited = before;
       completeFrom = before.counter() - before.nonces().size() + 1;
@@ -83,7 +83,7 @@ public final class BootRecords {
 
   /** Drops what the history contradicts, as after a restore that left this file in place. */
   void retainConsistentWith(Starts history) {
-    for (List<StartPair> boots : links.values()) {
+    for (List<BootId> boots : links.values()) {
       boots.removeIf(boot -> !history.holds(boot) && !history.hasForgotten(boot));
     }
     links.values().removeIf(List::isEmpty);
@@ -96,13 +96,13 @@ public final class BootRecords {
     confirmedBelow = history.counter();
   }
 
-  Verdict find(Link link, StartPair boot) {
+  Verdict find(Link link, BootId boot) {
     // Search all links, because a host's replicas share what any one of them has stored.
     if (links.values().stream().anyMatch(boots -> boots.contains(boot))
         || (inherited != null && inherited.holds(boot))) {
       return Verdict.OWN;
     }
-    List<StartPair> boots = links.getOrDefault(link, List.of());
+    List<BootId> boots = links.getOrDefault(link, List.of());
     // A peer whose own disk went back in time may remember a boot ID that add() has dropped.
     boolean mayBeDropped = !boots.isEmpty() && boot.counter() < boots.get(0).counter();
     if (boot.counter() >= completeFrom && !mayBeDropped) {
@@ -112,8 +112,8 @@ public final class BootRecords {
   }
 
   /** Adds the current boot ID to a link, and returns false if the link had it already. */
-  boolean add(Link link, @Nullable StartPair remembered, StartPair current) {
-    List<StartPair> boots = links.getOrDefault(link, new ArrayList<>());
+  boolean add(Link link, @Nullable BootId remembered, BootId current) {
+    List<BootId> boots = links.getOrDefault(link, new ArrayList<>());
     if (boots.contains(current)) {
       return false;
     }
@@ -136,7 +136,7 @@ public final class BootRecords {
     return true;
   }
 
-  private void onEvicted(StartPair boot) {
+  private void onEvicted(BootId boot) {
     completeFrom = Math.max(completeFrom, boot.counter() + 1);
   }
 
@@ -156,11 +156,11 @@ public final class BootRecords {
           out.putLong(link.self()).putLong(link.peer()).putInt(boots.size());
           boots.forEach(boot -> put(out, boot));
         });
-    out.putInt(Fields.checksum(out, 0, out.position(), new CRC32C()));
+    out.putInt(FieldCodec.checksum(out, 0, out.position(), new CRC32C()));
     return bytes;
   }
 
-  private static void put(ByteBuffer out, StartPair boot) {
+  private static void put(ByteBuffer out, BootId boot) {
     out.putLong(boot.counter()).putLong(boot.nonce());
   }
 
@@ -169,7 +169,7 @@ public final class BootRecords {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     int end = bytes.length - Integer.BYTES;
     if (end < FIXED_BYTES
-        || in.getInt(end) != Fields.checksum(in, 0, end, new CRC32C())
+        || in.getInt(end) != FieldCodec.checksum(in, 0, end, new CRC32C())
         || in.getLong(0) != MAGIC
         || in.getInt(8) != VERSION
         || in.getLong(16) != owner) {
@@ -195,7 +195,7 @@ public final class BootRecords {
     }
     records.inherited = counter == 0 ? null : new Starts(counter, nonces);
     for (int i = 0; i < linkCount; i++) {
-      List<StartPair> boots = new ArrayList<>();
+      List<BootId> boots = new ArrayList<>();
       records.links.put(new Link(in.getLong(), in.getLong()), boots);
       for (int left = in.getInt(); left > 0; left--) {
         boots.add(bootId(in));
@@ -204,7 +204,7 @@ public final class BootRecords {
     return records;
   }
 
-  private static StartPair bootId(ByteBuffer in) {
-    return new StartPair(in.getLong(), in.getLong());
+  private static BootId bootId(ByteBuffer in) {
+    return new BootId(in.getLong(), in.getLong());
   }
 }

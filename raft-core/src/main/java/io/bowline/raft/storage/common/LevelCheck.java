@@ -1,12 +1,12 @@
 package io.bowline.raft.storage.common;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,7 @@ import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.StoredFile;
 import java.io.IOException;
@@ -24,10 +24,10 @@ public record MetadataFileCheck(Disk disk, Path path, Completion.Action rewrite)
   public Verified verify(long offset) throws IOException {
     try (DiskFile file = disk.open(path)) {
       ByteBuffer bytes =
-          Fields.buffer((int) Math.max(MIN_READ_BYTES, Math.min(STEP_BYTES, file.size())));
+          FieldCodec.buffer((int) Math.max(MIN_READ_BYTES, Math.min(STEP_BYTES, file.size())));
       int size = file.read(bytes, 0);
       int end = size - Integer.BYTES;
-      if (end <= 0 || bytes.getInt(end) != Fields.checksum(bytes, 0, end, new CRC32C())) {
+      if (end <= 0 || bytes.getInt(end) != FieldCodec.checksum(bytes, 0, end, new CRC32C())) {
         throw new CorruptFileException("checksum mismatch");
       }
       return new Verified(size, true);

@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.common;
 
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.NewerFormatException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -18,7 +18,7 @@ public final class TrailingChecksum {
   public static StorageException classify(StorageException failure, byte[] file) {
     ByteBuffer in = ByteBuffer.wrap(file).order(ByteOrder.LITTLE_ENDIAN);
     int end = file.length - Integer.BYTES;
-    boolean isIntact = end > 0 && in.getInt(end) == Fields.checksum(in, 0, end, new CRC32C());
+    boolean isIntact = end > 0 && in.getInt(end) == FieldCodec.checksum(in, 0, end, new CRC32C());
     return isIntact || NewerFormatException.caused(failure)
         ? failure
         : StorageException.corrupt(String.valueOf(failure.getMessage()));

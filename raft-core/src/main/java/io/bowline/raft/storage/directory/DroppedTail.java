@@ -1,11 +1,11 @@
 package io.bowline.raft.storage.directory;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.directory.RecoveryWish.Range;

@@ -2,17 +2,17 @@ package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.disk.internal.FailureLatch;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.common.DirectoryOwner;
 import io.bowline.raft.storage.log.LogDirectory;
@@ -213,7 +213,7 @@ public final class Recovery {
     }
     LogDirectory files = directory.log();
     files.read(next, 0, 0, entry.term(), recoverable.base(), recoverable.base().index());
-    SegmentedLog log = files.reopen(next, random, new Poison());
+    SegmentedLog log = files.reopen(next, random, new FailureLatch());
     try (Closeable open = log::close) {
       log.stopWaitingForSpace(); // fail on a full disk instead of waiting
       SnapshotMeta snapshot = recoverable.snapshot();

@@ -1,15 +1,15 @@
 package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.shared.offline.SharedLogEditor.EntrySource;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +59,7 @@ final class ReplayedLog implements EntrySource {
   /** Returns a membership with these settings in which {@code self} is the only member. */
   static Membership alone(Member self, GroupSettings settings) {
     return new Membership(
-        List.of(self.able(Membership.FEATURE_LEVEL, settings.applicationLevel())), settings);
+        List.of(self.withLevels(Membership.FEATURE_LEVEL, settings.applicationLevel())), settings);
   }
 
   /** Returns the last of the old group's entries that has been read. */

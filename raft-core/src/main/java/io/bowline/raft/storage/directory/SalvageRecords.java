@@ -3,7 +3,7 @@ package io.bowline.raft.storage.directory;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.GroupId;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,19 +1,19 @@
 package io.bowline.raft.storage.group;
 
 import io.bowline.raft.disk.Completion;
-import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.disk.internal.FailureLatch;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.common.DirectoryLock;
@@ -38,7 +38,7 @@ final class DirectoryStorage implements RaftStorage {
   private final TermVoteFile termVoteFile;
   private final SegmentedLog log;
   private final SnapshotFiles snapshots;
-  private final Poison poison;
+  private final FailureLatch failureLatch;
   private final Ballot ballot;
   private final LogShape shape;
   private final RecoveryReport report;
@@ -50,14 +50,14 @@ final class DirectoryStorage implements RaftStorage {
       TermVoteFile termVoteFile,
       SegmentedLog log,
       SnapshotFiles snapshots,
-      Poison poison,
+      FailureLatch failureLatch,
       RecoveryReport report) {
     this.lock = lock;
     this.metadata = metadata;
     this.termVoteFile = termVoteFile;
     this.log = log;
     this.snapshots = snapshots;
-    this.poison = poison;
+    this.failureLatch = failureLatch;
     this.ballot = termVoteFile.ballot();
     this.shape = log.shape();
     this.report = report;
@@ -75,13 +75,13 @@ final class DirectoryStorage implements RaftStorage {
   }
 
   @Override
-  public Map<Incarnation, StartPair> remembered() {
+  public Map<Incarnation, BootId> remembered() {
     return metadata.peerBootIds();
   }
 
   @Override
   public @Nullable Incarnation remember(
-      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+      Incarnation of, BootId pair, Predicate<Incarnation> isMember) throws StorageException {
     return metadata.savePeerBootId(of, pair, isMember);
   }
 
@@ -113,14 +113,14 @@ final class DirectoryStorage implements RaftStorage {
   @Override
   public void saveBallot(Ballot next, Completion done) {
     identity().requireFounded();
-    if (poison.refuses(done)) {
+    if (failureLatch.rejectIfSet(done)) {
       return;
     }
     termVoteFile.save(
         next,
         hints(),
         log::runOrWait,
-        failure -> done.completed(failure == null ? null : poison.by(failure)));
+        failure -> done.completed(failure == null ? null : failureLatch.record(failure)));
   }
 
   @Override
@@ -134,13 +134,13 @@ final class DirectoryStorage implements RaftStorage {
    */
   @Override
   public void saveLogEnd(Completion done) {
-    if (poison.refuses(done)) {
+    if (failureLatch.rejectIfSet(done)) {
       return;
     }
     try {
       lock.requireStillHeld();
     } catch (StorageException e) {
-      done.completed(poison.by(e));
+      done.completed(failureLatch.record(e));
       return;
     }
     if (!hasUnsavedLogEnd() || !log.reserve().hasFreeSpace(2 * TermVoteSlot.BLOCK_BYTES)) {
@@ -155,7 +155,7 @@ final class DirectoryStorage implements RaftStorage {
             done.completed(
                 failure == null || StorageException.isRetryable(failure)
                     ? null
-                    : poison.by(failure)));
+                    : failureLatch.record(failure)));
   }
 
   @Override
@@ -207,7 +207,7 @@ final class DirectoryStorage implements RaftStorage {
   }
 
   @Override
-  public void onRoom(RoomListener listener) {
+  public void onDiskSpace(DiskSpaceListener listener) {
     log.setFreeSpaceListener(listener);
   }
 
@@ -217,12 +217,12 @@ final class DirectoryStorage implements RaftStorage {
   }
 
   @Override
-  public void seekRoom() {
+  public void retryAllocation() {
     log.retryAllocation();
   }
 
   @Override
-  public void waitNoLonger() {
+  public void stopWaitingForSpace() {
     log.stopWaitingForSpace();
   }
 
@@ -257,12 +257,12 @@ final class DirectoryStorage implements RaftStorage {
   }
 
   @Override
-  public long beginsBehind() {
+  public long compactedIndex() {
     return log.baseIndex();
   }
 
   @Override
-  public void beginBehind(SnapshotMeta snapshot, Completion done) {
+  public void resetAfter(SnapshotMeta snapshot, Completion done) {
     log.resetAfter(snapshot.last(), snapshot.replicatedTime(), done);
   }
 
@@ -278,7 +278,7 @@ final class DirectoryStorage implements RaftStorage {
     try (lock;
         termVoteFile;
         Closeable logFiles = log::close) { // closed even if the final write below fails
-      if (!poison.isSet()) {
+      if (!failureLatch.isSet()) {
         lock.requireStillHeld();
         // Record how far the log is durable, so that the next start detects lost data
         // (durability.md rule F5).
@@ -286,7 +286,7 @@ final class DirectoryStorage implements RaftStorage {
       }
     } catch (IOException e) {
       // No acknowledged data depends on a clean close; the next start runs crash recovery.
-      poison.by(e);
+      failureLatch.record(e);
     }
   }
 }

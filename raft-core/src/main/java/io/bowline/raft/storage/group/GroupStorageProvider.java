@@ -1,23 +1,23 @@
 package io.bowline.raft.storage.group;
 
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.DiskReserve;
-import io.bowline.raft.disk.ErrorClassifyingDisk;
-import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
-import io.bowline.raft.model.Ballot;
+import io.bowline.raft.disk.internal.DiskReserve;
+import io.bowline.raft.disk.internal.ErrorClassifyingDisk;
+import io.bowline.raft.disk.internal.FailureLatch;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RecoveryReport;
@@ -63,8 +63,7 @@ public final class GroupStorageProvider implements StorageProvider {
     this.applicationLevel = Integer.MAX_VALUE;
   }
 
-  /** Copies a provider, but for the highest level that the application supports. */
-  public GroupStorageProvider(GroupStorageProvider other, int applicationLevel) {
+  private GroupStorageProvider(GroupStorageProvider other, int applicationLevel) {
     this.disk = other.disk;
     this.directory = other.directory;
     this.options = other.options;
@@ -75,6 +74,11 @@ public final class GroupStorageProvider implements StorageProvider {
   /** Opens a directory whose lock is held. */
   private interface Opener {
     RaftStorage open(DirectoryLock lock) throws IOException;
+  }
+
+  @Override
+  public GroupStorageProvider withApplicationLevel(int level) {
+    return new GroupStorageProvider(this, level);
   }
 
   @Override
@@ -209,12 +213,12 @@ public final class GroupStorageProvider implements StorageProvider {
     WholeFile.write(disk, unfinished, IdentityFile.encode(identity));
     disk.syncDirectory(directory);
     TermVoteFile.create(disk, directory, identity, Ballot.NONE, LogRecoveryHints.NONE);
-    Map<Incarnation, StartPair> peers = Map.of();
+    Map<Incarnation, BootId> peers = Map.of();
     WholeFile.write(
         disk, directory.resolve(PeersFile.NAME), PeersFile.encode(identity.incarnation(), peers));
     SnapshotFiles snapshots = snapshots();
-    Poison poison = new Poison();
-    SegmentedLog log = logFiles().create(identity, random, poison);
+    FailureLatch failureLatch = new FailureLatch();
+    SegmentedLog log = logFiles().create(identity, random, failureLatch);
     try {
       log.reserve().createIfPossible();
       // The ballot and peers files must be durable before the identity appears.
@@ -224,9 +228,10 @@ public final class GroupStorageProvider implements StorageProvider {
           TermVoteFile.open(disk, directory, TermVoteFile.readSlots(disk, directory, identity));
       BootRecords boots = new BootRecords(identity.incarnation().high());
       DirectoryMetadata metadata =
-          new DirectoryMetadata(disk, directory, poison, log.reserve(), identity, peers, boots);
+          new DirectoryMetadata(
+              disk, directory, failureLatch, log.reserve(), identity, peers, boots);
       return new DirectoryStorage(
-          lock, metadata, ballot, log, snapshots, poison, RecoveryReport.FRESH);
+          lock, metadata, ballot, log, snapshots, failureLatch, RecoveryReport.FRESH);
     } catch (IOException | RuntimeException | Error e) {
       closeQuietly(log::close);
       throw e;
@@ -283,7 +288,7 @@ public final class GroupStorageProvider implements StorageProvider {
     found.requireOwner(directory.toString(), cluster, group, node);
     found.requireNotFenced(directory.toString());
     SnapshotFiles snapshots = snapshots();
-    Map<Incarnation, StartPair> peers = peers(found, snapshots);
+    Map<Incarnation, BootId> peers = peers(found, snapshots);
     TermVoteFile.Slots slots = TermVoteFile.readSlots(disk, directory, found);
     LogDirectory log = logFiles();
     new ExpectedLogBounds(slots.newest(), snapshots).read(log, found, directory);
@@ -303,7 +308,7 @@ public final class GroupStorageProvider implements StorageProvider {
    * corrupt file is tolerated only if this node is the group's sole voter, because then no peer
    * affects its quorum.
    */
-  private Map<Incarnation, StartPair> peers(Identity owner, SnapshotFiles snapshots)
+  private Map<Incarnation, BootId> peers(Identity owner, SnapshotFiles snapshots)
       throws IOException {
     try {
       return PeersFile.read(disk, directory.resolve(PeersFile.NAME), owner);
@@ -364,7 +369,7 @@ public final class GroupStorageProvider implements StorageProvider {
   private RaftStorage reopen(
       DirectoryLock lock,
       Identity identity,
-      Map<Incarnation, StartPair> peers,
+      Map<Incarnation, BootId> peers,
       BootRecords boots,
       TermVoteFile.Slots slots,
       LogDirectory files,
@@ -387,11 +392,13 @@ public final class GroupStorageProvider implements StorageProvider {
           LogRecoveryHints.forIntactLog(files.lastBlock(), before.commit()));
       // Make the snapshots durable before reopening the log deletes the segments that they cover.
       snapshots.settle();
-      Poison poison = new Poison();
-      SegmentedLog log = files.reopen(identity, random, poison);
+      FailureLatch failureLatch = new FailureLatch();
+      SegmentedLog log = files.reopen(identity, random, failureLatch);
       DirectoryMetadata metadata =
-          new DirectoryMetadata(disk, directory, poison, log.reserve(), identity, peers, boots);
-      RaftStorage storage = open(lock, metadata, ballot, log, snapshots, poison, files.report());
+          new DirectoryMetadata(
+              disk, directory, failureLatch, log.reserve(), identity, peers, boots);
+      RaftStorage storage =
+          open(lock, metadata, ballot, log, snapshots, failureLatch, files.report());
       opened = true;
       return storage;
     } finally {
@@ -407,7 +414,7 @@ public final class GroupStorageProvider implements StorageProvider {
       TermVoteFile ballot,
       SegmentedLog log,
       SnapshotFiles snapshots,
-      Poison poison,
+      FailureLatch failureLatch,
       RecoveryReport report)
       throws IOException {
     boolean succeeded = false;
@@ -425,6 +432,6 @@ public final class GroupStorageProvider implements StorageProvider {
         log.close();
       }
     }
-    return new DirectoryStorage(lock, metadata, ballot, log, snapshots, poison, report);
+    return new DirectoryStorage(lock, metadata, ballot, log, snapshots, failureLatch, report);
   }
 }

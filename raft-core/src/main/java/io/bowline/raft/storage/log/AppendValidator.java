@@ -1,9 +1,9 @@
 package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.CorruptFileException;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.disk.internal.FieldCodec;
+import io.bowline.raft.protocol.EntryBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -35,14 +35,14 @@ final class AppendValidator {
       long first = batch.firstIndex();
       if (first <= termIndex.before().index()
           || first > last + 1
-          || batch.lastIndex() > Fields.MOST) {
+          || batch.lastIndex() > FieldCodec.MAX_NUMBER) {
         throw refused(batch, "leaves a gap or is out of range: the log ends at " + last);
       }
       if (!batch.isOrdered()
           || batch.termAt(first) < termBefore(batches, i, first)
           || batch.timeAt(first) < timeBefore(batches, i, first)
-          || batch.last().term() > Fields.MOST
-          || batch.lastTime() > Fields.MOST) {
+          || batch.last().term() > FieldCodec.MAX_NUMBER
+          || batch.lastTime() > FieldCodec.MAX_NUMBER) {
         throw refused(batch, "has a term or time that decreases or is out of range");
       }
       last = batch.lastIndex();

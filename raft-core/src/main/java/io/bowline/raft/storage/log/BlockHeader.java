@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.log;
 
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.NewerFormatException;
 import java.nio.ByteBuffer;
@@ -101,7 +101,7 @@ record BlockHeader(
     while (out.position() < start + CRC) {
       out.putInt(0);
     }
-    out.putInt(Fields.checksum(out, start, CRC, new CRC32C()));
+    out.putInt(FieldCodec.checksum(out, start, CRC, new CRC32C()));
   }
 
   /**
@@ -119,7 +119,7 @@ record BlockHeader(
       throws StorageException {
     if (in.limit() - at < HEADER_BYTES
         || !hasMagic(in, at)
-        || in.getInt(at + CRC) != Fields.checksum(in, at, CRC, crc)
+        || in.getInt(at + CRC) != FieldCodec.checksum(in, at, CRC, crc)
         || in.getLong(at + 16) != offset) {
       return null;
     }
@@ -166,14 +166,14 @@ record BlockHeader(
   }
 
   private boolean hasSaneNumbers() {
-    return Fields.isSane(number)
-        && Fields.isSane(durableBlock)
-        && Fields.isSane(previousBlockFirstIndex)
-        && Fields.isSane(previous.index())
-        && Fields.isSane(previous.term())
-        && Fields.isSane(first)
-        && Fields.isSane(last.index())
-        && Fields.isSane(last.term())
-        && Fields.isSane(commit);
+    return FieldCodec.isSane(number)
+        && FieldCodec.isSane(durableBlock)
+        && FieldCodec.isSane(previousBlockFirstIndex)
+        && FieldCodec.isSane(previous.index())
+        && FieldCodec.isSane(previous.term())
+        && FieldCodec.isSane(first)
+        && FieldCodec.isSane(last.index())
+        && FieldCodec.isSane(last.term())
+        && FieldCodec.isSane(commit);
   }
 }

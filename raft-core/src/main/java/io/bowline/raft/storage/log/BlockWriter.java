@@ -1,9 +1,9 @@
 package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.protocol.EntryBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -340,7 +340,7 @@ final class BlockWriter {
     }
     int headerAt = staging.position();
     block.encode(staging);
-    Fields.update(headers, staging, headerAt, BlockHeader.HEADER_BYTES);
+    FieldCodec.update(headers, staging, headerAt, BlockHeader.HEADER_BYTES);
     batch.writeTo(this::stageBytes);
     if (staging.remaining() < segment.header().alignment()) {
       flush();

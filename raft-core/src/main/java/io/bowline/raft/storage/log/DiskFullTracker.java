@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  * a listener of each change. Thread-safe.
  */
 final class DiskFullTracker {
-  private @Nullable RoomListener listener;
+  private @Nullable DiskSpaceListener listener;
   private @Nullable IOException shortage;
 
-  synchronized void setListener(RoomListener to) {
+  synchronized void setListener(DiskSpaceListener to) {
     listener = to;
     if (shortage != null) {
-      to.room(shortage);
+      to.diskSpaceChanged(shortage);
     }
   }
 
@@ -26,9 +26,9 @@ final class DiskFullTracker {
 
   synchronized void reportShortage(IOException why) {
     boolean changed = shortage == null;
-    shortage = StorageException.inWords("cannot create a log segment", why);
+    shortage = StorageException.withRemedy("cannot create a log segment", why);
     if (changed && listener != null) {
-      listener.room(shortage);
+      listener.diskSpaceChanged(shortage);
     }
   }
 
@@ -36,7 +36,7 @@ final class DiskFullTracker {
     boolean changed = shortage != null;
     shortage = null;
     if (changed && listener != null) {
-      listener.room(null);
+      listener.diskSpaceChanged(null);
     }
   }
 }

@@ -2,9 +2,9 @@ package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.CorruptFrameException;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Frame;
+import io.bowline.raft.protocol.CorruptFrameException;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Frame;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.log;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Frame;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Frame;
 
 /** Iterates over the encoded entries (frames) of a batch without allocating an object for each. */
 final class FrameCursor {

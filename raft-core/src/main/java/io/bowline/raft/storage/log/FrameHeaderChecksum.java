@@ -1,6 +1,6 @@
 package io.bowline.raft.storage.log;
 
-import io.bowline.raft.model.Frame;
+import io.bowline.raft.protocol.Frame;
 import java.util.zip.CRC32C;
 
 /**

@@ -1,14 +1,14 @@
 package io.bowline.raft.storage.log;
 
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
-import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Frame;
+import io.bowline.raft.protocol.TermRun;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -79,7 +79,7 @@ final class FrameVerifier {
         anchors.add(new IntactBlock.Anchor(index, at - from, fingerprint));
       }
       long time = Frame.time(bytes, at);
-      if (time < lastTime || time > Fields.MOST) {
+      if (time < lastTime || time > FieldCodec.MAX_NUMBER) {
         String what =
             "entry " + index + " has invalid time " + time + " (previous time " + lastTime + ")";
         recordCorruption(index, block.last().index(), what, offset + at - from);

@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.log;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.TermRun;
 import java.util.List;
 
 /**
@@ -10,7 +10,7 @@ import java.util.List;
  *
  * @param anchors the positions of some entries within a long block, so that a read can start in its
  *     middle
- * @param fingerprint the {@link io.bowline.raft.model.Frame#fingerprint} of the block's entries
+ * @param fingerprint the {@link io.bowline.raft.protocol.Frame#fingerprint} of the block's entries
  * @param headersCrc CRC32C of the segment's block headers, up to and including this one
  * @param blocks the number of blocks in the segment so far
  * @param entries the number of entries in those blocks

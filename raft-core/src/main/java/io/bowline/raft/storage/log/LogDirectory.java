@@ -2,10 +2,10 @@ package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Poison;
-import io.bowline.raft.disk.WholeFile;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.disk.internal.FailureLatch;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageOptions;
@@ -46,9 +46,9 @@ public final class LogDirectory {
   }
 
   /** Creates an empty log. */
-  public SegmentedLog create(Identity owner, RandomGenerator random, Poison poison)
+  public SegmentedLog create(Identity owner, RandomGenerator random, FailureLatch failureLatch)
       throws IOException {
-    return open(reopener(owner, random).create(), random, poison);
+    return open(reopener(owner, random).create(), random, failureLatch);
   }
 
   /**
@@ -112,7 +112,7 @@ public final class LogDirectory {
       }
     }
     if (last == null) {
-      create(owner, random, new Poison()).close();
+      create(owner, random, new FailureLatch()).close();
     } else {
       shorten(last, found.intactBytes());
     }
@@ -180,16 +180,16 @@ public final class LogDirectory {
   }
 
   /** Opens the log for appending. Requires {@link #read}. */
-  public SegmentedLog reopen(Identity owner, RandomGenerator random, Poison poison)
+  public SegmentedLog reopen(Identity owner, RandomGenerator random, FailureLatch failureLatch)
       throws IOException {
-    return open(reopener(owner, random).reopen(completedScan()), random, poison);
+    return open(reopener(owner, random).reopen(completedScan()), random, failureLatch);
   }
 
   private LogReopener reopener(Identity owner, RandomGenerator random) {
     return new LogReopener(disk, directory, owner, options.blockAlignment(), random);
   }
 
-  private SegmentedLog open(RecoveredLog log, RandomGenerator random, Poison poison) {
-    return new SegmentedLog(log, disk, directory, options, background, random, poison);
+  private SegmentedLog open(RecoveredLog log, RandomGenerator random, FailureLatch failureLatch) {
+    return new SegmentedLog(log, disk, directory, options, background, random, failureLatch);
   }
 }

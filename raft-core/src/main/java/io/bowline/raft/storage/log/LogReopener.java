@@ -2,12 +2,12 @@ package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
-import io.bowline.raft.model.CorruptFrameException;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.disk.internal.FieldCodec;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.protocol.CorruptFrameException;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.Identity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -119,7 +119,7 @@ final class LogReopener {
             last.blocks(),
             last.entries(),
             last.headersCrc());
-    ByteBuffer bytes = Fields.buffer(SegmentFooter.BYTES);
+    ByteBuffer bytes = FieldCodec.buffer(SegmentFooter.BYTES);
     footer.encode(bytes);
     try (DiskFile file = disk.open(segment.path())) {
       file.write(bytes.flip(), end);

@@ -2,7 +2,7 @@ package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.WholeFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.locks.ReentrantLock;
@@ -113,7 +113,7 @@ final class NextSegmentPreparer {
     DiskFile file = disk.open(spare);
     boolean done = false;
     try {
-      new SegmentPreallocator(file, 0, step).allocateTo(DiskFile.MOST_UNIT);
+      new SegmentPreallocator(file, 0, step).allocateTo(DiskFile.MAX_UNIT);
       file.force();
       done = true;
       return new PreparedSegment(

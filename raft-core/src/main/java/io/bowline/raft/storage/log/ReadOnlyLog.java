@@ -3,7 +3,7 @@ package io.bowline.raft.storage.log;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.FailureLatch;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.logging.GuardedLogger;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,14 +27,14 @@ final class RecycledSegmentPool {
 
   private final Disk disk;
   private final Path directory;
-  private final Poison poison;
+  private final FailureLatch failureLatch;
 
   private final ArrayDeque<Path> files = new ArrayDeque<>(); // guarded by itself
 
-  RecycledSegmentPool(Disk disk, Path directory, Poison poison) {
+  RecycledSegmentPool(Disk disk, Path directory, FailureLatch failureLatch) {
     this.disk = disk;
     this.directory = directory;
-    this.poison = poison;
+    this.failureLatch = failureLatch;
   }
 
   /**
@@ -43,7 +43,7 @@ final class RecycledSegmentPool {
    * unless the fsync failed. Must not be called concurrently.
    */
   void retire(Segment segment) throws IOException {
-    if (poison.isSet()) {
+    if (failureLatch.isSet()) {
       throw new StorageException(
           "the compacted log file "
               + segment.path()
@@ -63,7 +63,7 @@ final class RecycledSegmentPool {
     try {
       disk.syncDirectory(directory);
     } catch (IOException e) {
-      throw StorageException.isRetryable(e) ? e : poison.by(e);
+      throw StorageException.isRetryable(e) ? e : failureLatch.record(e);
     }
     if (disk.exists(spare)) {
       synchronized (files) {

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 
 /** A log file with a valid header. */
 final class Segment {
-  /** The {@link io.bowline.raft.model.Frame#fingerprint} of all entries before {@code end}. */
+  /** The {@link io.bowline.raft.protocol.Frame#fingerprint} of all entries before {@code end}. */
   record Contents(long end, int fingerprint) {}
 
   private final Path path;

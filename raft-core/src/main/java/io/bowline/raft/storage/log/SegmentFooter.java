@@ -1,6 +1,6 @@
 package io.bowline.raft.storage.log;
 
-import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -42,7 +42,7 @@ record SegmentFooter(
     while (out.position() < start + CRC) {
       out.putInt(0);
     }
-    out.putInt(Fields.checksum(out, start, CRC, new CRC32C()));
+    out.putInt(FieldCodec.checksum(out, start, CRC, new CRC32C()));
     while (out.position() < start + BYTES) {
       out.putLong(0);
     }
@@ -55,12 +55,12 @@ record SegmentFooter(
   static @Nullable SegmentFooter decode(ByteBuffer in, int at, long offset, CRC32C crc) {
     if (in.limit() - at < CRC + 4
         || in.getInt(at) != MAGIC
-        || in.getInt(at + CRC) != Fields.checksum(in, at, CRC, crc)
+        || in.getInt(at + CRC) != FieldCodec.checksum(in, at, CRC, crc)
         || in.getLong(at + 16) != offset) {
       return null;
     }
     for (int field = 24; field <= 64; field += Long.BYTES) {
-      if (!Fields.isSane(in.getLong(at + field))) {
+      if (!FieldCodec.isSane(in.getLong(at + field))) {
         return null;
       }
     }

@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.log;
 
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
@@ -57,14 +57,14 @@ record SegmentHeader(
   }
 
   ByteBuffer encode() {
-    ByteBuffer out = Fields.buffer(BYTES);
+    ByteBuffer out = FieldCodec.buffer(BYTES);
     out.putLong(MAGIC).putInt(VERSION).putInt(alignment).putLong(number).putLong(epoch);
     out.putLong(incarnation.high()).putLong(incarnation.low());
     out.putLong(firstBlock).putLong(first).putLong(previous.index()).putLong(previous.term());
-    Fields.putName(out, NAMES_OFFSET, cluster.value());
-    Fields.putName(out, NAMES_OFFSET + Fields.NAME_BYTES, group.value());
-    Fields.putName(out, NAMES_OFFSET + 2 * Fields.NAME_BYTES, node.value());
-    out.putInt(CRC, Fields.checksum(out, 0, CRC, new CRC32C()));
+    FieldCodec.putName(out, NAMES_OFFSET, cluster.value());
+    FieldCodec.putName(out, NAMES_OFFSET + FieldCodec.NAME_BYTES, group.value());
+    FieldCodec.putName(out, NAMES_OFFSET + 2 * FieldCodec.NAME_BYTES, node.value());
+    out.putInt(CRC, FieldCodec.checksum(out, 0, CRC, new CRC32C()));
     return out.position(0);
   }
 
@@ -72,22 +72,22 @@ record SegmentHeader(
   static @Nullable SegmentHeader decode(ByteBuffer in) throws StorageException {
     if (in.limit() < BYTES
         || in.getLong(0) != MAGIC
-        || in.getInt(CRC) != Fields.checksum(in, 0, CRC, new CRC32C())) {
+        || in.getInt(CRC) != FieldCodec.checksum(in, 0, CRC, new CRC32C())) {
       return null;
     }
     if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw new StorageException(new NewerFormatException("format version " + in.getInt(8)));
     }
     for (int field : NUMBER_OFFSETS) {
-      if (!Fields.isSane(in.getLong(field))) {
+      if (!FieldCodec.isSane(in.getLong(field))) {
         throw new StorageException(
             "segment header value " + in.getLong(field) + " at byte " + field + " is out of range");
       }
     }
     return new SegmentHeader(
-        ClusterId.of(Fields.name(in, NAMES_OFFSET)),
-        GroupId.of(Fields.name(in, NAMES_OFFSET + Fields.NAME_BYTES)),
-        NodeId.of(Fields.name(in, NAMES_OFFSET + 2 * Fields.NAME_BYTES)),
+        ClusterId.of(FieldCodec.name(in, NAMES_OFFSET)),
+        GroupId.of(FieldCodec.name(in, NAMES_OFFSET + FieldCodec.NAME_BYTES)),
+        NodeId.of(FieldCodec.name(in, NAMES_OFFSET + 2 * FieldCodec.NAME_BYTES)),
         new Incarnation(in.getLong(32), in.getLong(40)),
         in.getLong(16),
         in.getInt(12),

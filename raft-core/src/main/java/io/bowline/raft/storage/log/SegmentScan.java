@@ -1,8 +1,8 @@
 package io.bowline.raft.storage.log;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -203,7 +203,7 @@ final class SegmentScan {
     frames.verify(window.bytes(), window.positionOf(framesAt), framesAt);
     corruptions.addAll(frames.corruptions());
     if (corruptions.isEmpty()) {
-      Fields.update(
+      FieldCodec.update(
           headers, window.view(), window.positionOf(block.offset()), BlockHeader.HEADER_BYTES);
       blocks++;
       entries += block.count();

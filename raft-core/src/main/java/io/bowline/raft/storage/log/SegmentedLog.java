@@ -3,13 +3,13 @@ package io.bowline.raft.storage.log;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.DiskReserve;
-import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.disk.internal.DiskReserve;
+import io.bowline.raft.disk.internal.FailureLatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StoredFile;
 import java.io.Closeable;
@@ -38,7 +38,7 @@ public final class SegmentedLog {
   private final long segmentBytes;
   private final Executor background;
   private final RandomGenerator random;
-  private final Poison poison;
+  private final FailureLatch failureLatch;
   private final DiskReserve reserve;
   private final TermAndMembershipIndex termIndex;
   private final SparseLogIndex index;
@@ -75,18 +75,18 @@ public final class SegmentedLog {
       StorageOptions options,
       Executor background,
       RandomGenerator random,
-      Poison poison) {
+      FailureLatch failureLatch) {
     this.disk = disk;
     this.directory = directory;
     this.segmentBytes = options.segmentBytes();
     this.background = background;
     this.random = random;
-    this.poison = poison;
+    this.failureLatch = failureLatch;
     this.reserve = new DiskReserve(disk, directory.resolveSibling(""));
     this.termIndex = log.termIndex();
     this.index = log.index();
     this.files = new SegmentFileCache(disk);
-    this.spares = new RecycledSegmentPool(disk, directory, poison);
+    this.spares = new RecycledSegmentPool(disk, directory, failureLatch);
     this.sealed = new SealedSegments(log.sealed(), spares, background, index, files);
     this.reader = new EntryReader(log.index(), files);
     this.validator = new AppendValidator(termIndex, reader);
@@ -144,7 +144,7 @@ public final class SegmentedLog {
   }
 
   /** Sets the listener for the start and end of a disk space shortage. */
-  public void setFreeSpaceListener(RoomListener listener) {
+  public void setFreeSpaceListener(DiskSpaceListener listener) {
     freeSpace.setListener(listener);
   }
 
@@ -155,7 +155,7 @@ public final class SegmentedLog {
 
   /** Writes and fsyncs the batches as one group commit. */
   public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
-    if (poison.refuses(done)) {
+    if (failureLatch.rejectIfSet(done)) {
       return;
     }
     try {
@@ -178,7 +178,7 @@ public final class SegmentedLog {
    * records the commit index. A newer commit index alone is written only if that needs no waiting.
    */
   public void idle(long commitIndex, Completion done) {
-    if (poison.refuses(done)) {
+    if (failureLatch.rejectIfSet(done)) {
       return;
     }
     writer.advanceCommitHint(commitIndex);
@@ -205,7 +205,7 @@ public final class SegmentedLog {
   }
 
   private void startWrite(long bytes, Write write, Completion done) {
-    if (poison.refuses(done)) {
+    if (failureLatch.rejectIfSet(done)) {
       return; // the log may have failed while this write waited for space
     }
     try {
@@ -240,7 +240,7 @@ public final class SegmentedLog {
    * log.
    */
   public void runOrWait(Completion.Action step, Completion done) {
-    if (poison.refuses(done)) {
+    if (failureLatch.rejectIfSet(done)) {
       return;
     }
     try {
@@ -255,7 +255,7 @@ public final class SegmentedLog {
   /** Handles the failure of a step that has left the log intact (durability.md rule D-e). */
   private void retryLaterOrFail(IOException error, Runnable retry, Completion done) {
     if (!StorageException.isRetryable(error)) {
-      done.completed(poison.by(error));
+      done.completed(failureLatch.record(error));
       return;
     }
     blockedWrite = new BlockedWrite(retry, done);
@@ -270,7 +270,7 @@ public final class SegmentedLog {
       write.run();
       openBytes = writer.position();
     } catch (IOException e) {
-      done.completed(poison.by(e));
+      done.completed(failureLatch.record(e));
       return;
     }
     isFsyncPending = true;
@@ -285,7 +285,7 @@ public final class SegmentedLog {
                 prepareAhead();
                 done.completed(null);
               } else {
-                done.completed(poison.by(failure));
+                done.completed(failureLatch.record(failure));
               }
             });
   }
@@ -298,7 +298,7 @@ public final class SegmentedLog {
     try {
       writer.writeFooter();
     } catch (IOException e) {
-      done.completed(poison.by(e));
+      done.completed(failureLatch.record(e));
       return;
     }
     writer
@@ -306,7 +306,7 @@ public final class SegmentedLog {
         .force(
             failure -> {
               if (failure != null) {
-                done.completed(poison.by(failure));
+                done.completed(failureLatch.record(failure));
                 return;
               }
               runOrWait(this::startNext, done);
@@ -349,7 +349,7 @@ public final class SegmentedLog {
 
   /** Removes the oldest segments whose entries are all at or below {@code upTo}. */
   public void compact(long upTo) {
-    if (!poison.isSet()) {
+    if (!failureLatch.isSet()) {
       sealed.compact(upTo, writer.segment(), !writer.isEmpty() && !isFsyncPending);
       termIndex.forgetTo(Math.min(Math.min(upTo, baseIndex()), termIndex.last().index()));
     }
@@ -390,7 +390,7 @@ public final class SegmentedLog {
           try {
             runOrWait(beginReset(last, time), done);
           } catch (IOException e) {
-            done.completed(poison.by(e));
+            done.completed(failureLatch.record(e));
           }
         });
   }
@@ -490,7 +490,7 @@ public final class SegmentedLog {
       return false;
     }
     // The error is fatal, so there is nothing to wait for. The next write reports it.
-    poison.by(error);
+    failureLatch.record(error);
     return true;
   }
 
@@ -499,7 +499,7 @@ public final class SegmentedLog {
    * increment of space for future writes can be preallocated too.
    */
   public void retryAllocation() {
-    if (freeSpace.hasShortage() && !poison.isSet()) {
+    if (freeSpace.hasShortage() && !failureLatch.isSet()) {
       spares.deleteAll();
     }
     BlockedWrite waiting = blockedWrite;
@@ -511,7 +511,7 @@ public final class SegmentedLog {
     // while a write is still blocked.
     if (blockedWrite == null
         && freeSpace.hasShortage()
-        && (poison.isSet() || prepareAfterShortage())) {
+        && (failureLatch.isSet() || prepareAfterShortage())) {
       freeSpace.clearShortage();
     }
   }
@@ -564,7 +564,7 @@ public final class SegmentedLog {
       waiting
           .done()
           .completed(
-              poison.by(
+              failureLatch.record(
                   new StorageException("the storage was closed while waiting for disk space")));
     }
   }

@@ -28,7 +28,7 @@ final class SparseLogIndex {
    * @param left if the range starts within a block, the bytes of entries that remain in that block;
    *     0 if it starts with a block header
    * @param last the last valid log index; later entries in the range have been overwritten
-   * @param fingerprint the {@link io.bowline.raft.model.Frame#fingerprint} of all entries in the
+   * @param fingerprint the {@link io.bowline.raft.protocol.Frame#fingerprint} of all entries in the
    *     range, including overwritten ones
    */
   record FileRange(Segment segment, long offset, long end, int left, long last, int fingerprint) {

@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.DiskReserve;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.shared.format.BlockBuilder;
 import io.bowline.raft.storage.shared.format.BlockHeader;
 import io.bowline.raft.storage.shared.format.SegmentFiles;
@@ -140,7 +140,7 @@ final class ActiveSegment implements Closeable {
     try {
       return allocateKeepingReserve(length);
     } catch (IOException e) {
-      if (DiskReserve.isLackOfSpace(e) && segments.spare.delete()) {
+      if (StorageException.isLackOfSpace(e) && segments.spare.delete()) {
         return allocateKeepingReserve(length);
       }
       throw e;

@@ -2,7 +2,7 @@ package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.bowline.raft.storage.shared;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.TermRuns;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.internal.TermRuns;
 import io.bowline.raft.storage.shared.format.BlockBuilder;
 import io.bowline.raft.storage.shared.format.EntryExtent;
 import io.bowline.raft.storage.shared.format.EntryExtentList;

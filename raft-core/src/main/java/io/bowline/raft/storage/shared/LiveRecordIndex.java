@@ -3,7 +3,7 @@ package io.bowline.raft.storage.shared;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SortedMap;
@@ -25,7 +25,7 @@ public final class LiveRecordIndex {
    * The latest durably recorded start (counter and nonce) of each peer's data directory, keyed by
    * {@link #directoryOf}.
    */
-  private final Map<Incarnation, StartPair> peerBootIds = new LinkedHashMap<>();
+  private final Map<Incarnation, BootId> peerBootIds = new LinkedHashMap<>();
 
   /**
    * Returns a key for the data directory that holds a replica: the high 64 bits of the replica's
@@ -57,15 +57,15 @@ public final class LiveRecordIndex {
     log.reset(EntryId.ZERO, 0);
   }
 
-  synchronized @Nullable StartPair peerBootId(Incarnation of) {
+  synchronized @Nullable BootId peerBootId(Incarnation of) {
     return peerBootIds.get(directoryOf(of));
   }
 
-  public synchronized Map<Incarnation, StartPair> peerBootIds() {
+  public synchronized Map<Incarnation, BootId> peerBootIds() {
     return Map.copyOf(peerBootIds);
   }
 
-  synchronized void updatePeerBootId(Incarnation of, StartPair start) {
+  synchronized void updatePeerBootId(Incarnation of, BootId start) {
     peerBootIds.merge(
         directoryOf(of),
         start,

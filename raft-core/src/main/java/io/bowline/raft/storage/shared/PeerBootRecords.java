@@ -3,7 +3,7 @@ package io.bowline.raft.storage.shared;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.shared.format.BlockBuilder;
 import io.bowline.raft.storage.shared.format.MetadataCodec;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerBootRecords {
   /** Bounds the two records of an update: one boot ID and the longest list of peers. */
   private static final int MAX_UPDATE_BYTES =
-      2 * RecordKind.HEADER_BYTES + (2 + RaftStorage.MOST_REMEMBERED) * 2 * Long.BYTES;
+      2 * RecordKind.HEADER_BYTES + (2 + RaftStorage.MAX_REMEMBERED_PEERS) * 2 * Long.BYTES;
 
   private final LiveRecordIndex contents;
   private final GroupCommitWriter writer;
@@ -43,10 +43,10 @@ final class PeerBootRecords {
         new ArrayList<>(MetadataCodec.knownPeers(contents.metadata.get(owner, RecordKind.MET)));
   }
 
-  synchronized Map<Incarnation, StartPair> all() {
-    Map<Incarnation, StartPair> all = new LinkedHashMap<>();
+  synchronized Map<Incarnation, BootId> all() {
+    Map<Incarnation, BootId> all = new LinkedHashMap<>();
     for (Incarnation other : knownPeers) {
-      StartPair bootId = contents.peerBootId(other);
+      BootId bootId = contents.peerBootId(other);
       if (bootId != null) {
         all.put(other, bootId);
       }
@@ -55,7 +55,7 @@ final class PeerBootRecords {
   }
 
   /** Implements {@link RaftStorage#remember}. */
-  @Nullable Incarnation remember(Incarnation of, StartPair bootId, Predicate<Incarnation> isMember)
+  @Nullable Incarnation remember(Incarnation of, BootId bootId, Predicate<Incarnation> isMember)
       throws StorageException {
     if (isStored(of, bootId)) {
       return null;
@@ -68,7 +68,7 @@ final class PeerBootRecords {
   /** Implements {@link RaftStorage#rememberAsync}. */
   void rememberAsync(
       Incarnation of,
-      StartPair bootId,
+      BootId bootId,
       Predicate<Incarnation> isMember,
       BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
     if (isStored(of, bootId)) {
@@ -81,19 +81,19 @@ final class PeerBootRecords {
             failure -> done.accept(failure == null ? update.onDurable() : null, failure)));
   }
 
-  private synchronized boolean isStored(Incarnation of, StartPair bootId) {
-    StartPair known = contents.peerBootId(of);
+  private synchronized boolean isStored(Incarnation of, BootId bootId) {
+    BootId known = contents.peerBootId(of);
     return knownPeers.contains(of) && known != null && known.counter() >= bootId.counter();
   }
 
   /** The write of one boot ID. Several may be queued, so each builds on the last written list. */
   private final class Update {
     private final Incarnation peer;
-    private final StartPair bootId;
+    private final BootId bootId;
     private final Predicate<Incarnation> isMember;
     private @Nullable Incarnation evicted;
 
-    Update(Incarnation peer, StartPair bootId, Predicate<Incarnation> isMember) {
+    Update(Incarnation peer, BootId bootId, Predicate<Incarnation> isMember) {
       this.peer = peer;
       this.bootId = bootId;
       this.isMember = isMember;
@@ -118,7 +118,7 @@ final class PeerBootRecords {
             Comparator.comparingInt(
                 one -> knownPeers.contains(one) ? knownPeers.indexOf(one) : Integer.MAX_VALUE));
       }
-      if (peers.size() >= RaftStorage.MOST_REMEMBERED) {
+      if (peers.size() >= RaftStorage.MAX_REMEMBERED_PEERS) {
         evicted = peers.stream().filter(isMember.negate()).findFirst().orElseThrow();
         peers.remove(evicted);
       }
@@ -138,7 +138,7 @@ final class PeerBootRecords {
     }
   }
 
-  private void put(BlockBuilder block, Incarnation directory, StartPair bootId) {
+  private void put(BlockBuilder block, Incarnation directory, BootId bootId) {
     byte[] written = contents.metadata.get(directory, RecordKind.PEER);
     if (written == null || MetadataCodec.bootId(written).counter() < bootId.counter()) {
       contents.metadata.put(block, directory, RecordKind.PEER, MetadataCodec.encode(bootId));

@@ -2,10 +2,10 @@ package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ public final class ReplicaList {
   private final Path directory;
   private final Map<Incarnation, GroupId> replicas =
       Collections.synchronizedMap(new LinkedHashMap<>());
-  private final CopyOnWriteArrayList<StartPair> stamps = new CopyOnWriteArrayList<>();
+  private final CopyOnWriteArrayList<BootId> stamps = new CopyOnWriteArrayList<>();
 
   /** Reads the list without changing it. */
   public ReplicaList(Disk disk, Path hostDirectory) throws IOException {
@@ -56,7 +56,7 @@ public final class ReplicaList {
           replicas.put(Incarnation.parse(marker.group(1)), GroupId.of(marker.group(2)));
         } else if (stamp.matches()) {
           stamps.add(
-              new StartPair(
+              new BootId(
                   Long.parseLong(stamp.group(1)), HexFormat.fromHexDigitsToLong(stamp.group(2))));
         }
       } catch (IllegalArgumentException e) {
@@ -143,7 +143,7 @@ public final class ReplicaList {
   }
 
   private void deleteStampsExcept(SharedLogManifest manifest) throws IOException {
-    for (StartPair old : stamps) {
+    for (BootId old : stamps) {
       if (!old.equals(bootId(manifest))) {
         WholeFile.deleteIfThere(disk, stampFile(old));
         stamps.remove(old);
@@ -172,7 +172,7 @@ public final class ReplicaList {
 
   /** Durably makes the list count for nothing until the next start. Needs no free space. */
   public synchronized void invalidate() throws IOException {
-    for (StartPair boot : stamps) {
+    for (BootId boot : stamps) {
       WholeFile.deleteIfThere(disk, stampFile(boot));
       disk.syncDirectory(directory);
       stamps.remove(boot);
@@ -185,7 +185,7 @@ public final class ReplicaList {
     }
   }
 
-  private static StartPair bootId(SharedLogManifest manifest) {
+  private static BootId bootId(SharedLogManifest manifest) {
     return manifest.starts().current();
   }
 
@@ -193,7 +193,7 @@ public final class ReplicaList {
     return directory.resolve(replica + "-" + group.value() + ".replica");
   }
 
-  private Path stampFile(StartPair boot) {
+  private Path stampFile(BootId boot) {
     return directory.resolve(
         boot.counter() + "-" + HexFormat.of().toHexDigits(boot.nonce()) + ".complete");
   }

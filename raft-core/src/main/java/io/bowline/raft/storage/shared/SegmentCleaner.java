@@ -1,11 +1,10 @@
 package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.Completion;
-import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.logging.GuardedLogger;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.shared.format.BlockBuilder;
 import io.bowline.raft.storage.shared.format.BlockHeader;
 import io.bowline.raft.storage.shared.format.EntryExtent;
@@ -219,7 +218,7 @@ final class SegmentCleaner {
    */
   private boolean cleansForSpace() {
     IOException shortage = writer.spaceShortage();
-    if (shortage == null || !DiskReserve.isLackOfSpace(shortage)) {
+    if (shortage == null || !StorageException.isLackOfSpace(shortage)) {
       if (liveBytesAtPass != Long.MAX_VALUE) {
         liveBytesAtPass = Long.MAX_VALUE;
       }

@@ -1,10 +1,10 @@
 package io.bowline.raft.storage.shared;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.CorruptFrameException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.protocol.CorruptFrameException;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.shared.format.BlockHeader;
 import io.bowline.raft.storage.shared.format.SegmentFiles;
@@ -251,7 +251,7 @@ public final class SharedLogRecovery {
   private long copy(SegmentHeader header, DiskFile to) throws IOException {
     long end = BlockHeader.PAGE;
     for (BlockHeader block : unproven) {
-      ByteBuffer bytes = Fields.buffer(BlockHeader.paddedSize(block.length()));
+      ByteBuffer bytes = FieldCodec.buffer(BlockHeader.paddedSize(block.length()));
       try (DiskFile from = segments.disk.open(segments.path(manifest.newestSegment()))) {
         ByteBuffer records = block.records(from);
         if (records == null) {

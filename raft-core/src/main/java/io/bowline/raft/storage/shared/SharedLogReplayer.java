@@ -1,11 +1,11 @@
 package io.bowline.raft.storage.shared;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.CorruptFrameException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.CorruptFrameException;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.shared.format.BlockHeader;
 import io.bowline.raft.storage.shared.format.MetadataCodec;
 import io.bowline.raft.storage.shared.format.RecordKind;

@@ -5,9 +5,9 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.LogShape;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageProvider;
@@ -27,6 +27,11 @@ record SharedStorageProvider(SharedLog directory, GroupId group, int application
   /** Creates or looks up the group's log index. */
   private interface IndexSupplier {
     GroupLogIndex open() throws IOException;
+  }
+
+  @Override
+  public StorageProvider withApplicationLevel(int level) {
+    return new SharedStorageProvider(directory, group, level);
   }
 
   @Override

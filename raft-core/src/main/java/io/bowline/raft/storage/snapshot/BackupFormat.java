@@ -2,12 +2,12 @@ package io.bowline.raft.storage.snapshot;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.bulk.PeriodicSyncFile;
+import io.bowline.raft.disk.internal.FieldCodec;
+import io.bowline.raft.disk.internal.PeriodicSyncFile;
 import io.bowline.raft.model.NewerFormatException;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.SnapshotMeta;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -64,7 +64,7 @@ public final class BackupFormat {
     byte[] first = new byte[HEADER_BYTES];
     ByteBuffer header =
         littleEndian(first).putLong(MAGIC).putInt(VERSION).putLong(snapshot.bytes());
-    header.putInt(Fields.checksum(header, 0, HEADER_CRC_AT, new CRC32C()));
+    header.putInt(FieldCodec.checksum(header, 0, HEADER_CRC_AT, new CRC32C()));
     crc.update(first);
     sink.write(first);
     for (long offset = 0; offset < snapshot.bytes(); ) {
@@ -227,7 +227,7 @@ public final class BackupFormat {
   private static long length(ByteBuffer header) throws StorageException {
     if (header.getLong(0) != MAGIC
         || header.getInt(HEADER_CRC_AT)
-            != Fields.checksum(header, 0, HEADER_CRC_AT, new CRC32C())) {
+            != FieldCodec.checksum(header, 0, HEADER_CRC_AT, new CRC32C())) {
       throw new StorageException(
           "the input is not a backup, or its header is damaged: use the output of "
               + "RaftAdmin.backup");

@@ -1,11 +1,11 @@
 package io.bowline.raft.storage.snapshot;
 
 import io.bowline.raft.disk.CorruptFileException;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.SnapshotCompression;
-import io.bowline.raft.model.SnapshotId;
+import io.bowline.raft.protocol.SnapshotId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -84,7 +84,7 @@ record SnapshotChunkHeader(
     out.putLong(0, MAGIC).putInt(8, VERSION).putInt(12, kind.code);
     out.putLong(16, id.high()).putLong(24, id.low()).putLong(32, position);
     out.putInt(40, payloadBytes).putInt(44, payloadCrc).putInt(48, compression).putLong(52, 0);
-    out.putInt(CRC_AT, Fields.checksum(out, 0, CRC_AT, crc));
+    out.putInt(CRC_AT, FieldCodec.checksum(out, 0, CRC_AT, crc));
   }
 
   /**
@@ -98,12 +98,12 @@ record SnapshotChunkHeader(
       throw new CorruptFileException(
           "the file ends at byte " + (position + found) + " without a footer");
     }
-    if (in.getLong(0) != MAGIC || in.getInt(CRC_AT) != Fields.checksum(in, 0, CRC_AT, crc)) {
+    if (in.getLong(0) != MAGIC || in.getInt(CRC_AT) != FieldCodec.checksum(in, 0, CRC_AT, crc)) {
       throw new CorruptFileException("no valid chunk header at byte " + position);
     }
     Kind kind = Kind.of(in.getInt(12));
     int compression = in.getInt(48);
-    int maxCode = kind == Kind.STATE ? SnapshotCompression.MOST_CODE : 0;
+    int maxCode = kind == Kind.STATE ? SnapshotCompression.MAX_CODE : 0;
     if (in.getInt(8) < MIN_VERSION
         || in.getInt(8) > VERSION
         || kind == null
@@ -130,7 +130,7 @@ record SnapshotChunkHeader(
               + in.getLong(32));
     }
     if (found < HEADER_BYTES + length
-        || in.getInt(44) != Fields.checksum(in, HEADER_BYTES, length, crc)) {
+        || in.getInt(44) != FieldCodec.checksum(in, HEADER_BYTES, length, crc)) {
       throw new CorruptFileException(
           "the " + length + " bytes of the chunk at byte " + position + " fail their checksum");
     }

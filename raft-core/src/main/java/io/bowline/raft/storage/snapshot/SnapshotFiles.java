@@ -7,16 +7,16 @@ import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.DiskReserve;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.DiskReserve;
+import io.bowline.raft.disk.internal.FieldCodec;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
-import io.bowline.raft.model.Message;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -679,7 +679,7 @@ public final class SnapshotFiles {
     try (DiskFile file = disk.open(path(last))) {
       long remaining = Math.max(0, file.size() - offset);
       ByteBuffer bytes =
-          Fields.buffer((int) Math.min(SnapshotChunkHeader.MAX_CHUNK_BYTES, remaining));
+          FieldCodec.buffer((int) Math.min(SnapshotChunkHeader.MAX_CHUNK_BYTES, remaining));
       SnapshotChunkHeader chunk =
           SnapshotChunkHeader.decode(bytes, file.read(bytes, offset), offset, new CRC32C());
       requireOwnChunk(name(last), chunk.id(), generationAtOpen);

@@ -3,7 +3,7 @@ package io.bowline.raft.storage.snapshot;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.SnapshotMeta;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.bowline.raft.storage.snapshot;
 
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -69,10 +69,10 @@ final class SnapshotMetadataCodec {
     EntryId changed = new EntryId(in.getLong(), in.getLong());
     boolean sane =
         last.index() > 0
-            && Fields.isSane(last.index())
+            && FieldCodec.isSane(last.index())
             && last.term() > 0
-            && Fields.isSane(last.term())
-            && Fields.isSane(time)
+            && FieldCodec.isSane(last.term())
+            && FieldCodec.isSane(time)
             && changed.index() >= 0
             && changed.index() <= last.index()
             && changed.term() >= 0

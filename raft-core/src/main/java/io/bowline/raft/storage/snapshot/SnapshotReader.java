@@ -2,12 +2,12 @@ package io.bowline.raft.storage.snapshot;
 
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.SnapshotCompression;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.snapshot.SnapshotChunkHeader.Kind;
 import java.io.Closeable;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class SnapshotReader implements Closeable {
     this.fileBytes = file.size();
     this.pace = pace;
     this.whenClosed = whenClosed;
-    this.chunk = Fields.buffer((int) Math.min(SnapshotChunkHeader.MAX_CHUNK_BYTES, fileBytes));
+    this.chunk = FieldCodec.buffer((int) Math.min(SnapshotChunkHeader.MAX_CHUNK_BYTES, fileBytes));
     this.current = chunkAt(0);
     this.metadataOnly = current.kind() == Kind.META_ONLY;
     if (current.kind() != Kind.META && !metadataOnly) {

@@ -1,11 +1,11 @@
 package io.bowline.raft.storage.snapshot;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.bulk.PeriodicSyncFile;
+import io.bowline.raft.disk.internal.FieldCodec;
+import io.bowline.raft.disk.internal.PeriodicSyncFile;
 import io.bowline.raft.model.SnapshotCompression;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.snapshot.SnapshotChunkHeader.Kind;
 import java.io.Closeable;
 import java.io.IOException;
@@ -135,7 +135,7 @@ public final class SnapshotWriter implements Closeable {
 
   private void writeChunk(Kind kind) throws IOException {
     int payload = chunk.position() - SnapshotChunkHeader.HEADER_BYTES;
-    int sum = Fields.checksum(chunk, SnapshotChunkHeader.HEADER_BYTES, payload, crc);
+    int sum = FieldCodec.checksum(chunk, SnapshotChunkHeader.HEADER_BYTES, payload, crc);
     int compression = kind == Kind.STATE ? stateCompression : 0;
     SnapshotChunkHeader header =
         new SnapshotChunkHeader(kind, compression, meta.id(), position, payload, sum);

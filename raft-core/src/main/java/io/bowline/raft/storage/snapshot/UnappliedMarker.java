@@ -1,6 +1,6 @@
 package io.bowline.raft.storage.snapshot;
 
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param boot the start that made the statement. It says nothing about later starts, which may have
  *     run a release that ignores the marker
  */
-public record UnappliedMarker(long fromIndex, StartPair boot) {
+public record UnappliedMarker(long fromIndex, BootId boot) {
   private static final Pattern NAME =
       Pattern.compile("unapplied-([1-8]?[0-9]{1,18})-([0-9]{1,18})-([0-9a-f]{16})");
 
@@ -30,8 +30,8 @@ public record UnappliedMarker(long fromIndex, StartPair boot) {
     if (!parts.matches()) {
       return null;
     }
-    StartPair boot =
-        new StartPair(Long.parseLong(parts.group(2)), Long.parseUnsignedLong(parts.group(3), 16));
+    BootId boot =
+        new BootId(Long.parseLong(parts.group(2)), Long.parseUnsignedLong(parts.group(3), 16));
     UnappliedMarker marker = new UnappliedMarker(Long.parseLong(parts.group(1)), boot);
     return marker.fileName().equals(name) ? marker : null;
   }

@@ -131,10 +131,11 @@ class AutopilotPlannerTest {
             Member member = Member.voter(id, id + ":1");
             Incarnation second = new Incarnation(IDS.indexOf(id), 2);
             if (host.role() != null) {
-              members.add(member.named(new Incarnation(IDS.indexOf(id), 1)).as(host.role()));
+              members.add(
+                  member.withIncarnation(new Incarnation(IDS.indexOf(id), 1)).as(host.role()));
             }
             if (host.isBeingReplaced()) {
-              members.add(member.named(second).as(Role.LEARNER));
+              members.add(member.withIncarnation(second).as(Role.LEARNER));
             }
             FoundingId joined = host.condition() == Condition.FORGOTTEN ? BOOTSTRAP : null;
             List<Applicant> applicants =

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.ServingProblem;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
@@ -13,6 +12,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -59,7 +59,8 @@ class SlowHostDetectorTest {
   /** Records that the host has the problem in the given groups, and returns the slow hosts. */
   private Set<NodeId> round(int second, String... groups) {
     long now = Duration.ofSeconds(second).toNanos();
-    Membership members = Membership.of(Member.voter(LEADER, "n1:1"), member.named(INCARNATION));
+    Membership members =
+        Membership.of(Member.voter(LEADER, "n1:1"), member.withIncarnation(INCARNATION));
     CoreStatus.Replication follower =
         new CoreStatus.Replication(
             new Peer(HOST, INCARNATION), state, 1, 2, 1, 0, null, null, problem);

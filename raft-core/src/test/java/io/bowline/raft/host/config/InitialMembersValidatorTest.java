@@ -48,7 +48,7 @@ class InitialMembersValidatorTest {
     List<Member> members = new ArrayList<>();
     members.add(member(2, "a:1", Member.Role.VOTER));
     members.add(member(3, "a:1", Member.Role.LEARNER));
-    members.add(member(4, "b:1", Member.Role.VOTER).named(new Incarnation(4, 1)));
+    members.add(member(4, "b:1", Member.Role.VOTER).withIncarnation(new Incarnation(4, 1)));
 
     assertThat(
             InitialMembersValidator.problems(

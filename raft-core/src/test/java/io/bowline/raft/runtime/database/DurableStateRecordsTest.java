@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.SessionOpening;
-import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.SessionOpening;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.runtime.log.EntryEncoder;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.runtime.state.Applier;
@@ -72,7 +72,7 @@ class DurableStateRecordsTest {
     try (RaftStorage first = StorageFixture.bootstrap(disk)) {
       StorageFixture.saveBallot(first, 4);
       Snapshots.publish(Objects.requireNonNull(first.snapshots()), 10, 0, 1);
-      first.beginBehind(Snapshots.meta(10), failure -> assertThat(failure).isNull());
+      first.resetAfter(Snapshots.meta(10), failure -> assertThat(failure).isNull());
       StorageFixture.append(first, Entries.batch(11, 3, 2, 1), Entries.batch(13, 4, 2, 1));
     }
     return StorageFixture.resume(disk);

@@ -15,12 +15,12 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Removal;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
-import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -41,13 +41,13 @@ class HandshakeProtocolTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
   private static final Incarnation PEER_INCARNATION = new Incarnation(2, 2);
-  private static final StartPair PEER_BOOT_ID = new StartPair(1, 22);
+  private static final BootId PEER_BOOT_ID = new BootId(1, 22);
 
   /** A link to n2 that records sent messages, admissions and refusals. */
   private static final class Link implements GroupLink {
     final boolean dialled;
     final boolean forEntries;
-    final List<GroupWord> sent = new ArrayList<>();
+    final List<HandshakeMessage> sent = new ArrayList<>();
     final List<Peer> admitted = new ArrayList<>();
     final List<String> refused = new ArrayList<>();
 
@@ -82,7 +82,7 @@ class HandshakeProtocolTest {
     }
 
     @Override
-    public void say(GroupWord message) {
+    public void sendHandshake(HandshakeMessage message) {
       sent.add(message);
     }
 
@@ -96,7 +96,7 @@ class HandshakeProtocolTest {
       refused.add(reason);
     }
 
-    GroupWord last() {
+    HandshakeMessage last() {
       return sent.get(sent.size() - 1);
     }
   }
@@ -122,13 +122,14 @@ class HandshakeProtocolTest {
     Incarnation own = storage.identity().incarnation();
     record =
         Membership.of(
-            Member.voter(N1, "n1:1").named(own), Member.voter(N2, "n2:1").named(PEER_INCARNATION));
+            Member.voter(N1, "n1:1").withIncarnation(own),
+            Member.voter(N2, "n2:1").withIncarnation(PEER_INCARNATION));
     storage.saveFounding(Founding.written(record));
     if (complete) {
       storage.saveFounding(Founding.complete(record));
     }
-    DirectoryState state =
-        new DirectoryState(
+    ReplicaState state =
+        new ReplicaState(
             own,
             storage.identity().current(),
             storage.identity().founding(),
@@ -164,7 +165,7 @@ class HandshakeProtocolTest {
    */
   private final Set<NodeId> identified = new LinkedHashSet<>();
 
-  private final List<GroupWord> tooOld = new ArrayList<>();
+  private final List<HandshakeMessage> tooOld = new ArrayList<>();
 
   private final class RecordingListener implements HandshakeProtocol.Listener {
     @Override
@@ -173,12 +174,12 @@ class HandshakeProtocolTest {
     }
 
     @Override
-    public void onTooOld(NodeId witness, GroupWord.TooOld message) {
+    public void onTooOld(NodeId witness, HandshakeMessage.TooOld message) {
       tooOld.add(message);
     }
 
     @Override
-    public void onIdentified(NodeId id, @Nullable DirectoryState theirs) {
+    public void onIdentified(NodeId id, @Nullable ReplicaState theirs) {
       if (theirs == null) {
         identified.remove(id);
       } else {
@@ -207,32 +208,32 @@ class HandshakeProtocolTest {
     }
   }
 
-  private DirectoryState peerState(Founding founding) {
+  private ReplicaState peerState(Founding founding) {
     long hash = record.listHash();
-    return new DirectoryState(
+    return new ReplicaState(
         PEER_INCARNATION, PEER_BOOT_ID, founding, hash, Membership.FEATURE_LEVEL, 1, "n2:1");
   }
 
   private void receiveAnswer(Founding founding) {
     long number = forEntries.last().number();
     protocol.onMessage(
-        forEntries, new GroupWord.Answer(GROUP, number, peerState(founding), false, null));
+        forEntries, new HandshakeMessage.Answer(GROUP, number, peerState(founding), false, null));
   }
 
   private void receiveBootstrappedHello() {
     protocol.onMessage(
-        inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(record)), false));
+        inbound, new HandshakeMessage.Hello(GROUP, 1, peerState(Founding.complete(record)), false));
   }
 
   @Test
   void admitsBootstrappedPeerAfterFourMessages() {
     protocol.onOpened(forEntries);
     receiveAnswer(Founding.complete(record));
-    assertThat(forEntries.last()).isInstanceOf(GroupWord.Confirm.class);
+    assertThat(forEntries.last()).isInstanceOf(HandshakeMessage.Confirm.class);
     assertThat(forEntries.admitted).isEmpty();
 
     long number = forEntries.last().number();
-    protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, number));
+    protocol.onMessage(forEntries, new HandshakeMessage.Confirmed(GROUP, number));
 
     assertThat(forEntries.admitted).containsExactly(new Peer(N2, PEER_INCARNATION));
     assertThat(connected).containsExactly(new Peer(N2, PEER_INCARNATION));
@@ -246,7 +247,7 @@ class HandshakeProtocolTest {
 
     receiveBootstrappedHello();
 
-    assertThat(forEntries.sent).hasSize(2).last().isInstanceOf(GroupWord.Hello.class);
+    assertThat(forEntries.sent).hasSize(2).last().isInstanceOf(HandshakeMessage.Hello.class);
   }
 
   @Test
@@ -254,7 +255,7 @@ class HandshakeProtocolTest {
     Membership others = record.naming(N1, new Incarnation(9, 9));
 
     protocol.onMessage(
-        inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(others)), false));
+        inbound, new HandshakeMessage.Hello(GROUP, 1, peerState(Founding.complete(others)), false));
 
     assertThat(inbound.refused).singleElement().asString().contains("bootstrapped separately");
     assertThat(refusals).isEqualTo(inbound.refused);
@@ -265,11 +266,11 @@ class HandshakeProtocolTest {
   void neverSendsHelloOnInboundLink() {
     Link earlier = new Link(false, true);
     protocol.onMessage(
-        earlier, new GroupWord.Hello(GROUP, 1, peerState(Founding.written(record)), false));
+        earlier, new HandshakeMessage.Hello(GROUP, 1, peerState(Founding.written(record)), false));
 
     receiveBootstrappedHello();
 
-    assertThat(earlier.sent).hasSize(1).hasOnlyElementsOfType(GroupWord.Answer.class);
+    assertThat(earlier.sent).hasSize(1).hasOnlyElementsOfType(HandshakeMessage.Answer.class);
   }
 
   /**
@@ -284,10 +285,10 @@ class HandshakeProtocolTest {
     assertThat(forEntries.sent).hasSize(1);
 
     receiveAnswer(Founding.written(record));
-    assertThat(forEntries.sent).hasSize(2).last().isInstanceOf(GroupWord.Hello.class);
+    assertThat(forEntries.sent).hasSize(2).last().isInstanceOf(HandshakeMessage.Hello.class);
 
     receiveAnswer(Founding.complete(record));
-    assertThat(forEntries.last()).isInstanceOf(GroupWord.Confirm.class);
+    assertThat(forEntries.last()).isInstanceOf(HandshakeMessage.Confirm.class);
   }
 
   @Test
@@ -306,13 +307,15 @@ class HandshakeProtocolTest {
     protocol.onOpened(control);
     protocol.onMessage(
         control,
-        new GroupWord.Answer(GROUP, control.last().number(), peerState(founding), false, null));
+        new HandshakeMessage.Answer(
+            GROUP, control.last().number(), peerState(founding), false, null));
     return control;
   }
 
   @Test
   void peerCountsAsReachableUntilTheNewestOutboundConnectionCloses() {
-    protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.FRESH), false));
+    protocol.onMessage(
+        inbound, new HandshakeMessage.Hello(GROUP, 1, peerState(Founding.FRESH), false));
     assertThat(identified).as("an inbound link does not verify the peer's address").isEmpty();
     Link older = dialled(Founding.FRESH);
     // A peer that has completed bootstrap but is not a member also counts as reachable. The entry
@@ -328,7 +331,7 @@ class HandshakeProtocolTest {
   @Test
   void notifiesRemovedReplicaWhenRemovalCommitsAndInEachLaterHandshake() {
     receiveBootstrappedHello();
-    GroupWord removed = new GroupWord.Removed(GROUP, 1, PEER_INCARNATION, 9);
+    HandshakeMessage removed = new HandshakeMessage.Removed(GROUP, 1, PEER_INCARNATION, 9);
 
     protocol.onMembershipCommitted(
         new Membership(
@@ -346,9 +349,9 @@ class HandshakeProtocolTest {
   void ignoresRemovalNoticeMeantForAnotherDataDirectory() {
     Link control = dialled(Founding.complete(record));
 
-    protocol.onMessage(control, new GroupWord.Removed(GROUP, 77, new Incarnation(7, 7), 8));
+    protocol.onMessage(control, new HandshakeMessage.Removed(GROUP, 77, new Incarnation(7, 7), 8));
     protocol.onMessage(
-        control, new GroupWord.Removed(GROUP, 77, bootstrap.state().incarnation(), 9));
+        control, new HandshakeMessage.Removed(GROUP, 77, bootstrap.state().incarnation(), 9));
 
     assertThat(removedAt).containsExactly(9L);
   }
@@ -356,7 +359,7 @@ class HandshakeProtocolTest {
   @Test
   void notifiesMemberWithOldSoftwareWhenUpgradeCommitsAndInEachLaterHandshake() {
     receiveBootstrappedHello();
-    GroupWord old = new GroupWord.TooOld(GROUP, 1, 1, 2);
+    HandshakeMessage old = new HandshakeMessage.TooOld(GROUP, 1, 1, 2);
     protocol.onMembershipCommitted(record);
     assertThat(inbound.sent).hasSize(1);
 
@@ -373,14 +376,15 @@ class HandshakeProtocolTest {
     for (Founding theirs : List.of(Founding.FRESH, Founding.complete(record))) {
       assertThat(tooOld).isEmpty();
       Link control = dialled(theirs);
-      protocol.onMessage(control, new GroupWord.TooOld(GROUP, control.last().number(), 2, 1));
+      protocol.onMessage(
+          control, new HandshakeMessage.TooOld(GROUP, control.last().number(), 2, 1));
     }
 
     assertThat(tooOld).hasSize(1);
   }
 
-  private DirectoryState peerWithBootId(StartPair start) {
-    return new DirectoryState(
+  private ReplicaState peerWithBootId(BootId start) {
+    return new ReplicaState(
         PEER_INCARNATION,
         start,
         Founding.complete(record),
@@ -391,10 +395,10 @@ class HandshakeProtocolTest {
   }
 
   /** Simulates n2 sending Hello and Confirm on a new inbound link. */
-  private Link connectInbound(StartPair start) {
+  private Link connectInbound(BootId start) {
     Link link = new Link(false, false);
-    protocol.onMessage(link, new GroupWord.Hello(GROUP, 1, peerWithBootId(start), false));
-    protocol.onMessage(link, new GroupWord.Confirm(GROUP, 1, null));
+    protocol.onMessage(link, new HandshakeMessage.Hello(GROUP, 1, peerWithBootId(start), false));
+    protocol.onMessage(link, new HandshakeMessage.Confirm(GROUP, 1, null));
     return link;
   }
 
@@ -408,14 +412,15 @@ class HandshakeProtocolTest {
   @ParameterizedTest
   @CsvSource({"4, 55", "5, 56"})
   void refusesPeerRestoredFromACopyOnInboundAndOutboundConnections(long counter, long nonce) {
-    assertThat(connectInbound(new StartPair(5, 55)).admitted).hasSize(1);
-    DirectoryState copy = peerWithBootId(new StartPair(counter, nonce));
+    assertThat(connectInbound(new BootId(5, 55)).admitted).hasSize(1);
+    ReplicaState copy = peerWithBootId(new BootId(counter, nonce));
 
-    protocol.onMessage(inbound, new GroupWord.Hello(GROUP, 1, copy, false));
+    protocol.onMessage(inbound, new HandshakeMessage.Hello(GROUP, 1, copy, false));
     assertRefused(inbound, "restored copy, or it is the original and a copy of it was started");
     protocol.onOpened(forEntries);
     protocol.onMessage(
-        forEntries, new GroupWord.Answer(GROUP, forEntries.last().number(), copy, false, null));
+        forEntries,
+        new HandshakeMessage.Answer(GROUP, forEntries.last().number(), copy, false, null));
     assertRefused(forEntries, "restored copy");
   }
 
@@ -424,13 +429,15 @@ class HandshakeProtocolTest {
     protocol.onOpened(forEntries);
     receiveAnswer(Founding.complete(record));
     receiveBootstrappedHello();
-    connectInbound(new StartPair(2, 23));
+    connectInbound(new BootId(2, 23));
 
-    protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
-    protocol.onMessage(inbound, new GroupWord.Confirm(GROUP, 1, null));
+    protocol.onMessage(
+        forEntries, new HandshakeMessage.Confirmed(GROUP, forEntries.last().number()));
+    protocol.onMessage(inbound, new HandshakeMessage.Confirm(GROUP, 1, null));
 
-    assertThat(forEntries.last()).isInstanceOf(GroupWord.Hello.class);
-    assertThat(((GroupWord.Answer) inbound.last()).remembered()).isEqualTo(new StartPair(2, 23));
+    assertThat(forEntries.last()).isInstanceOf(HandshakeMessage.Hello.class);
+    assertThat(((HandshakeMessage.Answer) inbound.last()).remembered())
+        .isEqualTo(new BootId(2, 23));
     assertThat(forEntries.admitted).isEmpty();
     assertThat(inbound.admitted).isEmpty();
   }
@@ -439,16 +446,18 @@ class HandshakeProtocolTest {
   void refusesOutOfOrderMessage() {
     Link wrongEnd = new Link(true, true);
     protocol.onMessage(
-        wrongEnd, new GroupWord.Hello(GROUP, 1, peerState(Founding.complete(record)), false));
+        wrongEnd,
+        new HandshakeMessage.Hello(GROUP, 1, peerState(Founding.complete(record)), false));
     assertRefused(wrongEnd, "sent by the wrong end");
 
     protocol.onOpened(forEntries);
-    protocol.onMessage(forEntries, new GroupWord.Confirmed(GROUP, forEntries.last().number()));
+    protocol.onMessage(
+        forEntries, new HandshakeMessage.Confirmed(GROUP, forEntries.last().number()));
     assertRefused(forEntries, "before both sides completed bootstrap");
 
     protocol.onMessage(
-        inbound, new GroupWord.Hello(GROUP, 1, peerState(Founding.written(record)), false));
-    protocol.onMessage(inbound, new GroupWord.Confirm(GROUP, 1, null));
+        inbound, new HandshakeMessage.Hello(GROUP, 1, peerState(Founding.written(record)), false));
+    protocol.onMessage(inbound, new HandshakeMessage.Confirm(GROUP, 1, null));
     assertRefused(inbound, "before both sides completed bootstrap");
   }
 
@@ -460,12 +469,12 @@ class HandshakeProtocolTest {
     protocol.onOpened(control);
     protocol.onMessage(
         control,
-        new GroupWord.Answer(
+        new HandshakeMessage.Answer(
             GROUP, control.last().number(), peerState(Founding.complete(record)), false, null));
     protocol.perform(bootstrap.onWriteDurable());
     assertThat(bootstrap.isComplete()).isTrue();
 
-    protocol.onMessage(inbound, new GroupWord.Confirm(GROUP, 1, null));
+    protocol.onMessage(inbound, new HandshakeMessage.Confirm(GROUP, 1, null));
 
     assertRefused(inbound, "before both sides completed bootstrap");
   }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.util.ArrayDeque;
@@ -34,7 +34,7 @@ class PeerBootRegistryTest {
   PeerBootRegistryTest() throws StorageException {}
 
   private void remember(Incarnation replica, long bootCounter) {
-    registry.remember(replica, new StartPair(bootCounter, 0), () -> results.add(bootCounter));
+    registry.remember(replica, new BootId(bootCounter, 0), () -> results.add(bootCounter));
   }
 
   @Test
@@ -70,19 +70,19 @@ class PeerBootRegistryTest {
     background.remove().run();
 
     assertThat(results).containsExactly(5L);
-    assertThat(storage.remembered()).containsEntry(added, new StartPair(5, 0));
+    assertThat(storage.remembered()).containsEntry(added, new BootId(5, 0));
   }
 
   @Test
   void evictsOldestNonMemberWhenFull() {
     remember(MEMBER, 5);
-    for (int i = 0; i < RaftStorage.MOST_REMEMBERED; i++) {
+    for (int i = 0; i < RaftStorage.MAX_REMEMBERED_PEERS; i++) {
       remember(new Incarnation(0, i), 5);
     }
     background.forEach(Runnable::run);
 
     assertThat(registry.latest(new Incarnation(0, 0))).isNull();
-    assertThat(registry.isStale(new Incarnation(0, 1), new StartPair(4, 0))).isTrue();
-    assertThat(registry.isStale(MEMBER, new StartPair(4, 0))).isTrue();
+    assertThat(registry.isStale(new Incarnation(0, 1), new BootId(4, 0))).isTrue();
+    assertThat(registry.isStale(MEMBER, new BootId(4, 0))).isTrue();
   }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.ServingProblem;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
@@ -12,6 +11,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.EntryBatch;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -58,7 +58,7 @@ class PeerMetricsSamplerTest {
         Membership.of(
             Member.voter(self, "a:1"),
             Member.voter(third, "c:3"),
-            Member.voter(N2, "b:2").as(Member.Role.LEARNER).named(PEER.incarnation()));
+            Member.voter(N2, "b:2").as(Member.Role.LEARNER).withIncarnation(PEER.incarnation()));
     EntryId last = new EntryId(9, 3);
     return new CoreStatus(
         self,

@@ -33,7 +33,8 @@ class PeerAddressesTest {
                 return null;
               });
 
-  private static final Member OLD = Member.voter(N4, "old:1").named(new Incarnation(0, 9));
+  private static final Member OLD =
+      Member.voter(N4, "old:1").withIncarnation(new Incarnation(0, 9));
 
   private final GroupId group = GroupId.of("g");
   private final Membership alone = Membership.of(Member.voter(N1, "a:1"));
@@ -58,7 +59,7 @@ class PeerAddressesTest {
   @Test
   void triesTheNewReplicasAddressFirstWhileAMemberIsBeingReplaced() {
     Member replacement =
-        Member.voter(N4, "new:1").named(new Incarnation(0, 10)).as(Member.Role.LEARNER);
+        Member.voter(N4, "new:1").withIncarnation(new Incarnation(0, 10)).as(Member.Role.LEARNER);
 
     peers.setMembership(Membership.of(OLD));
     peers.setProspectiveMembers(List.of(new ProspectiveMember(N4, "new:1")));

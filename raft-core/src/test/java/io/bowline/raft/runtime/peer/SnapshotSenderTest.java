@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SnapshotId;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SnapshotId;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.ForwardingEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;

@@ -3,15 +3,15 @@ package io.bowline.raft.runtime.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,10 +55,10 @@ class MembershipPublisherTest {
   void connectionClosedBeforeOrAfterSubscribingReceivesNothing() {
     Connection late = new Connection().subscribe();
     assertThat(publisher.hasSubscribers()).isTrue();
-    late.greetings.end();
+    late.handshakes.end();
     assertThat(publisher.hasSubscribers()).isFalse();
     Connection early = new Connection();
-    early.greetings.end();
+    early.handshakes.end();
     early.subscribe();
 
     committed(0, "a");
@@ -68,12 +68,12 @@ class MembershipPublisherTest {
   }
 
   private final class Connection implements ReplySink {
-    final Greetings greetings = new Greetings();
+    final ClientHandshakes handshakes = new ClientHandshakes();
     final List<ClientReply> received = new ArrayList<>();
 
     Connection subscribe() {
       ReplyBuffer buffer = new ReplyBuffer(this);
-      publisher.subscribe(greetings, buffer);
+      publisher.subscribe(handshakes, buffer);
       buffer.flush();
       return this;
     }
@@ -84,8 +84,8 @@ class MembershipPublisherTest {
     }
 
     @Override
-    public Greetings greetings() {
-      return greetings;
+    public ClientHandshakes handshakes() {
+      return handshakes;
     }
   }
 }

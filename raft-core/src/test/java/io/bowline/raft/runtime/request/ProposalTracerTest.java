@@ -6,13 +6,13 @@ import static io.bowline.raft.storage.directory.StorageFixture.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.TraceContext;
 import io.bowline.raft.model.Tracer;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.runtime.ManuallySteppedNode;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.ManualEnvironment;

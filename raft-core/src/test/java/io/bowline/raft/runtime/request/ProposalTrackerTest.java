@@ -4,11 +4,11 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.log.TailCacheTest;

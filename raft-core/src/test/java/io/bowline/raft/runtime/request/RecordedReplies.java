@@ -1,7 +1,7 @@
 package io.bowline.raft.runtime.request;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.List;
 /** A fake client connection that records each batch of replies. */
 final class RecordedReplies implements ReplySink {
   final List<List<ClientReply>> messages = new ArrayList<>();
-  private final Greetings greetings = new Greetings();
+  private final ClientHandshakes handshakes = new ClientHandshakes();
 
   @Override
   public void reply(List<ClientReply> replies) {
@@ -17,7 +17,7 @@ final class RecordedReplies implements ReplySink {
   }
 
   @Override
-  public Greetings greetings() {
-    return greetings;
+  public ClientHandshakes handshakes() {
+    return handshakes;
   }
 }

@@ -2,16 +2,16 @@ package io.bowline.raft.runtime.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.threads.DeferredWakeups;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ class WatchRegistryTest {
   }
 
   private final class Client implements TransportHandler.ReplySink {
-    final Greetings greetings = new Greetings();
+    final ClientHandshakes handshakes = new ClientHandshakes();
     final List<String> notices = new ArrayList<>();
 
     int rechecksStarted;
@@ -80,8 +80,8 @@ class WatchRegistryTest {
     }
 
     @Override
-    public Greetings greetings() {
-      return greetings;
+    public ClientHandshakes handshakes() {
+      return handshakes;
     }
   }
 
@@ -153,7 +153,7 @@ class WatchRegistryTest {
     assertThat(client.register("a")).isNull();
     assertThat(client.register("b")).isInstanceOf(Refusal.Overloaded.class);
 
-    registry.release(client.greetings, "a");
+    registry.release(client.handshakes, "a");
     assertThat(client.notices).containsExactly("a");
     assertThat(client.register("b")).isNull();
 
@@ -180,7 +180,7 @@ class WatchRegistryTest {
     int total = WatchRegistry.MAX_REGISTRATIONS;
     assertThat(fifth.register("a")).isEqualTo(new Refusal.Overloaded("watches", total, total));
 
-    client.greetings.end();
+    client.handshakes.end();
 
     assertThat(fifth.register("a")).isNull();
   }

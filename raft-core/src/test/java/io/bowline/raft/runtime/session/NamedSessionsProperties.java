@@ -3,9 +3,9 @@ package io.bowline.raft.runtime.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.GroupSettings;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionOpening;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.bowline.raft.runtime.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.runtime.request.AccessCountingList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.SessionOpening;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.SessionOpening;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.SessionOpening;
 import io.bowline.raft.runtime.session.SessionTable.Verdict;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

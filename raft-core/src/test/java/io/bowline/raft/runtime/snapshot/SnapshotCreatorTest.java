@@ -3,13 +3,13 @@ package io.bowline.raft.runtime.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Frame;
-import io.bowline.raft.model.SnapshotMeta;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotOutcome.NotTaken;
 import io.bowline.raft.model.SnapshotOutcome.Reason;
 import io.bowline.raft.model.SnapshotOutcome.Taken;
 import io.bowline.raft.model.SnapshotWork;
+import io.bowline.raft.protocol.Frame;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.runtime.ManuallySteppedNode;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
@@ -93,12 +93,12 @@ class SnapshotCreatorTest {
   void compactsLogAfterSecondSnapshot() {
     kilobytesUntilNextSnapshot();
     environment.advance(ManualEnvironment.SECOND);
-    assertThat(node.setup.storage().beginsBehind()).isZero();
+    assertThat(node.setup.storage().compactedIndex()).isZero();
 
     node.propose(1);
     node.snapshot();
 
-    assertThat(node.setup.storage().beginsBehind()).isPositive();
+    assertThat(node.setup.storage().compactedIndex()).isPositive();
   }
 
   @Test

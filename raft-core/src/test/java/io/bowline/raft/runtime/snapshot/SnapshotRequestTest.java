@@ -7,7 +7,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotOutcome.Reason;
 import io.bowline.raft.model.SnapshotWork;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.runtime.ManuallySteppedNode;
 import io.bowline.raft.runtime.SnapshotCall;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
@@ -98,7 +98,7 @@ class SnapshotRequestTest {
   void soleVoterWithoutStateHaltsEvenIfItOnceHadPeers() throws StorageException {
     node.setup
         .storage()
-        .remember(StorageFixture.OTHER.incarnation(), new StartPair(1, 1), peer -> true);
+        .remember(StorageFixture.OTHER.incarnation(), new BootId(1, 1), peer -> true);
     ManuallySteppedNode restarted = restartWithoutState();
     environment.advance(SECOND);
     assertThat(restarted.runtime.haltedBecause()).contains("no other voter");

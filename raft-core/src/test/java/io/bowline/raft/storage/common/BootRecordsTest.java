@@ -2,7 +2,7 @@ package io.bowline.raft.storage.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.BootArchive.Verdict;
 import io.bowline.raft.storage.Identity.Starts;
 import io.bowline.raft.storage.common.BootRecords.Link;
@@ -22,8 +22,8 @@ class BootRecordsTest {
 
   private BootRecords records = new BootRecords(OWNER);
 
-  private static StartPair boot(long counter) {
-    return new StartPair(counter, counter);
+  private static BootId boot(long counter) {
+    return new BootId(counter, counter);
   }
 
   private static Starts history(long counter) {
@@ -37,7 +37,7 @@ class BootRecordsTest {
   }
 
   private Verdict findForeign(long counter) {
-    return records.find(LINK, new StartPair(counter, -1));
+    return records.find(LINK, new BootId(counter, -1));
   }
 
   @Test

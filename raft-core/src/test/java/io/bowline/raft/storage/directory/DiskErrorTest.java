@@ -10,8 +10,8 @@ import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
-import io.bowline.raft.disk.Poison;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FailureLatch;
 import io.bowline.raft.storage.RaftStorage;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
@@ -47,7 +47,7 @@ class DiskErrorTest {
       Disk disk = failingDisk();
       RaftStorage storage = StorageFixture.bootstrap(disk, SMALL);
       List<@Nullable IOException> spaceEvents = new ArrayList<>();
-      storage.onRoom(spaceEvents::add);
+      storage.onDiskSpace(spaceEvents::add);
       saveBallot(storage, 1);
       createFailure = new FileSystemException("x.ready", null, message);
       append(storage, Entries.batch(1, 1, 1, 45_000)); // triggers preparation of the next segment
@@ -57,7 +57,7 @@ class DiskErrorTest {
       storage.append(List.of(Entries.batch(2, 1, 1, 45_000)), 0, done::add);
       assertThat(done).isEmpty();
       createFailure = null;
-      storage.seekRoom();
+      storage.retryAllocation();
       assertThat(done).containsExactly((IOException) null);
     }
   }
@@ -72,7 +72,7 @@ class DiskErrorTest {
       Disk disk = failingDisk();
       RaftStorage storage = StorageFixture.bootstrap(disk, SMALL);
       List<@Nullable IOException> spaceEvents = new ArrayList<>();
-      storage.onRoom(spaceEvents::add);
+      storage.onDiskSpace(spaceEvents::add);
       saveBallot(storage, 1);
       createFailure = error;
       append(storage, Entries.batch(1, 1, 1, 45_000));
@@ -87,10 +87,10 @@ class DiskErrorTest {
 
   @Test
   void writeAfterFatalErrorIsNeverRetryable() {
-    Poison poison = new Poison();
-    poison.by(new IOException("No space left on device"));
+    FailureLatch failureLatch = new FailureLatch();
+    failureLatch.record(new IOException("No space left on device"));
     List<@Nullable IOException> reported = new ArrayList<>();
-    assertThat(poison.refuses(reported::add)).isTrue();
+    assertThat(failureLatch.rejectIfSet(reported::add)).isTrue();
     assertThat(((StorageException) reported.get(0)).retryable()).isFalse();
   }
 }

@@ -17,12 +17,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.disk.CountingDisk;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
+import io.bowline.raft.disk.internal.DiskReserve;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.RaftStorage;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -157,7 +157,7 @@ class FailingDiskTest {
     CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     RaftStorage storage = bootstrap(disk, PACKED);
     List<@Nullable IOException> spaceEvents = new ArrayList<>();
-    storage.onRoom(spaceEvents::add);
+    storage.onDiskSpace(spaceEvents::add);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
@@ -169,11 +169,11 @@ class FailingDiskTest {
     List<@Nullable IOException> done = new ArrayList<>();
     storage.append(List.of(Entries.batch(21, 1, 100, 3000)), 0, done::add);
     assertThat(done).as("the append waits for disk space").isEmpty();
-    storage.seekRoom();
+    storage.retryAllocation();
     assertThat(done).isEmpty();
 
     disk.limitTo(Long.MAX_VALUE);
-    storage.seekRoom();
+    storage.retryAllocation();
     assertThat(done).containsExactly((IOException) null);
     assertThat(spaceEvents).hasSize(2).last().isNull();
     assertThat(contents(storage)).hasSize(120);
@@ -186,7 +186,7 @@ class FailingDiskTest {
     CrashDisk disk = new CrashDisk().withWriteUnit(writeUnit);
     RaftStorage storage = bootstrap(disk, SMALL_PACKED);
     List<@Nullable IOException> spaceEvents = new ArrayList<>();
-    storage.onRoom(spaceEvents::add);
+    storage.onDiskSpace(spaceEvents::add);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
@@ -194,10 +194,10 @@ class FailingDiskTest {
     append(storage, Entries.batch(11, 1, 5, 3000));
     assertThat(spaceEvents).hasSize(1);
 
-    storage.seekRoom();
+    storage.retryAllocation();
     assertThat(spaceEvents).hasSize(1);
     disk.limitTo(Long.MAX_VALUE);
-    storage.seekRoom();
+    storage.retryAllocation();
     assertThat(spaceEvents).hasSize(2).last().isNull();
 
     append(storage, Entries.batch(16, 1, 10, 3000));
@@ -214,7 +214,7 @@ class FailingDiskTest {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk, SMALL_PACKED);
     List<@Nullable IOException> spaceEvents = new ArrayList<>();
-    storage.onRoom(spaceEvents::add);
+    storage.onDiskSpace(spaceEvents::add);
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 10, 3000));
     disk.limitTo(disk.used());
@@ -224,7 +224,7 @@ class FailingDiskTest {
 
     disk.limitTo(Long.MAX_VALUE);
     disk.failFsync(1);
-    storage.seekRoom();
+    storage.retryAllocation();
 
     assertThat(spaceEvents).hasSize(2).last().isNull();
     assertThat(trySaveBallot(storage, new Ballot(2, SELF))).isInstanceOf(StorageException.class);
@@ -319,7 +319,7 @@ class FailingDiskTest {
     storage.append(List.of(Entries.batch(602, 1, 100, 4000)), 0, done::add);
     assertThat(done).isEmpty();
     disk.limitTo(Long.MAX_VALUE);
-    storage.seekRoom();
+    storage.retryAllocation();
     assertThat(done).containsExactly((IOException) null);
     assertThat(recovered(resume(disk.afterPowerCut(false)))).hasSize(701);
   }

@@ -11,19 +11,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.archive.Archive;
-import io.bowline.raft.storage.archive.ArchiveFixture;
-import io.bowline.raft.storage.archive.ArchiveSearch;
-import io.bowline.raft.storage.archive.ArchiveVerifier;
+import io.bowline.raft.storage.directory.archive.Archive;
+import io.bowline.raft.storage.directory.archive.ArchiveFixture;
+import io.bowline.raft.storage.directory.archive.ArchiveSearch;
+import io.bowline.raft.storage.directory.archive.ArchiveVerifier;
 import io.bowline.raft.storage.group.IdentityFile;
 import io.bowline.raft.storage.group.PeersFile;
 import io.bowline.raft.storage.group.TermVoteFile;
@@ -76,7 +76,7 @@ class GoldenFilesTest {
     storage.saveFounding(Founding.written(StorageFixture.bootstrapRecord(storage)));
     storage.saveFounding(Founding.complete(StorageFixture.bootstrapRecord(storage)));
     storage.remember(
-        StorageFixture.OTHER.incarnation(), new StartPair(3, 0x7766554433221100L), any -> false);
+        StorageFixture.OTHER.incarnation(), new BootId(3, 0x7766554433221100L), any -> false);
     saveBallot(storage, 1);
     SessionKey key = new SessionKey(0x2122232425262728L, 0x3132333435363738L);
     SessionHeader header = new SessionHeader(3, key, 7, 5);

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
@@ -17,7 +16,8 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Removal;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StoredGroup;
@@ -198,7 +198,7 @@ class HostSalvageTest {
     hosts.create("a", 1);
     hosts
         .replica("a", 1)
-        .remember(StorageFixture.OTHER.incarnation(), new StartPair(1, 1), any -> true);
+        .remember(StorageFixture.OTHER.incarnation(), new BootId(1, 1), any -> true);
     hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
 
     assertThat(corruptAndSalvage("2@32@3")).contains("MAY LOSE later ones; renewed");
@@ -239,7 +239,8 @@ class HostSalvageTest {
   private void createSoleVoterWithLearner() throws IOException {
     Member voter = hosts.create("a", 1).members().get(0);
     Member learner = Member.voter(id(2), "learner:2").as(Member.Role.LEARNER);
-    Membership grown = Membership.of(voter, learner.named(StorageFixture.OTHER.incarnation()));
+    Membership grown =
+        Membership.of(voter, learner.withIncarnation(StorageFixture.OTHER.incarnation()));
     hosts.append("a", 1, Entries.membership(2, 3, grown));
     HostFixture.snapshot(hosts.replica("a", 1), 2, new MembershipAt(new EntryId(2, 3), grown));
     hosts.append("a", 1, Entries.batch(3, 3, 2, 100));
@@ -250,7 +251,7 @@ class HostSalvageTest {
     hosts.create("a", 1);
     hosts
         .replica("a", 1)
-        .remember(StorageFixture.OTHER.incarnation(), new StartPair(1, 1), any -> true);
+        .remember(StorageFixture.OTHER.incarnation(), new BootId(1, 1), any -> true);
     hosts.create("b", 3);
     hosts.append("b", 1, Entries.batch(2, 3, 1, 100));
     saveBallot(hosts.replica("a", 1), 4);
@@ -264,7 +265,7 @@ class HostSalvageTest {
   void soleVoterWhoseOnlyPeerWasRemovedIsRecoveredDespiteALoss() throws IOException {
     Membership alone = hosts.create("a", 1);
     Incarnation peer = StorageFixture.OTHER.incarnation();
-    hosts.replica("a", 1).remember(peer, new StartPair(1, 1), any -> true);
+    hosts.replica("a", 1).remember(peer, new BootId(1, 1), any -> true);
     List<Removal> removed = List.of(new Removal(peer, 2));
     Membership shrunk = new Membership(alone.members(), alone.settings(), removed, alone.origin());
     hosts.append("a", 1, Entries.membership(2, 3, shrunk));

@@ -36,7 +36,7 @@ class LogAndSnapshotInspectorTest {
                 new SplittableRandom(1)))) {
       StorageFixture.saveBallot(storage, 3);
       Snapshots.publish(Objects.requireNonNull(storage.snapshots()), 5, 0, 10);
-      storage.beginBehind(Snapshots.meta(5), failure -> assertThat(failure).isNull());
+      storage.resetAfter(Snapshots.meta(5), failure -> assertThat(failure).isNull());
       StorageFixture.append(storage, Entries.batch(6, 3, 2, 10));
       StorageFixture.append(storage, 7, Entries.batch(8, 3, 1, 10));
     }

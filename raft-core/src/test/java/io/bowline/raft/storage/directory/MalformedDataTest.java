@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CorruptFileException;
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.storage.common.RebuildJournal;
 import io.bowline.raft.storage.snapshot.BackupFormat;
@@ -50,7 +50,7 @@ class MalformedDataTest {
   }
 
   private static void putChecksum(ByteBuffer bytes, int at, int from, int length) {
-    bytes.putInt(at, Fields.checksum(bytes, from, length, new CRC32C()));
+    bytes.putInt(at, FieldCodec.checksum(bytes, from, length, new CRC32C()));
   }
 
   /** Creates a host directory, and edits the first block that starts with a record of a kind. */
@@ -115,7 +115,7 @@ class MalformedDataTest {
     StorageFixture.bootstrap(disk).close();
     byte[] valid = disk.content(IDENTITY);
     // Remove the only nonce, which follows the fixed fields.
-    ByteBuffer file = Fields.buffer(valid.length - Long.BYTES);
+    ByteBuffer file = FieldCodec.buffer(valid.length - Long.BYTES);
     file.put(valid, 0, 264).put(valid, 272, valid.length - 272);
     file.putInt(12, file.limit()).putLong(16, 0).putInt(44, 0);
     overwriteIdentity(file);
@@ -141,7 +141,8 @@ class MalformedDataTest {
     RebuildJournal journal = new RebuildJournal(disk, DIRECTORY);
     journal.begin(List.of());
     String body = "bowline rebuild 1\n" + line + "\n";
-    int checksum = Fields.checksum(wrap(body.getBytes(US_ASCII)), 0, body.length(), new CRC32C());
+    int checksum =
+        FieldCodec.checksum(wrap(body.getBytes(US_ASCII)), 0, body.length(), new CRC32C());
     Path file = journal.root().resolve("1.moving");
     disk.overwrite(file, (body + HexFormat.of().toHexDigits(checksum)).getBytes(US_ASCII));
 

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.disk.Fields;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NewerFormatException;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;
@@ -80,7 +80,7 @@ class NewerFileFormatTest {
     Path file = StorageFixture.DIRECTORY.resolve(name);
     ByteBuffer bytes = ByteBuffer.wrap(content(file)).order(ByteOrder.LITTLE_ENDIAN).putInt(8, 99);
     int at = checksum > 0 ? checksum : (checksum == -1 ? bytes.limit() : bytes.getInt(12)) - 4;
-    bytes.putInt(at, Fields.checksum(bytes, 0, at, new CRC32C()));
+    bytes.putInt(at, FieldCodec.checksum(bytes, 0, at, new CRC32C()));
 
     requireRefused(
         file,
@@ -92,8 +92,8 @@ class NewerFileFormatTest {
   void newerSnapshotErrorNamesRequiredFeatureLevel() throws IOException {
     Path file = StorageFixture.DIRECTORY.resolve(SNAPSHOT);
     ByteBuffer bytes = ByteBuffer.wrap(content(file)).order(ByteOrder.LITTLE_ENDIAN).putInt(64, 7);
-    bytes.putInt(44, Fields.checksum(bytes, 64, bytes.getInt(40), new CRC32C()));
-    bytes.putInt(60, Fields.checksum(bytes, 0, 60, new CRC32C()));
+    bytes.putInt(44, FieldCodec.checksum(bytes, 64, bytes.getInt(40), new CRC32C()));
+    bytes.putInt(60, FieldCodec.checksum(bytes, 0, 60, new CRC32C()));
 
     requireRefused(file, bytes.array(), "needs feature level 7,");
   }

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.common.MinTerm;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
@@ -143,9 +143,9 @@ class RestorationTest {
     int chunk = 24;
     newer.putInt(chunk + 64, Membership.FEATURE_LEVEL + 1);
     newer.putInt(
-        chunk + 44, Fields.checksum(newer, chunk + 64, newer.getInt(chunk + 40), new CRC32C()));
-    newer.putInt(chunk + 60, Fields.checksum(newer, chunk, 60, new CRC32C()));
-    newer.putInt(backup.length - 4, Fields.checksum(newer, 0, backup.length - 4, new CRC32C()));
+        chunk + 44, FieldCodec.checksum(newer, chunk + 64, newer.getInt(chunk + 40), new CRC32C()));
+    newer.putInt(chunk + 60, FieldCodec.checksum(newer, chunk, 60, new CRC32C()));
+    newer.putInt(backup.length - 4, FieldCodec.checksum(newer, 0, backup.length - 4, new CRC32C()));
 
     assertRefused(newer.array(), ".*needs feature level " + (Membership.FEATURE_LEVEL + 1) + ".*");
   }

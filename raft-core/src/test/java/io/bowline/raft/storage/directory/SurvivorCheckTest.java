@@ -260,7 +260,7 @@ class SurvivorCheckTest {
       StorageFixture.saveBallot(storage, 3);
       Incarnation own = storage.identity().incarnation();
       List<Member> members = new ArrayList<>(record.members());
-      members.add(self.named(own).as(Role.LEARNER));
+      members.add(self.withIncarnation(own).as(Role.LEARNER));
       StorageFixture.append(
           storage,
           Entries.batch(1, 3, last - 1, 10),
@@ -318,7 +318,7 @@ class SurvivorCheckTest {
 
   @Test
   void interruptedRestoreIsNeitherRecoveredNorRenewed() throws IOException {
-    Member self = Member.voter(NODE, "host:1").named(new Incarnation(1, 1));
+    Member self = Member.voter(NODE, "host:1").withIncarnation(new Incarnation(1, 1));
     Membership record = Membership.of(self);
     disk.createDirectories(DIRECTORY);
     new DirectoryCreator(disk, DIRECTORY, "restore")

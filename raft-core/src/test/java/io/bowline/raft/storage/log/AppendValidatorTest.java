@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -28,7 +28,7 @@ class AppendValidatorTest {
             INITIAL,
             new EntryBatch.MembershipAt(EntryId.ZERO, INITIAL));
     StorageFixture.saveBallot(storage, 3);
-    storage.beginBehind(snapshot, failure -> assertThat(failure).isNull());
+    storage.resetAfter(snapshot, failure -> assertThat(failure).isNull());
     StorageFixture.append(storage, Entries.batch(6, 2, 1, 10));
     EntryBatch early =
         EntryBatch.builder(new EntryId(6, 3), 1, 0, 4_999)

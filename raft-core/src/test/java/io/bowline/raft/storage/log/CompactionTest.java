@@ -12,8 +12,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
@@ -186,7 +186,7 @@ class CompactionTest {
       saveBallot(storage, 3);
       append(storage, Entries.batch(1, 3, 1, 50_000));
       Snapshots.publish(snapshots(storage), 100, 0, 30);
-      storage.beginBehind(Snapshots.meta(100), failure -> assertThat(failure).isNull());
+      storage.resetAfter(Snapshots.meta(100), failure -> assertThat(failure).isNull());
       append(storage, Entries.batch(101, 3, 1, 40_000));
       append(storage, Entries.batch(102, 3, 1, 30_000));
     }
@@ -378,7 +378,7 @@ class CompactionTest {
 
       storage.compact(200);
 
-      long base = storage.beginsBehind();
+      long base = storage.compactedIndex();
       assertThat(base).isBetween(100L, 200L);
       assertThat(storage)
           .extracting("log", InstanceOfAssertFactories.type(SegmentedLog.class))

@@ -8,8 +8,8 @@ import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -190,7 +190,7 @@ class ExhaustiveIoErrorTest {
             List<Boolean> failed = new ArrayList<>();
             disk.callsLeft = failing;
 
-            storage.beginBehind(Snapshots.meta(9), failure -> failed.add(failure != null));
+            storage.resetAfter(Snapshots.meta(9), failure -> failed.add(failure != null));
             disk.callsLeft = -1;
 
             assertThat(failed).containsExactly(disk.hasFailed);

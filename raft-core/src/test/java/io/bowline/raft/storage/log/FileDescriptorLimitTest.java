@@ -17,7 +17,7 @@ import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.SegmentedStorage;
@@ -156,7 +156,7 @@ class FileDescriptorLimitTest {
     CountingDisk disk = new CountingDisk(new CrashDisk());
     RaftStorage storage = StorageFixture.bootstrap(disk, SMALL);
     List<@Nullable IOException> spaceEvents = new ArrayList<>();
-    storage.onRoom(spaceEvents::add);
+    storage.onDiskSpace(spaceEvents::add);
     saveBallot(storage, 1);
     disk.limitTo(disk.open());
     append(storage, Entries.batch(1, 1, 1, SEGMENT_FILLING_BYTES));
@@ -167,7 +167,7 @@ class FileDescriptorLimitTest {
     storage.append(List.of(Entries.batch(2, 1, 1, SEGMENT_FILLING_BYTES)), 0, done::add);
     assertThat(done).isEmpty();
     disk.limitTo(Integer.MAX_VALUE);
-    storage.seekRoom();
+    storage.retryAllocation();
 
     assertThat(done).containsExactly((IOException) null);
     assertThat(spaceEvents).hasSize(2).last().isNull();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.directory.Entries;
@@ -44,7 +44,7 @@ class InconsistentRecordsTest {
     byte[] bytes = disk.content(StorageFixture.segment(segment)).clone();
     bytes[record + field] += (byte) by;
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-    out.putInt(record + crcAt, Fields.checksum(out, record, crcAt, new CRC32C()));
+    out.putInt(record + crcAt, FieldCodec.checksum(out, record, crcAt, new CRC32C()));
     disk.overwrite(StorageFixture.segment(segment), bytes);
   }
 

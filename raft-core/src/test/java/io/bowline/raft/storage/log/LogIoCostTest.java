@@ -10,8 +10,8 @@ import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Frame;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Frame;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.SegmentedStorage;
@@ -197,7 +197,7 @@ class LogIoCostTest {
 
     storage.compact(6);
     runBackground();
-    assertThat(storage.beginsBehind()).isEqualTo(6);
+    assertThat(storage.compactedIndex()).isEqualTo(6);
     assertThat(storage.logBytes()).isEqualTo(2 * (1_000 * KIB + 512));
     assertThat(preparedFiles()).hasSize(4);
     append(1_000);

@@ -3,8 +3,8 @@ package io.bowline.raft.storage.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -82,7 +82,7 @@ class LogRecordsTest {
   }
 
   private static ByteBuffer withValidChecksum(ByteBuffer record) {
-    return record.putInt(AT + 124, Fields.checksum(record, AT, 124, new CRC32C()));
+    return record.putInt(AT + 124, FieldCodec.checksum(record, AT, 124, new CRC32C()));
   }
 
   private static @Nullable BlockHeader block(ByteBuffer in) throws StorageException {
@@ -107,7 +107,7 @@ class LogRecordsTest {
 
   @Test
   void footerFillsExactlyOneSector() {
-    ByteBuffer out = Fields.buffer(1024).position(AT);
+    ByteBuffer out = FieldCodec.buffer(1024).position(AT);
 
     FOOTER.encode(out);
 
@@ -136,13 +136,14 @@ class LogRecordsTest {
     }
     ByteBuffer header = flipped(HEADER.encode(), 0);
     assertThat(
-            SegmentHeader.decode(header.putInt(508, Fields.checksum(header, 0, 508, new CRC32C()))))
+            SegmentHeader.decode(
+                header.putInt(508, FieldCodec.checksum(header, 0, 508, new CRC32C()))))
         .isNull();
   }
 
   @Test
   void outOfRangeFieldIsRejected() throws StorageException {
-    for (long number : new long[] {-1, Fields.MOST + 1}) {
+    for (long number : new long[] {-1, FieldCodec.MAX_NUMBER + 1}) {
       for (int field : new int[] {24, 32, 40, 48, 56, 64, 72, 80, 96}) {
         assertThat(block(withValidChecksum(bytes(BLOCK::encode).putLong(AT + field, number))))
             .isNull();

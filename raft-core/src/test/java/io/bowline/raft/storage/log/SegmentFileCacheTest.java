@@ -8,7 +8,7 @@ import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;

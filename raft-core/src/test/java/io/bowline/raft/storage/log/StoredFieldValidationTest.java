@@ -11,12 +11,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
@@ -54,7 +54,7 @@ class StoredFieldValidationTest {
     byte[] bytes = disk.content(file).clone();
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     out.putLong(record + at, number);
-    out.putInt(record + crcAt, Fields.checksum(out, record, crcAt, new CRC32C()));
+    out.putInt(record + crcAt, FieldCodec.checksum(out, record, crcAt, new CRC32C()));
     disk.overwrite(file, bytes);
   }
 
@@ -75,7 +75,7 @@ class StoredFieldValidationTest {
 
   @Test
   void everyNumberInTheTermAndVoteRecordIsValidated() throws Exception {
-    for (long number : new long[] {-1, Fields.MOST + 1, Long.MAX_VALUE, Long.MIN_VALUE}) {
+    for (long number : new long[] {-1, FieldCodec.MAX_NUMBER + 1, Long.MAX_VALUE, Long.MIN_VALUE}) {
       for (int at = 40; at < 96; at += 8) {
         CrashDisk disk = oneEntry();
         for (Path file : List.of(BALLOT, COPY)) {
@@ -101,7 +101,8 @@ class StoredFieldValidationTest {
 
   @Test
   void everySegmentHeaderFieldIsValidated() throws Exception {
-    for (long number : new long[] {-1, Fields.MOST + 1, Long.MAX_VALUE, 0x2f2f2f2f2f2f2f05L}) {
+    for (long number :
+        new long[] {-1, FieldCodec.MAX_NUMBER + 1, Long.MAX_VALUE, 0x2f2f2f2f2f2f2f05L}) {
       for (int at : new int[] {8, 16, 48, 56, 64, 72, 80, 144, 208}) {
         CrashDisk disk = oneEntry();
         put(disk, StorageFixture.segment(1), 0, at, number, 508);
@@ -112,7 +113,7 @@ class StoredFieldValidationTest {
 
   @Test
   void everyBlockHeaderFieldIsValidated() throws Exception {
-    for (long number : new long[] {-1, Fields.MOST + 1, Long.MAX_VALUE, Long.MIN_VALUE}) {
+    for (long number : new long[] {-1, FieldCodec.MAX_NUMBER + 1, Long.MAX_VALUE, Long.MIN_VALUE}) {
       for (int at = 24; at < 104; at += 8) {
         CrashDisk disk = oneEntry();
         put(disk, StorageFixture.segment(1), 512, at, number, 124);
@@ -148,7 +149,7 @@ class StoredFieldValidationTest {
             List.of(EntryBatch.join(List.of(entry(4, 3, 400), entry(5, 3, 399)))),
             List.of(entry(2, 3, 99)),
             List.of(entry(2, 1, 150)),
-            List.of(entry(4, 3, Fields.MOST + 1)),
+            List.of(entry(4, 3, FieldCodec.MAX_NUMBER + 1)),
             List.of(entry(4, 3, 400), entry(3, 4, 199)))) {
       long written = disk.written();
       assertThatThrownBy(() -> storage.append(group, 0, failure -> {}))

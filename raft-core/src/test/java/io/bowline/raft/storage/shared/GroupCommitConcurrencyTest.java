@@ -11,13 +11,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.DiskReserve;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
@@ -98,7 +98,7 @@ class GroupCommitConcurrencyTest extends SharedLogTestBase {
       CompletableFuture<@Nullable IOException> stored = new CompletableFuture<>();
       replica.rememberAsync(
           StorageFixture.OTHER.incarnation(),
-          new StartPair(1, 0),
+          new BootId(1, 0),
           any -> true,
           (evicted, failure) -> stored.complete(failure));
       writes.add(stored);

@@ -3,8 +3,8 @@ package io.bowline.raft.storage.shared;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;

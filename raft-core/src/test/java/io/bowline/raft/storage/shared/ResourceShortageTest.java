@@ -10,13 +10,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.disk.InterceptingDisk;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.Entries;
@@ -82,7 +82,7 @@ class ResourceShortageTest extends SharedLogTestBase {
     var waiting = tryAppend(blocked, 1, 1, 100_000);
     long lastBlock = log.commitWriter.durableBlock();
 
-    other.remember(StorageFixture.OTHER.incarnation(), new StartPair(2, 0), any -> true);
+    other.remember(StorageFixture.OTHER.incarnation(), new BootId(2, 0), any -> true);
 
     assertThat(log.commitWriter.durableBlock()).isGreaterThan(lastBlock);
     assertThat(waiting).isNotDone();
@@ -115,7 +115,7 @@ class ResourceShortageTest extends SharedLogTestBase {
     files.limitTo(files.used());
 
     RaftStorage resumed = provider(layout).resume(CLUSTER, GROUP, NODE, random);
-    resumed.remember(StorageFixture.OTHER.incarnation(), new StartPair(2, 0), any -> true);
+    resumed.remember(StorageFixture.OTHER.incarnation(), new BootId(2, 0), any -> true);
 
     assertThat(StorageFixture.contents(resumed)).isEqualTo(stored);
     assertThat(resumed.remembered()).hasSize(1);
@@ -143,15 +143,15 @@ class ResourceShortageTest extends SharedLogTestBase {
         List.of(
             done -> storage.append(List.of(Entries.batch(1, 1, 1, 10)), 0, done),
             done -> storage.saveBallot(new Ballot(2, null), done),
-            done -> storage.beginBehind(snapshot(storage), done));
+            done -> storage.resetAfter(snapshot(storage), done));
     for (Consumer<Completion> write : writes) {
       disk.rejectsWrites = true;
       var result = start(write);
-      storage.seekRoom();
+      storage.retryAllocation();
       assertThat(result).isNotDone();
 
       disk.rejectsWrites = false;
-      storage.seekRoom();
+      storage.retryAllocation();
       assertThat(result).isCompletedWithValue(null);
     }
   }
@@ -176,7 +176,7 @@ class ResourceShortageTest extends SharedLogTestBase {
       assertSucceedsAfterRetry(storage, tryAppend(storage, index, 1, 40_000));
     }
     assertSucceedsAfterRetry(storage, tryAppend(storage, 2, 2, 10));
-    assertSucceedsAfterRetry(storage, start(done -> storage.beginBehind(snapshot(storage), done)));
+    assertSucceedsAfterRetry(storage, start(done -> storage.resetAfter(snapshot(storage), done)));
     assertSucceedsAfterRetry(storage, tryAppend(storage, 11, 2, 10));
     boolean reached = disk.opensUntilFailure < 0;
     disk.opensUntilFailure = -1;
@@ -186,7 +186,7 @@ class ResourceShortageTest extends SharedLogTestBase {
 
   private static void assertSucceedsAfterRetry(
       RaftStorage storage, CompletableFuture<@Nullable IOException> result) {
-    storage.seekRoom();
+    storage.retryAllocation();
     assertThat(result).isCompletedWithValue(null);
   }
 

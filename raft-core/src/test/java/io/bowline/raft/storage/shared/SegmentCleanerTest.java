@@ -11,7 +11,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
-import io.bowline.raft.model.Frame;
+import io.bowline.raft.protocol.Frame;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.directory.Entries;

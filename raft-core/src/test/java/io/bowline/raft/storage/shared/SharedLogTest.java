@@ -10,12 +10,12 @@ import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.disk.InterceptingDisk;
 import io.bowline.raft.disk.InterceptingDisk.Operation;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.StartPair;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.TermRun;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
@@ -95,7 +95,7 @@ class SharedLogTest extends SharedLogTestBase {
     queued.forEach(Runnable::run);
 
     assertThat(queued).isNotEmpty();
-    assertThat(storage.beginsBehind()).isEqualTo(5);
+    assertThat(storage.compactedIndex()).isEqualTo(5);
     log.close();
   }
 
@@ -104,7 +104,7 @@ class SharedLogTest extends SharedLogTestBase {
     SharedLog log = open(directory());
     RaftStorage idle = createReplica(log, A);
     append(idle, 1, 1, 3, 100);
-    idle.remember(StorageFixture.OTHER.incarnation(), new StartPair(4, 5), any -> true);
+    idle.remember(StorageFixture.OTHER.incarnation(), new BootId(4, 5), any -> true);
     RaftStorage busy = createReplica(log, B);
     for (long index = 1; index <= 400; index++) {
       append(busy, index, 1, 1, 3_000);
@@ -280,15 +280,15 @@ class SharedLogTest extends SharedLogTestBase {
     SharedLog log = open(disk, MEMORY);
     RaftStorage a = createReplica(log, A);
     RaftStorage b = createReplica(log, B);
-    a.remember(new Incarnation(9, 1), new StartPair(1, 1), any -> true);
-    b.remember(new Incarnation(9, 3), new StartPair(1, 1), any -> true);
-    a.remember(new Incarnation(9, 1), new StartPair(2, 7), any -> true);
+    a.remember(new Incarnation(9, 1), new BootId(1, 1), any -> true);
+    b.remember(new Incarnation(9, 3), new BootId(1, 1), any -> true);
+    a.remember(new Incarnation(9, 1), new BootId(2, 7), any -> true);
     int before = disk.operations();
 
-    b.remember(new Incarnation(9, 3), new StartPair(2, 7), any -> true);
+    b.remember(new Incarnation(9, 3), new BootId(2, 7), any -> true);
 
     assertThat(disk.operations()).isEqualTo(before);
-    assertThat(b.remembered()).isEqualTo(Map.of(new Incarnation(9, 3), new StartPair(2, 7)));
+    assertThat(b.remembered()).isEqualTo(Map.of(new Incarnation(9, 3), new BootId(2, 7)));
   }
 
   /**

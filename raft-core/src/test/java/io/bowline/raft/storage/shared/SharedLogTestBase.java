@@ -6,8 +6,8 @@ import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.StorageFixture;
@@ -92,7 +92,7 @@ abstract class SharedLogTestBase {
   }
 
   static List<String> entries(RaftStorage storage) throws StorageException {
-    return Entries.texts(storage.read(storage.beginsBehind() + 1, Long.MAX_VALUE));
+    return Entries.texts(storage.read(storage.compactedIndex() + 1, Long.MAX_VALUE));
   }
 
   /** Copies the directory as a process crash would leave it. */

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.bowline.raft.disk.CrashDisk;
-import io.bowline.raft.disk.Fields;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.FieldCodec;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.SnapshotMeta;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -53,7 +53,7 @@ class BackupFormatTest {
   }
 
   private void setChecksum(int at, int from, int length) {
-    backup.putInt(at, Fields.checksum(backup, from, length, new CRC32C()));
+    backup.putInt(at, FieldCodec.checksum(backup, from, length, new CRC32C()));
   }
 
   /** Makes the outer checksum match the edits, and expects both readers to refuse the backup. */

@@ -3,11 +3,11 @@ package io.bowline.raft.storage.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotCompression;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.SnapshotMeta;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -78,19 +78,19 @@ class SnapshotMetadataCodecTest {
   /** Decodes a state chunk of {@code payload} zeros after overwriting one header field. */
   private static SnapshotChunkHeader chunk(int payload, int field, int value, int found)
       throws IOException {
-    ByteBuffer in = Fields.buffer(SnapshotChunkHeader.HEADER_BYTES + payload);
+    ByteBuffer in = FieldCodec.buffer(SnapshotChunkHeader.HEADER_BYTES + payload);
     CRC32C crc = new CRC32C();
-    int sum = Fields.checksum(in, SnapshotChunkHeader.HEADER_BYTES, payload, crc);
+    int sum = FieldCodec.checksum(in, SnapshotChunkHeader.HEADER_BYTES, payload, crc);
     new SnapshotChunkHeader(SnapshotChunkHeader.Kind.STATE, 1, META.id(), POSITION, payload, sum)
         .encode(in, crc);
-    in.putInt(field, value).putInt(60, Fields.checksum(in, 0, 60, crc));
+    in.putInt(field, value).putInt(60, FieldCodec.checksum(in, 0, 60, crc));
     return SnapshotChunkHeader.decode(in, found, POSITION, crc);
   }
 
   @ParameterizedTest
   @CsvSource({"0, 4096", "4032, 4096", "4033, 8192", "262080, 262144"})
   void chunkIsPaddedToPageBoundary(int payload, int padded) throws IOException {
-    assertThat(chunk(payload, 48, SnapshotCompression.MOST_CODE, 64 + payload).end())
+    assertThat(chunk(payload, 48, SnapshotCompression.MAX_CODE, 64 + payload).end())
         .isEqualTo(POSITION + padded);
   }
 

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.IOException;
 import java.io.OutputStream;

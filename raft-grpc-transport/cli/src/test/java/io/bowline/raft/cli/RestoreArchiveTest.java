@@ -6,14 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
-import io.bowline.raft.model.AppliedEntries;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.CommandType;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
@@ -23,16 +19,20 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.storage.archive.Archive;
-import io.bowline.raft.storage.archive.ArchivePolicy;
-import io.bowline.raft.storage.archive.Archiver;
-import io.bowline.raft.storage.archive.RestoreSpace;
+import io.bowline.raft.protocol.AppliedEntries;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.directory.LogInspector;
 import io.bowline.raft.storage.directory.Restoration;
+import io.bowline.raft.storage.directory.archive.Archive;
+import io.bowline.raft.storage.directory.archive.ArchivePolicy;
+import io.bowline.raft.storage.directory.archive.Archiver;
+import io.bowline.raft.storage.directory.archive.RestoreSpace;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
@@ -91,7 +91,9 @@ class RestoreArchiveTest {
 
   static Membership members(long incarnation) {
     return new Membership(
-        List.of(Member.voter(NodeId.of("old"), "old:1").named(new Incarnation(1, incarnation))),
+        List.of(
+            Member.voter(NodeId.of("old"), "old:1")
+                .withIncarnation(new Incarnation(1, incarnation))),
         SETTINGS);
   }
 

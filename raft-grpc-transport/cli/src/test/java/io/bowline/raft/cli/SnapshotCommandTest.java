@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.SegmentedStorage;

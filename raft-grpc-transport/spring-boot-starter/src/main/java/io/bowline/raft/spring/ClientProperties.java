@@ -1,6 +1,6 @@
 package io.bowline.raft.spring;
 
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import io.bowline.raft.spring.BowlineProperties.TlsFiles;
 import java.time.Duration;
 import java.util.List;

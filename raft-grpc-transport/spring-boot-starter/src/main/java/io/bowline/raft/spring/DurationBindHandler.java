@@ -1,7 +1,7 @@
 package io.bowline.raft.spring;
 
 import io.bowline.raft.RaftSettings;
-import io.bowline.raft.model.Units;
+import io.bowline.raft.model.internal.Units;
 import java.time.Duration;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;

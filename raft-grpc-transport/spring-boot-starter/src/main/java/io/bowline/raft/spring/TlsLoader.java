@@ -3,7 +3,7 @@ package io.bowline.raft.spring;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.grpc.Tls;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import io.bowline.raft.spring.BowlineProperties.TlsFiles;
 import java.io.FileNotFoundException;
 import java.nio.file.Path;

@@ -9,16 +9,16 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.grpc.GrpcTransport;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.rocksdb.KeyCodec;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import io.bowline.raft.rocksdb.RocksTransaction;
@@ -27,7 +27,7 @@ import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.rocksdb.TimedRocksApplication;
 import io.bowline.raft.rocksdb.TimerTable;
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.Transport;
 import io.bowline.raft.transport.TransportHandler;
 import java.io.IOException;
@@ -217,7 +217,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
   private static ClientReply send(TransportHandler handler, ClientRequest request)
       throws Exception {
     CompletableFuture<ClientReply> result = new CompletableFuture<>();
-    Greetings greetings = new Greetings("client");
+    ClientHandshakes handshakes = new ClientHandshakes("client");
     handler.requests(
         List.of(new ClientRequest.Greet(1, request.group(), TIMEOUT.toNanos(), null), request),
         new TransportHandler.ReplySink() {
@@ -227,8 +227,8 @@ final class GoldenDatabaseGroup implements AutoCloseable {
           }
 
           @Override
-          public Greetings greetings() {
-            return greetings;
+          public ClientHandshakes handshakes() {
+            return handshakes;
           }
         });
     return result.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.cluster;
 
-import io.bowline.raft.model.Ballot;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.disk.SimulatedDisk;

@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.cluster;
 
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.calls.FaultFreeCallListener;
 import io.bowline.raft.testkit.checks.calls.ReadModeGenerator;
 import io.bowline.raft.testkit.checks.calls.StarvationChecks;

@@ -3,8 +3,6 @@ package io.bowline.raft.testkit.engine;
 /**
  * One machine's resource usage, measured by the simulator independently of the library's metrics.
  *
- * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
- *
  * @param turns tasks run by its stages
  * @param wakeUps timers fired
  * @param received messages received from other nodes

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.faults;
 
-import io.bowline.raft.model.Units;
+import io.bowline.raft.model.internal.Units;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;

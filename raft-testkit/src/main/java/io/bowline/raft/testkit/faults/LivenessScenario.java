@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.MembershipOutcome;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.AvailabilityChecks;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
@@ -189,7 +189,8 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
       }
       case BANDWIDTH_LIMIT -> {
         // A link must carry the largest entry within an election timeout (protocol.md rule 35).
-        long bytesPerSecond = random.logUniform(Ledger.MOST_BYTES, 4 * Ledger.MOST_BYTES);
+        long bytesPerSecond =
+            random.logUniform(Ledger.MAX_COMMAND_BYTES, 4 * Ledger.MAX_COMMAND_BYTES);
         impairLinks(
             slot,
             random,
@@ -286,7 +287,7 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
   void fillAllDisks() {
     String check = "FULL_DISKS_SERVE_READS";
     inject(new DiskFault.AllDisksFull());
-    steps.repeat(SECOND / 10, () -> cluster.node(leader).write(1, 8 * Ledger.MOST_BYTES));
+    steps.repeat(SECOND / 10, () -> cluster.node(leader).write(1, 8 * Ledger.MAX_COMMAND_BYTES));
     steps.schedule(
         8 * SECOND,
         () -> {

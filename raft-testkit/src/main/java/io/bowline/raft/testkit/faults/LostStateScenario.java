@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.faults;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
 import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;

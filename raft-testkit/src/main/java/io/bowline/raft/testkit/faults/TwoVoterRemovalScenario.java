@@ -1,11 +1,11 @@
 package io.bowline.raft.testkit.faults;
 
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.OperatorRequest;

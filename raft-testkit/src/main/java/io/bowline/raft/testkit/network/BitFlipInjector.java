@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.network;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Prng;
 
 /** Corrupts an encoded message in transit. */

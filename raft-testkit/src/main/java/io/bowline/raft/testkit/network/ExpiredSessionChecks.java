@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.network;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import java.lang.reflect.InvocationTargetException;

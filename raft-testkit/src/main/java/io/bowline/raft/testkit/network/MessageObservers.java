@@ -1,10 +1,10 @@
 package io.bowline.raft.testkit.network;
 
-import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import java.util.ArrayList;

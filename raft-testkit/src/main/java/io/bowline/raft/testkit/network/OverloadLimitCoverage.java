@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.overload.LimitNames;
+import io.bowline.raft.model.internal.LimitNames;
 import io.bowline.raft.testkit.engine.Mark;
 import io.bowline.raft.testkit.engine.Marks;
 import io.bowline.raft.testkit.simulation.FaultArea;

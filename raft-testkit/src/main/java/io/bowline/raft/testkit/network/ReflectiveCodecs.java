@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.network;
 
-import io.bowline.raft.model.CorruptFrameException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.TraceContext;
+import io.bowline.raft.protocol.CorruptFrameException;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.testkit.network.RecordCodec.TypeCodec;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;

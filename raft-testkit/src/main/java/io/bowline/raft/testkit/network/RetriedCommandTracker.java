@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.network;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.testkit.engine.Marks;
 import java.util.HashMap;
 import java.util.List;

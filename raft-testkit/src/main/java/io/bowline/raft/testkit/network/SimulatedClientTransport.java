@@ -1,12 +1,12 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.client.ClientTransport;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.testkit.engine.Event;
 import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Simulation;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +50,7 @@ final class SimulatedClientTransport implements ClientTransport {
     private final String address;
     private final Listener listener;
     private final SessionProgressChecks progress;
-    private final Greetings greetings = new Greetings();
+    private final ClientHandshakes handshakes = new ClientHandshakes();
     private final RetriedCommandTracker repeated;
     private final ExpiredSessionChecks sessions;
     private @Nullable SimulatedTransport node;
@@ -187,8 +187,8 @@ final class SimulatedClientTransport implements ClientTransport {
     }
 
     @Override
-    public Greetings greetings() {
-      return greetings;
+    public ClientHandshakes handshakes() {
+      return handshakes;
     }
 
     @Override
@@ -262,7 +262,10 @@ final class SimulatedClientTransport implements ClientTransport {
       if (client.isDead()) {
         // A dead client handles no events, but the node must still see the connection end.
         simulation.world(
-            simulation.now() + nanos, client.slot(), "reset", () -> simulation.run(greetings::end));
+            simulation.now() + nanos,
+            client.slot(),
+            "reset",
+            () -> simulation.run(handshakes::end));
       } else {
         schedule(nanos, () -> end("the connection to " + address + " broke"));
       }
@@ -274,7 +277,7 @@ final class SimulatedClientTransport implements ClientTransport {
         open = false;
         network.unregister(this);
         sessions.closed(this);
-        greetings.end();
+        handshakes.end();
         listener.closed(reason);
       }
     }

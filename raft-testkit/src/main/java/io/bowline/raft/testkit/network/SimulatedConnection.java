@@ -2,14 +2,14 @@ package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Event;
 import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.engine.Simulation;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,7 +36,7 @@ final class SimulatedConnection {
    * Handshake requests that are waiting because the node that accepted this connection has not
    * opened their group yet.
    */
-  private final Map<GroupId, GroupWord> pendingHellos = new LinkedHashMap<>();
+  private final Map<GroupId, HandshakeMessage> pendingHellos = new LinkedHashMap<>();
 
   private final Set<GroupId> awaitingRetry = new TreeSet<>();
   private boolean broken;
@@ -114,13 +114,13 @@ final class SimulatedConnection {
    * request that was waiting for that group.
    */
   void onGroupOpened(GroupId group) {
-    GroupWord early = pendingHellos.remove(group);
+    HandshakeMessage early = pendingHellos.remove(group);
     if (early != null && !broken) {
       receiveHandshake(false, early);
     }
   }
 
-  void sendHandshake(SimulatedLink from, GroupWord content) {
+  void sendHandshake(SimulatedLink from, HandshakeMessage content) {
     boolean outwards = from.isDialled();
     if (!broken && !from.remoteTransport().life().isDead()) {
       (outwards ? out : back)
@@ -160,10 +160,10 @@ final class SimulatedConnection {
     }
   }
 
-  private void receiveHandshake(boolean byDialer, GroupWord content) {
+  private void receiveHandshake(boolean byDialer, HandshakeMessage content) {
     SimulatedTransport receiver = byDialer ? dialer : acceptor;
     if (!receiver.serves(content.group())) {
-      if (!byDialer && content instanceof GroupWord.Hello) {
+      if (!byDialer && content instanceof HandshakeMessage.Hello) {
         pendingHellos.put(content.group(), content);
       }
       return;

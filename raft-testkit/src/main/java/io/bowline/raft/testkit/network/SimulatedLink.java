@@ -5,7 +5,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -70,10 +70,10 @@ final class SimulatedLink implements GroupLink {
   }
 
   @Override
-  public void say(GroupWord handshake) {
-    if (handshake instanceof GroupWord.Hello hello) {
+  public void sendHandshake(HandshakeMessage handshake) {
+    if (handshake instanceof HandshakeMessage.Hello hello) {
       localIncarnation = hello.self().incarnation();
-    } else if (handshake instanceof GroupWord.Answer answer) {
+    } else if (handshake instanceof HandshakeMessage.Answer answer) {
       localIncarnation = answer.self().incarnation();
     }
     connection.sendHandshake(this, handshake);

@@ -1,18 +1,18 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.client.ClientTransport;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.engine.Simulation;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.Transport;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -120,7 +120,7 @@ public final class SimulatedNetwork {
   BiFunction<Integer, Payload, Payload> hostMessageFilter = (to, message) -> message;
 
   final RecordCodec<Envelope> envelopes = RecordCodec.of(Envelope.class);
-  final RecordCodec<GroupWord> handshakes = RecordCodec.of(GroupWord.class);
+  final RecordCodec<HandshakeMessage> handshakes = RecordCodec.of(HandshakeMessage.class);
   final RecordCodec<RequestBatch> requests = RecordCodec.of(RequestBatch.class);
   final RecordCodec<ReplyBatch> replies = RecordCodec.of(ReplyBatch.class);
 

@@ -1,15 +1,15 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.ProcessDied;
 import io.bowline.raft.testkit.engine.Simulation;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.Transport;
 import io.bowline.raft.transport.TransportHandler;
@@ -261,8 +261,8 @@ final class SimulatedTransport implements Transport {
     runIfOpen(() -> handler().opened(link));
   }
 
-  void deliverHandshake(SimulatedLink link, GroupWord content) {
-    runIfOpen(() -> handler().said(link, content));
+  void deliverHandshake(SimulatedLink link, HandshakeMessage content) {
+    runIfOpen(() -> handler().handshakeReceived(link, content));
   }
 
   void refused(SimulatedLink link, String reason) {

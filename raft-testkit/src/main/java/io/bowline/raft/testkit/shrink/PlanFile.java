@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.shrink;
 
-import io.bowline.raft.model.Units;
+import io.bowline.raft.model.internal.Units;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;

@@ -22,7 +22,7 @@ import java.util.function.Function;
  */
 public final class Shrinker {
   /** The maximum number of simulation runs spent on minimizing one failure. */
-  public static final int MOST_REPLAYS = 500;
+  public static final int MAX_REPLAYS = 500;
 
   private static final int SEEDS_FOR_FEWER_NODES = 8;
 
@@ -39,7 +39,7 @@ public final class Shrinker {
   /**
    * Creates a shrinker for a failure with a user-supplied service.
    *
-   * @param maxReplays the maximum number of replays, capped at {@link #MOST_REPLAYS}
+   * @param maxReplays the maximum number of replays, capped at {@link #MAX_REPLAYS}
    * @param progress receives one line per replay
    */
   public Shrinker(
@@ -50,14 +50,14 @@ public final class Shrinker {
     this(
         found,
         plan -> ReplayResult.of(plan, application),
-        Math.min(maxReplays, MOST_REPLAYS),
+        Math.min(maxReplays, MAX_REPLAYS),
         progress);
   }
 
   /** Creates a shrinker that runs each plan with {@code replayer}. */
   public Shrinker(
       CampaignFailure found, Function<RunPlan, ReplayResult> replayer, Consumer<String> progress) {
-    this(found, replayer, MOST_REPLAYS, progress);
+    this(found, replayer, MAX_REPLAYS, progress);
   }
 
   private Shrinker(

@@ -35,7 +35,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   static final int LEADER_ACCOUNT = ACCOUNTS;
 
   /** Maximum size of an encoded command, in bytes. */
-  public static final int MOST_BYTES = 4_096;
+  public static final int MAX_COMMAND_BYTES = 4_096;
 
   private static final int MAX_COMMAND_PADDING = 4_000;
   private static final int MAX_SNAPSHOT_PADDING = 600_000;

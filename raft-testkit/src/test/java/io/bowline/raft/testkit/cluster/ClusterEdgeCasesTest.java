@@ -4,9 +4,9 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolati
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.TermRun;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;

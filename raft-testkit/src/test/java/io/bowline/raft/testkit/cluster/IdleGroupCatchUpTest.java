@@ -3,8 +3,8 @@ package io.bowline.raft.testkit.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.calls.RecordedCall;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;

@@ -3,23 +3,23 @@ package io.bowline.raft.testkit.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.TermRun;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -112,7 +112,7 @@ class RecordCodecTest {
     RecordCodec<Membership> memberships = RecordCodec.of(Membership.class);
     Membership sample =
         Membership.of(
-            Member.voter(N1, "n1:1").named(new Incarnation(1, -2)),
+            Member.voter(N1, "n1:1").withIncarnation(new Incarnation(1, -2)),
             new Member(NodeId.of("n2"), null, "n2:1", Member.Role.LEARNER, 3, 1, 1, List.of()));
 
     assertThat(memberships.decode(memberships.encode(sample))).isEqualTo(sample);

@@ -2,12 +2,12 @@ package io.bowline.raft.testkit.network;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.util.List;

@@ -3,27 +3,27 @@ package io.bowline.raft.testkit.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.client.ClientTransport;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.safety.CheckerFixture;
 import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Simulation;
-import io.bowline.raft.transport.DirectoryState;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
+import io.bowline.raft.transport.ReplicaState;
 import io.bowline.raft.transport.Transport;
 import io.bowline.raft.transport.TransportHandler;
 import java.io.IOException;
@@ -78,29 +78,29 @@ class SimulatedNetworkTest {
       network.crashed(life);
     }
 
-    private DirectoryState self() {
-      return new DirectoryState(own, new StartPair(1, 1), Founding.FRESH, 7, 1, 1, "here");
+    private ReplicaState self() {
+      return new ReplicaState(own, new BootId(1, 1), Founding.FRESH, 7, 1, 1, "here");
     }
 
     @Override
     public void opened(GroupLink link) {
-      link.say(new GroupWord.Hello(GROUP, 1, self(), false));
+      link.sendHandshake(new HandshakeMessage.Hello(GROUP, 1, self(), false));
     }
 
     @Override
-    public void said(GroupLink link, GroupWord handshake) {
-      if (handshake instanceof GroupWord.Hello hello) {
+    public void handshakeReceived(GroupLink link, HandshakeMessage handshake) {
+      if (handshake instanceof HandshakeMessage.Hello hello) {
         recordHello(link, hello.self());
-        link.say(new GroupWord.Answer(GROUP, 1, self(), false, null));
-      } else if (handshake instanceof GroupWord.Answer answer) {
+        link.sendHandshake(new HandshakeMessage.Answer(GROUP, 1, self(), false, null));
+      } else if (handshake instanceof HandshakeMessage.Answer answer) {
         recordHello(link, answer.self());
-        link.say(new GroupWord.Confirm(GROUP, 1, null));
+        link.sendHandshake(new HandshakeMessage.Confirm(GROUP, 1, null));
       } else {
-        admitOrRefuse(link, handshake instanceof GroupWord.Confirm);
+        admitOrRefuse(link, handshake instanceof HandshakeMessage.Confirm);
       }
     }
 
-    private void recordHello(GroupLink link, DirectoryState theirs) {
+    private void recordHello(GroupLink link, ReplicaState theirs) {
       events.add("hello " + link.peer() + " " + theirs.incarnation().low());
       peers.put(link, new Peer(link.peer(), theirs.incarnation()));
     }
@@ -114,7 +114,7 @@ class SimulatedNetworkTest {
       link.admit(peer);
       other = peer;
       if (confirms) {
-        link.say(new GroupWord.Confirmed(GROUP, 1));
+        link.sendHandshake(new HandshakeMessage.Confirmed(GROUP, 1));
       } else if (link.isForEntries()) {
         events.add("connected " + peer.id());
       }

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.overload;
 
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.testkit.NonDurableMemoryStorage;

@@ -2,8 +2,8 @@ package io.bowline.raft.fuzz;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.bowline.raft.disk.Fields;
-import io.bowline.raft.model.Frame;
+import io.bowline.raft.disk.internal.FieldCodec;
+import io.bowline.raft.protocol.Frame;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HexFormat;
@@ -48,7 +48,7 @@ final class Checksums {
       case "bowline rebuil" -> {
         int end = in.limit() - 8;
         if (end >= 0) {
-          String digits = HexFormat.of().toHexDigits(Fields.checksum(in, 0, end, new CRC32C()));
+          String digits = HexFormat.of().toHexDigits(FieldCodec.checksum(in, 0, end, new CRC32C()));
           in.put(end, digits.getBytes(ISO_8859_1));
         }
       }
@@ -67,7 +67,7 @@ final class Checksums {
     while (in.limit() >= Frame.HEADER_BYTES) {
       put(in, 32, Frame.HEADER_BYTES, in.getInt(0));
       following(in, 36);
-      Fields.update(headers, in, 0, Frame.HEADER_BYTES);
+      FieldCodec.update(headers, in, 0, Frame.HEADER_BYTES);
       in = after(in, Frame.HEADER_BYTES, in.getInt(0));
     }
     return (int) headers.getValue();
@@ -93,7 +93,7 @@ final class Checksums {
 
   private static void put(ByteBuffer in, int field, int from, int length) {
     if (contains(in, field, Integer.BYTES) && contains(in, from, length)) {
-      in.putInt(field, Fields.checksum(in, from, length, new CRC32C()));
+      in.putInt(field, FieldCodec.checksum(in, from, length, new CRC32C()));
     }
   }
 

@@ -2,10 +2,10 @@ package io.bowline.raft.fuzz;
 
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.SessionOpening;
 import io.bowline.raft.runtime.session.SessionRecords;
 import io.bowline.raft.runtime.session.SessionTable;
 import java.io.ByteArrayInputStream;

@@ -2,8 +2,8 @@ package io.bowline.raft.systemtests;
 
 import io.bowline.raft.examples.counter.Counters.Count;
 import io.bowline.raft.examples.counter.SingleNodeClient;
-import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.testkit.linearizability.Call;
 import io.bowline.raft.testkit.linearizability.HistoryRecorder;
 import io.bowline.raft.testkit.linearizability.HistoryText;

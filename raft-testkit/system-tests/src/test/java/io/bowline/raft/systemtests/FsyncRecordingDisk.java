@@ -5,7 +5,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
-import io.bowline.raft.model.Frame;
+import io.bowline.raft.protocol.Frame;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

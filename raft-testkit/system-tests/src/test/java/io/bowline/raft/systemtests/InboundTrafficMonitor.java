@@ -1,12 +1,12 @@
 package io.bowline.raft.systemtests;
 
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.TransportHandler;
 import java.util.Arrays;
 import java.util.List;
@@ -95,11 +95,11 @@ final class InboundTrafficMonitor {
       }
 
       @Override
-      public void said(GroupLink link, GroupWord word) {
-        if (word instanceof GroupWord.Hello) {
+      public void handshakeReceived(GroupLink link, HandshakeMessage word) {
+        if (word instanceof HandshakeMessage.Hello) {
           streams.incrementAndGet();
         }
-        handler.said(link, word);
+        handler.handshakeReceived(link, word);
       }
 
       @Override

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.bowline.raft.examples.counter.SingleNodeClient;
 import io.bowline.raft.fixtures.NodeProcess;
 import io.bowline.raft.fixtures.ProcessCluster;
-import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.protocol.ClientReply;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -21,7 +21,7 @@ import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.rocksdb.RocksStateMachine;
-import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.directory.archive.Archive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package io.bowline.raft.systemtests;
 
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.Transport;
 import io.bowline.raft.transport.TransportHandler;

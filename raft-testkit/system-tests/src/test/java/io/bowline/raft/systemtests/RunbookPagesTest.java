@@ -11,7 +11,7 @@ import io.bowline.raft.NodeStatus;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.fixtures.NodeProcess;
-import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.directory.archive.Archive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.bowline.raft.systemtests;
 
 import io.bowline.raft.examples.counter.SingleNodeClient;
 import io.bowline.raft.fixtures.ParentLink;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

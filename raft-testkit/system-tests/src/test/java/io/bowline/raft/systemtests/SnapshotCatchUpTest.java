@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.examples.counter.SingleNodeClient;
-import io.bowline.raft.model.ClientReply;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

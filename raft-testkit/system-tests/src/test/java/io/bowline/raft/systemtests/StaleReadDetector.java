@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.examples.counter.SingleNodeClient;
 import io.bowline.raft.fixtures.Pacer;
-import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.protocol.ClientReply;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -12,7 +12,7 @@ import io.bowline.raft.fixtures.OpenSslCa;
 import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.storage.archive.Archive;
+import io.bowline.raft.storage.directory.archive.Archive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

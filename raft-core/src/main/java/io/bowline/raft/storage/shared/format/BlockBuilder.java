@@ -1,9 +1,9 @@
 package io.bowline.raft.storage.shared.format;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.Incarnation;
+import io.bowline.raft.protocol.EntryBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -23,7 +23,7 @@ public final class BlockBuilder {
       reusedBuffer =
           DiskFile.memory(Math.min(MAX_REUSED_BUFFER_BYTES, Integer.highestOneBit(span) * 2));
     }
-    bytes = span <= reusedBuffer.capacity() ? reusedBuffer : Fields.buffer(span);
+    bytes = span <= reusedBuffer.capacity() ? reusedBuffer : FieldCodec.buffer(span);
     bytes.clear().position(BlockHeader.HEADER_BYTES);
     logPosition = blockPosition;
   }
@@ -50,7 +50,7 @@ public final class BlockBuilder {
   public BlockHeader writeTo(DiskFile file, long epoch, long number, long durableBlock)
       throws IOException {
     int length = bytes.position() - BlockHeader.HEADER_BYTES;
-    int checksum = Fields.checksum(bytes, BlockHeader.HEADER_BYTES, length, new CRC32C());
+    int checksum = FieldCodec.checksum(bytes, BlockHeader.HEADER_BYTES, length, new CRC32C());
     BlockHeader block =
         new BlockHeader(SegmentFiles.offset(logPosition), number, durableBlock, length, checksum);
     block.encode(bytes, epoch);

@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.shared.format;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.internal.FieldCodec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -45,7 +45,7 @@ public record BlockHeader(long offset, long number, long durableBlock, int lengt
   public void encode(ByteBuffer out, long epoch) {
     out.putInt(0, MAGIC).putInt(4, length).putLong(8, epoch).putLong(16, offset);
     out.putLong(24, number).putLong(32, durableBlock).putInt(40, checksum);
-    out.putInt(CRC, Fields.checksum(out, 0, CRC, new CRC32C()));
+    out.putInt(CRC, FieldCodec.checksum(out, 0, CRC, new CRC32C()));
   }
 
   /**
@@ -54,11 +54,11 @@ public record BlockHeader(long offset, long number, long durableBlock, int lengt
    */
   public static @Nullable BlockHeader read(DiskFile file, long epoch, long offset)
       throws IOException {
-    ByteBuffer in = Fields.buffer(HEADER_BYTES);
+    ByteBuffer in = FieldCodec.buffer(HEADER_BYTES);
     boolean isValid =
         file.read(in, offset) == HEADER_BYTES
             && in.getInt(0) == MAGIC
-            && in.getInt(CRC) == Fields.checksum(in, 0, CRC, new CRC32C())
+            && in.getInt(CRC) == FieldCodec.checksum(in, 0, CRC, new CRC32C())
             && in.getLong(8) == epoch
             && in.getLong(16) == offset
             && in.getInt(4) >= 0
@@ -73,10 +73,10 @@ public record BlockHeader(long offset, long number, long durableBlock, int lengt
     if (offset + HEADER_BYTES + length > file.size()) {
       return null;
     }
-    ByteBuffer in = Fields.buffer(length);
+    ByteBuffer in = FieldCodec.buffer(length);
     boolean isIntact =
         file.read(in, offset + HEADER_BYTES) == length
-            && Fields.checksum(in, 0, length, new CRC32C()) == checksum;
+            && FieldCodec.checksum(in, 0, length, new CRC32C()) == checksum;
     return isIntact ? in.clear() : null;
   }
 }

@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.shared.format;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Frame;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Frame;
 
 /**
  * The location of a shared log record that contains a group's entries {@code first} to {@code

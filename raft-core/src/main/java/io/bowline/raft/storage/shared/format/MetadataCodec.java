@@ -1,7 +1,6 @@
 package io.bowline.raft.storage.shared.format;
 
-import io.bowline.raft.disk.Fields;
-import io.bowline.raft.model.Ballot;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
@@ -10,7 +9,8 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.Identity;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -106,7 +106,7 @@ public final class MetadataCodec {
       return longs(ballot.term());
     }
     byte[] id = utf8(vote.id().value());
-    return Fields.buffer(24 + id.length)
+    return FieldCodec.buffer(24 + id.length)
         .put(longs(ballot.term(), vote.incarnation().high(), vote.incarnation().low()))
         .put(id)
         .array();
@@ -147,18 +147,18 @@ public final class MetadataCodec {
     return knownPeers;
   }
 
-  public static byte[] encode(StartPair bootId) {
+  public static byte[] encode(BootId bootId) {
     return longs(bootId.counter(), bootId.nonce());
   }
 
-  public static StartPair bootId(byte[] content) {
+  public static BootId bootId(byte[] content) {
     ByteBuffer in = wrap(content);
-    return new StartPair(number(in), in.getLong());
+    return new BootId(number(in), in.getLong());
   }
 
   private static long number(ByteBuffer in) {
     long number = in.getLong();
-    if (!Fields.isSane(number)) {
+    if (!FieldCodec.isSane(number)) {
       throw new IllegalArgumentException("the value " + number + " in a record is out of range");
     }
     return number;

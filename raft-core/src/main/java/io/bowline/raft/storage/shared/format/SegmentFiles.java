@@ -2,9 +2,9 @@ package io.bowline.raft.storage.shared.format;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.DiskReserve;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.DiskReserve;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.logging.GuardedLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;

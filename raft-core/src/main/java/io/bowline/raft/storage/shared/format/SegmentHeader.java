@@ -1,7 +1,7 @@
 package io.bowline.raft.storage.shared.format;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
+import io.bowline.raft.disk.internal.FieldCodec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -22,22 +22,22 @@ public record SegmentHeader(
   private static final int CRC = 48;
 
   ByteBuffer encode() {
-    ByteBuffer out = Fields.buffer(BlockHeader.PAGE);
+    ByteBuffer out = FieldCodec.buffer(BlockHeader.PAGE);
     out.putLong(MAGIC)
         .putLong(directory)
         .putLong(number)
         .putLong(epoch)
         .putLong(firstBlock)
         .putLong(copiedBlock);
-    return out.putInt(Fields.checksum(out, 0, CRC, new CRC32C())).clear();
+    return out.putInt(FieldCodec.checksum(out, 0, CRC, new CRC32C())).clear();
   }
 
   /** Reads the header; returns null if it is corrupt. */
   public static @Nullable SegmentHeader read(DiskFile file) throws IOException {
-    ByteBuffer in = Fields.buffer(CRC + 4);
+    ByteBuffer in = FieldCodec.buffer(CRC + 4);
     if (file.read(in, 0) < in.capacity()
         || in.getLong(0) != MAGIC
-        || in.getInt(CRC) != Fields.checksum(in, 0, CRC, new CRC32C())) {
+        || in.getInt(CRC) != FieldCodec.checksum(in, 0, CRC, new CRC32C())) {
       return null;
     }
     return new SegmentHeader(

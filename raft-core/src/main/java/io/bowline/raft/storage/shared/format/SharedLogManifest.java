@@ -1,9 +1,9 @@
 package io.bowline.raft.storage.shared.format;
 
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.FieldCodec;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.NewerFormatException;
 import io.bowline.raft.model.NodeId;
@@ -47,7 +47,7 @@ public record SharedLogManifest(
 
   private static final int MAX_BYTES = 1 << 20;
   private static final int NAMES_OFFSET = 56;
-  private static final int NONCES_OFFSET = NAMES_OFFSET + 2 * Fields.NAME_BYTES;
+  private static final int NONCES_OFFSET = NAMES_OFFSET + 2 * FieldCodec.NAME_BYTES;
 
   SharedLogManifest withFirst(long segment, long block) {
     return new SharedLogManifest(cluster, node, id, starts, segment, newestSegment, block);
@@ -76,11 +76,11 @@ public record SharedLogManifest(
         .putLong(firstSegment)
         .putLong(newestSegment)
         .putLong(durableBlock);
-    Fields.putName(out, NAMES_OFFSET, cluster.value());
-    Fields.putName(out, NAMES_OFFSET + Fields.NAME_BYTES, node.value());
+    FieldCodec.putName(out, NAMES_OFFSET, cluster.value());
+    FieldCodec.putName(out, NAMES_OFFSET + FieldCodec.NAME_BYTES, node.value());
     out.position(NONCES_OFFSET);
     starts.nonces().forEach(out::putLong);
-    out.putInt(Fields.checksum(out, 0, out.position(), new CRC32C()));
+    out.putInt(FieldCodec.checksum(out, 0, out.position(), new CRC32C()));
     WholeFile.write(disk, directory.resolve(TEMP_NAME), bytes);
     return directory.resolve(TEMP_NAME);
   }
@@ -120,7 +120,7 @@ public record SharedLogManifest(
               + " Open it with GroupBuilder.directory, or correct the path");
     } else if (end < NONCES_OFFSET || in.getLong(0) != MAGIC) {
       throw SegmentFiles.corruption(file, "not the identity file of a host directory");
-    } else if (in.getInt(end) != Fields.checksum(in, 0, end, new CRC32C())) {
+    } else if (in.getInt(end) != FieldCodec.checksum(in, 0, end, new CRC32C())) {
       throw SegmentFiles.corruption(file, "checksum mismatch");
     } else if (in.getInt(8) < MIN_VERSION || in.getInt(8) > VERSION) {
       throw new StorageException(
@@ -139,7 +139,7 @@ public record SharedLogManifest(
       nonces.add(in.getLong(at));
     }
     long counter = in.getLong(24);
-    if (counter < 1 || counter >= Fields.MOST) {
+    if (counter < 1 || counter >= FieldCodec.MAX_NUMBER) {
       throw new IllegalArgumentException("the boot counter " + counter + " is out of range");
     }
     long first = in.getLong(32);
@@ -148,7 +148,7 @@ public record SharedLogManifest(
         || first < 1
         || newest < first
         || newest >= Integer.MAX_VALUE
-        || !Fields.isSane(in.getLong(48))) {
+        || !FieldCodec.isSane(in.getLong(48))) {
       throw new IllegalArgumentException(
           "the list of log segment files has invalid manifest fields (segments "
               + first
@@ -157,8 +157,8 @@ public record SharedLogManifest(
               + ")");
     }
     return new SharedLogManifest(
-        ClusterId.of(Fields.name(in, NAMES_OFFSET)),
-        NodeId.of(Fields.name(in, NAMES_OFFSET + Fields.NAME_BYTES)),
+        ClusterId.of(FieldCodec.name(in, NAMES_OFFSET)),
+        NodeId.of(FieldCodec.name(in, NAMES_OFFSET + FieldCodec.NAME_BYTES)),
         in.getLong(16),
         new Identity.Starts(counter, nonces),
         first,

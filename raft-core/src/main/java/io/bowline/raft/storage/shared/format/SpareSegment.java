@@ -2,7 +2,7 @@ package io.bowline.raft.storage.shared.format;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.WholeFile;
 import java.io.IOException;
 import java.nio.file.Path;
 

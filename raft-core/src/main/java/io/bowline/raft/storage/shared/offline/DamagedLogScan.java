@@ -1,8 +1,8 @@
 package io.bowline.raft.storage.shared.offline;
 
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.Fields;
 import io.bowline.raft.disk.StorageException;
+import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.storage.shared.format.BlockHeader;
 import io.bowline.raft.storage.shared.format.SegmentFiles;
 import io.bowline.raft.storage.shared.format.SegmentHeader;
@@ -118,7 +118,7 @@ final class DamagedLogScan {
     }
     for (long at = BlockHeader.PAGE, size = file.size(); at < size; at += BlockHeader.PAGE) {
       long offset = at;
-      ByteBuffer epoch = Fields.buffer(Long.BYTES);
+      ByteBuffer epoch = FieldCodec.buffer(Long.BYTES);
       BlockHeader block =
           orNull(
               () -> {
@@ -170,7 +170,7 @@ final class DamagedLogScan {
           nextBlock = block.number() + 1;
           nextPosition = SegmentFiles.logPosition(header.number(), block.end());
         } else if (block.number() >= nextBlock && block.end() <= file.size()) {
-          ByteBuffer raw = Fields.buffer(block.length());
+          ByteBuffer raw = FieldCodec.buffer(block.length());
           if (orNull(() -> file.read(raw, block.offset() + BlockHeader.HEADER_BYTES)) != null) {
             visitor.corruptBlock(raw.clear());
           }

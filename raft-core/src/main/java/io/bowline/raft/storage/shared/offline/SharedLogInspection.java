@@ -2,10 +2,10 @@ package io.bowline.raft.storage.shared.offline;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.shared.ExtentReader;
@@ -84,7 +84,7 @@ public final class SharedLogInspection {
   }
 
   /** Returns the last boot ID that the directory remembers of each peer's directory. */
-  public Map<Incarnation, StartPair> peerBootIds() {
+  public Map<Incarnation, BootId> peerBootIds() {
     return contents.peerBootIds();
   }
 

@@ -2,12 +2,12 @@ package io.bowline.raft.examples.counter;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.GrpcClientTransport;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.bowline.raft.cli.archive;
 
-import io.bowline.raft.model.AppliedEntries;
 import io.bowline.raft.model.Outcome.Committed;
-import io.bowline.raft.storage.archive.ArchivedBackup;
-import io.bowline.raft.storage.archive.Archiver;
+import io.bowline.raft.protocol.AppliedEntries;
+import io.bowline.raft.storage.directory.archive.ArchivedBackup;
+import io.bowline.raft.storage.directory.archive.Archiver;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.concurrent.TimeUnit;

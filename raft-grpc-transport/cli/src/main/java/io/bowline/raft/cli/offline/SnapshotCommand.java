@@ -4,7 +4,7 @@ import io.bowline.raft.cli.output.EscapingPrinter;
 import io.bowline.raft.cli.output.ResultFields;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotInspector;
 import io.bowline.raft.storage.snapshot.SnapshotInspector.Found;

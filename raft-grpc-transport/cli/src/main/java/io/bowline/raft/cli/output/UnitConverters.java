@@ -1,6 +1,6 @@
 package io.bowline.raft.cli.output;
 
-import io.bowline.raft.model.Units;
+import io.bowline.raft.model.internal.Units;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.ITypeConverter;

@@ -5,7 +5,7 @@ import io.bowline.raft.cli.output.UnitConverters;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.storage.archive.ArchivePolicy;
+import io.bowline.raft.storage.directory.archive.ArchivePolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -14,12 +14,12 @@ import io.bowline.raft.grpc.internal.wire.ClientRequestCodec;
 import io.bowline.raft.grpc.internal.wire.EncodedBatch;
 import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
 import io.bowline.raft.grpc.proto.ClientHello;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionOpening;
 import io.bowline.raft.model.Submitter;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.SessionOpening;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import io.grpc.Status;
 import java.io.IOException;
@@ -53,7 +53,7 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
   private final Call call;
 
   private final StreamSendBuffer<ClientReply> sendBuffer;
-  private final Greetings greetings;
+  private final ClientHandshakes handshakes;
   private final AcceptedStream inbound;
   private final RequestFlowControl flowControl;
   private final ConnectionMemoryAccount.UnsentBytes unsent;
@@ -64,10 +64,10 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
     this.inbound = inbound;
     this.context = context;
     this.call = call;
-    this.greetings =
+    this.handshakes =
         context.accessControl.isPlaintext()
-            ? new Greetings()
-            : new Greetings(sessionName(inbound.caller), submitter(inbound.caller));
+            ? new ClientHandshakes()
+            : new ClientHandshakes(sessionName(inbound.caller), submitter(inbound.caller));
     this.sendBuffer =
         new StreamSendBuffer<>(
             Long.MAX_VALUE, TransportLimits.BATCH_BYTES, ClientReplyCodec::byteLength, this);
@@ -122,7 +122,7 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
       Refusal full = inbound.connection.account().checkWaitingShare();
       refusedSome =
           full != null
-              && noRoom() == null
+              && checkCapacity() == null
               && flowControl.refuseWaiting(requests -> refuseAll(requests, full));
     }
   }
@@ -159,7 +159,8 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
     List<ClientReply> refused = new ArrayList<>(0);
     for (ClientRequest request : requests) {
       boolean isKnown =
-          greetings.told(request.group()) != null && !(request instanceof ClientRequest.Greet);
+          handshakes.bootstrapId(request.group()) != null
+              && !(request instanceof ClientRequest.Greet);
       String why =
           isKnown ? null : context.accessControl.denialReason(inbound.caller, request.group());
       if (why == null) {
@@ -199,7 +200,7 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
   }
 
   @Override
-  public @Nullable Refusal noRoom() {
+  public @Nullable Refusal checkCapacity() {
     long queued = sendBuffer.queuedBytes();
     if (queued >= context.limits.clientReplyBytes()) {
       return new Refusal.Overloaded(
@@ -228,8 +229,8 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
   }
 
   @Override
-  public Greetings greetings() {
-    return greetings;
+  public ClientHandshakes handshakes() {
+    return handshakes;
   }
 
   @Override
@@ -300,7 +301,7 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
   void onClosed() {
     flowControl.end();
     unsent.release();
-    greetings.end();
+    handshakes.end();
     sendBuffer.close();
   }
 }

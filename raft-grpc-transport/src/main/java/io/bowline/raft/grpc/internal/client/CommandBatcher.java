@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc.internal.client;
 
 import io.bowline.raft.grpc.internal.net.Scheduler;
-import io.bowline.raft.model.ClientReply;
+import io.bowline.raft.protocol.ClientReply;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.bowline.raft.grpc.internal.client;
 
 import io.bowline.raft.client.ClientTransport;
-import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.protocol.ClientRequest;
 import java.util.List;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.ThreadPoolExecutor;

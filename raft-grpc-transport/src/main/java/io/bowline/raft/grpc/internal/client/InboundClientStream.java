@@ -15,7 +15,7 @@ import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.grpc.proto.ClientHello;
 import io.bowline.raft.grpc.proto.ReplyBatch;
 import io.bowline.raft.grpc.proto.ServerHello;
-import io.bowline.raft.model.Frame;
+import io.bowline.raft.protocol.Frame;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;

@@ -5,7 +5,7 @@ import io.bowline.raft.grpc.internal.limit.AddressRateLimiter;
 import io.bowline.raft.grpc.internal.limit.ConnectionResourcePool;
 import io.bowline.raft.grpc.internal.limit.TransportLimits;
 import io.bowline.raft.grpc.internal.wire.ClientRequestCodec;
-import io.bowline.raft.model.ClientRequest;
+import io.bowline.raft.protocol.ClientRequest;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;

@@ -2,7 +2,7 @@ package io.bowline.raft.grpc.internal.net;
 
 import com.google.common.net.HostAndPort;
 import com.google.common.net.InetAddresses;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;

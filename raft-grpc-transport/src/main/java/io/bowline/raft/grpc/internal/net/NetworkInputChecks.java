@@ -1,8 +1,8 @@
 package io.bowline.raft.grpc.internal.net;
 
 import io.bowline.raft.logging.ControlCharacters;
-import io.bowline.raft.model.Frame;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.model.EntryId;
+import io.bowline.raft.protocol.Frame;
 import java.io.IOException;
 
 /**
@@ -11,7 +11,7 @@ import java.io.IOException;
  */
 public final class NetworkInputChecks {
   /** Maximum term, index, round or time. Leaves enough headroom that additions cannot overflow. */
-  public static final long MAX_NUMBER = Message.MAX_NUMBER;
+  public static final long MAX_NUMBER = EntryId.MAX_NUMBER;
 
   /**
    * Maximum packets, requests or replies per message. They take much more space decoded than on the

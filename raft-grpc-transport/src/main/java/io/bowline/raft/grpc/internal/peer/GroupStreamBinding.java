@@ -3,11 +3,11 @@ package io.bowline.raft.grpc.internal.peer;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
 import io.bowline.raft.grpc.internal.wire.Packet;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +26,7 @@ final class GroupStreamBinding implements GroupLink {
    * The peer's latest message to start this group's handshake, saved in case the group opens here
    * later. Used only on inbound streams. Guarded by the stream's {@code handlerLock}.
    */
-  GroupWord.@Nullable Hello hello;
+  HandshakeMessage.@Nullable Hello hello;
 
   /** The number by which the remote side's packets currently identify this group on the stream. */
   volatile int remoteNumber;
@@ -82,7 +82,7 @@ final class GroupStreamBinding implements GroupLink {
   }
 
   @Override
-  public void say(GroupWord handshake) {
+  public void sendHandshake(HandshakeMessage handshake) {
     if (!handshake.group().equals(group)) {
       throw new IllegalArgumentException(
           "cannot send " + handshake + " on a link of group " + group);

@@ -11,11 +11,11 @@ import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
 import io.bowline.raft.grpc.internal.wire.Packet;
 import io.bowline.raft.grpc.internal.wire.PeerBatchCodec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
 import io.grpc.Attributes;
 import java.io.IOException;
@@ -274,9 +274,9 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   }
 
   /** Delivers a message of one group's handshake to the host's {@code TransportHandler}. */
-  final void deliverHandshake(GroupStreamBinding binding, GroupWord content) {
+  final void deliverHandshake(GroupStreamBinding binding, HandshakeMessage content) {
     binding.knownToHandler = true;
-    context.handler.said(binding, content);
+    context.handler.handshakeReceived(binding, content);
   }
 
   /**

@@ -2,7 +2,7 @@ package io.bowline.raft.grpc.internal.tls;
 
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.logging.CauseChain;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.NoSuchAlgorithmException;

@@ -1,6 +1,6 @@
 package io.bowline.raft.grpc.internal.tls;
 
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import org.jspecify.annotations.Nullable;
 
 /** Supplies a key or the trusted CAs. {@link TlsContext} polls each source for changes. */

@@ -3,7 +3,7 @@ package io.bowline.raft.grpc.internal.tls;
 import com.google.common.base.Ascii;
 import io.bowline.raft.grpc.Caller;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;

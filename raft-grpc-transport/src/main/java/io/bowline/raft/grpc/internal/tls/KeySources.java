@@ -3,7 +3,7 @@ package io.bowline.raft.grpc.internal.tls;
 import static io.bowline.raft.grpc.internal.tls.CredentialException.collect;
 
 import io.bowline.raft.grpc.internal.tls.CredentialSource.Content;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;

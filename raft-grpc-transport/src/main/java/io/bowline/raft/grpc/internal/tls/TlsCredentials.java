@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.grpc.internal.net.ThrottledWarnings;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;

@@ -9,11 +9,11 @@ import com.google.protobuf.WireFormat;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.AppendEntries;
 import io.bowline.raft.grpc.proto.PeerPacket;
-import io.bowline.raft.model.CorruptFrameException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.CorruptFrameException;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import java.io.IOException;
 import java.util.Arrays;
 
@@ -34,7 +34,7 @@ final class AppendEntriesCodec implements PacketBody {
     int frames = Math.toIntExact(append.entries().byteLength());
     this.bodyLength =
         CodedOutputStream.computeUInt32Size(
-                AppendEntries.SESSION_FIELD_NUMBER, append.replication())
+                AppendEntries.REPLICATION_FIELD_NUMBER, append.replication())
             + CodedOutputStream.computeUInt64Size(
                 AppendEntries.PREV_INDEX_FIELD_NUMBER, append.prev().index())
             + CodedOutputStream.computeUInt64Size(
@@ -58,7 +58,7 @@ final class AppendEntriesCodec implements PacketBody {
 
   @Override
   public void writeTo(CodedOutputStream out) throws IOException {
-    out.writeUInt32(AppendEntries.SESSION_FIELD_NUMBER, append.replication());
+    out.writeUInt32(AppendEntries.REPLICATION_FIELD_NUMBER, append.replication());
     out.writeUInt64(AppendEntries.PREV_INDEX_FIELD_NUMBER, append.prev().index());
     out.writeUInt64(AppendEntries.PREV_TERM_FIELD_NUMBER, append.prev().term());
     out.writeUInt64(AppendEntries.COMMIT_FIELD_NUMBER, append.commit());
@@ -77,7 +77,7 @@ final class AppendEntriesCodec implements PacketBody {
     EntryBatch entries = EntryBatch.EMPTY;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (WireFormat.getTagFieldNumber(tag)) {
-        case AppendEntries.SESSION_FIELD_NUMBER ->
+        case AppendEntries.REPLICATION_FIELD_NUMBER ->
             replication = NetworkInputChecks.nonNegativeInt("replication", in.readUInt32());
         case AppendEntries.PREV_INDEX_FIELD_NUMBER ->
             prevIndex = number("prev_index", in.readUInt64());

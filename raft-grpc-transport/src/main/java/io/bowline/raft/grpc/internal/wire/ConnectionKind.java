@@ -1,6 +1,6 @@
 package io.bowline.raft.grpc.internal.wire;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 
 /**
  * The kinds of connection between two nodes. They are separate so that bulk data never delays a

@@ -10,16 +10,16 @@ import io.bowline.raft.grpc.proto.HeartbeatReply;
 import io.bowline.raft.grpc.proto.PeerPacket;
 import io.bowline.raft.grpc.proto.PreVote;
 import io.bowline.raft.grpc.proto.PreVoteReply;
+import io.bowline.raft.grpc.proto.Quiesce;
+import io.bowline.raft.grpc.proto.QuiesceReply;
 import io.bowline.raft.grpc.proto.ReadIndex;
 import io.bowline.raft.grpc.proto.ReadIndexReply;
 import io.bowline.raft.grpc.proto.RequestVote;
-import io.bowline.raft.grpc.proto.Rest;
-import io.bowline.raft.grpc.proto.RestReply;
 import io.bowline.raft.grpc.proto.VoteReply;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.TermRun;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,19 +36,19 @@ final class ControlMessageCodec {
       return PacketBody.of(PeerPacket.APPEND_REPLY_FIELD_NUMBER, withRuns(reply));
     } else if (message instanceof Message.AppendReply reply) {
       return new Body(PeerPacket.APPEND_REPLY_FIELD_NUMBER)
-          .set(AppendReply.SESSION_FIELD_NUMBER, reply.replication())
+          .set(AppendReply.REPLICATION_FIELD_NUMBER, reply.replication())
           .set(AppendReply.MATCHED_FIELD_NUMBER, reply.matched())
           .set(AppendReply.MATCH_INDEX_FIELD_NUMBER, reply.matchIndex())
           .set(AppendReply.LAST_INDEX_FIELD_NUMBER, reply.lastIndex());
     } else if (message instanceof Message.Heartbeat heartbeat) {
       return new Body(PeerPacket.HEARTBEAT_FIELD_NUMBER)
-          .set(Heartbeat.SESSION_FIELD_NUMBER, heartbeat.replication())
+          .set(Heartbeat.REPLICATION_FIELD_NUMBER, heartbeat.replication())
           .set(Heartbeat.ROUND_FIELD_NUMBER, heartbeat.round())
           .set(Heartbeat.COMMIT_FIELD_NUMBER, heartbeat.commit())
           .set(Heartbeat.LEASE_NANOS_FIELD_NUMBER, heartbeat.leaseNanos());
     } else if (message instanceof Message.HeartbeatReply reply) {
       return new Body(PeerPacket.HEARTBEAT_REPLY_FIELD_NUMBER)
-          .set(HeartbeatReply.SESSION_FIELD_NUMBER, reply.replication())
+          .set(HeartbeatReply.REPLICATION_FIELD_NUMBER, reply.replication())
           .set(HeartbeatReply.ROUND_FIELD_NUMBER, reply.round())
           .set(HeartbeatReply.APPLIED_FIELD_NUMBER, reply.applied())
           .set(HeartbeatReply.FULL_FIELD_NUMBER, reply.full())
@@ -61,14 +61,14 @@ final class ControlMessageCodec {
       return new Body(PeerPacket.READ_INDEX_REPLY_FIELD_NUMBER)
           .set(ReadIndexReply.QUESTION_FIELD_NUMBER, reply.question())
           .set(ReadIndexReply.INDEX_FIELD_NUMBER, reply.index());
-    } else if (message instanceof Message.Rest offer) {
-      return new Body(PeerPacket.REST_FIELD_NUMBER)
-          .set(Rest.SESSION_FIELD_NUMBER, offer.replication())
-          .set(Rest.ROUND_FIELD_NUMBER, offer.round())
-          .set(Rest.COMMIT_FIELD_NUMBER, offer.commit());
-    } else if (message instanceof Message.RestReply reply) {
-      return new Body(PeerPacket.REST_REPLY_FIELD_NUMBER)
-          .set(RestReply.ROUND_FIELD_NUMBER, reply.round());
+    } else if (message instanceof Message.Quiesce offer) {
+      return new Body(PeerPacket.QUIESCE_FIELD_NUMBER)
+          .set(Quiesce.REPLICATION_FIELD_NUMBER, offer.replication())
+          .set(Quiesce.ROUND_FIELD_NUMBER, offer.round())
+          .set(Quiesce.COMMIT_FIELD_NUMBER, offer.commit());
+    } else if (message instanceof Message.QuiesceReply reply) {
+      return new Body(PeerPacket.QUIESCE_REPLY_FIELD_NUMBER)
+          .set(QuiesceReply.ROUND_FIELD_NUMBER, reply.round());
     } else if (message instanceof Message.PreVote request) {
       return new Body(PeerPacket.PRE_VOTE_FIELD_NUMBER)
           .set(PreVote.LAST_INDEX_FIELD_NUMBER, request.last().index())
@@ -97,7 +97,7 @@ final class ControlMessageCodec {
   private static AppendReply withRuns(Message.AppendReply reply) {
     AppendReply.Builder out =
         AppendReply.newBuilder()
-            .setSession(reply.replication())
+            .setReplication(reply.replication())
             .setMatched(reply.matched())
             .setMatchIndex(reply.matchIndex())
             .setLastIndex(reply.lastIndex());
@@ -119,7 +119,7 @@ final class ControlMessageCodec {
           new Message.AppendReply(
               from,
               in.term,
-              body.replication(AppendReply.SESSION_FIELD_NUMBER),
+              body.replication(AppendReply.REPLICATION_FIELD_NUMBER),
               body.flag(AppendReply.MATCHED_FIELD_NUMBER),
               body.number("match_index", AppendReply.MATCH_INDEX_FIELD_NUMBER),
               body.number("last_index", AppendReply.LAST_INDEX_FIELD_NUMBER),
@@ -128,7 +128,7 @@ final class ControlMessageCodec {
           new Message.Heartbeat(
               from,
               in.term,
-              body.replication(Heartbeat.SESSION_FIELD_NUMBER),
+              body.replication(Heartbeat.REPLICATION_FIELD_NUMBER),
               body.number("round", Heartbeat.ROUND_FIELD_NUMBER),
               body.number("commit", Heartbeat.COMMIT_FIELD_NUMBER),
               body.number("lease_nanos", Heartbeat.LEASE_NANOS_FIELD_NUMBER));
@@ -136,7 +136,7 @@ final class ControlMessageCodec {
           new Message.HeartbeatReply(
               from,
               in.term,
-              body.replication(HeartbeatReply.SESSION_FIELD_NUMBER),
+              body.replication(HeartbeatReply.REPLICATION_FIELD_NUMBER),
               body.number("round", HeartbeatReply.ROUND_FIELD_NUMBER),
               body.number("applied", HeartbeatReply.APPLIED_FIELD_NUMBER),
               body.flag(HeartbeatReply.FULL_FIELD_NUMBER),
@@ -151,15 +151,16 @@ final class ControlMessageCodec {
               in.term,
               body.number("question", ReadIndexReply.QUESTION_FIELD_NUMBER),
               body.number("index", ReadIndexReply.INDEX_FIELD_NUMBER));
-      case REST ->
-          new Message.Rest(
+      case QUIESCE ->
+          new Message.Quiesce(
               from,
               in.term,
-              body.replication(Rest.SESSION_FIELD_NUMBER),
-              body.number("round", Rest.ROUND_FIELD_NUMBER),
-              body.number("commit", Rest.COMMIT_FIELD_NUMBER));
-      case REST_REPLY ->
-          new Message.RestReply(from, in.term, body.number("round", RestReply.ROUND_FIELD_NUMBER));
+              body.replication(Quiesce.REPLICATION_FIELD_NUMBER),
+              body.number("round", Quiesce.ROUND_FIELD_NUMBER),
+              body.number("commit", Quiesce.COMMIT_FIELD_NUMBER));
+      case QUIESCE_REPLY ->
+          new Message.QuiesceReply(
+              from, in.term, body.number("round", QuiesceReply.ROUND_FIELD_NUMBER));
       case PRE_VOTE ->
           new Message.PreVote(
               from,

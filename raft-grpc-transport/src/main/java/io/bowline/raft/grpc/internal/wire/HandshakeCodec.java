@@ -2,7 +2,6 @@ package io.bowline.raft.grpc.internal.wire;
 
 import com.google.protobuf.ByteString;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
-import io.bowline.raft.grpc.proto.Directory;
 import io.bowline.raft.grpc.proto.GroupAnswer;
 import io.bowline.raft.grpc.proto.GroupConfirm;
 import io.bowline.raft.grpc.proto.GroupConfirmed;
@@ -14,9 +13,9 @@ import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.StartPair;
-import io.bowline.raft.transport.DirectoryState;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.transport.HandshakeMessage;
+import io.bowline.raft.transport.ReplicaState;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -24,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class HandshakeCodec {
   private HandshakeCodec() {}
 
-  static PacketBody encode(GroupWord message) {
+  static PacketBody encode(HandshakeMessage message) {
     String group = message.group().value();
-    if (message instanceof GroupWord.Hello hello) {
+    if (message instanceof HandshakeMessage.Hello hello) {
       return PacketBody.of(
           PeerPacket.GROUP_HELLO_FIELD_NUMBER,
           GroupHello.newBuilder()
@@ -35,31 +34,31 @@ final class HandshakeCodec {
               .setSelf(encodeReplica(hello.self()))
               .setNamed(hello.named())
               .build());
-    } else if (message instanceof GroupWord.Answer answer) {
+    } else if (message instanceof HandshakeMessage.Answer answer) {
       GroupAnswer.Builder builder =
           GroupAnswer.newBuilder()
               .setGroup(group)
               .setNumber(answer.number())
               .setSelf(encodeReplica(answer.self()))
               .setNamed(answer.named());
-      StartPair remembered = answer.remembered();
+      BootId remembered = answer.remembered();
       if (remembered != null) {
         builder.setRemembered(encodeBootId(remembered));
       }
       return PacketBody.of(PeerPacket.GROUP_ANSWER_FIELD_NUMBER, builder.build());
-    } else if (message instanceof GroupWord.Confirm confirm) {
+    } else if (message instanceof HandshakeMessage.Confirm confirm) {
       GroupConfirm.Builder builder =
           GroupConfirm.newBuilder().setGroup(group).setNumber(confirm.number());
-      StartPair remembered = confirm.remembered();
+      BootId remembered = confirm.remembered();
       if (remembered != null) {
         builder.setRemembered(encodeBootId(remembered));
       }
       return PacketBody.of(PeerPacket.GROUP_CONFIRM_FIELD_NUMBER, builder.build());
-    } else if (message instanceof GroupWord.Confirmed confirmed) {
+    } else if (message instanceof HandshakeMessage.Confirmed confirmed) {
       return PacketBody.of(
           PeerPacket.GROUP_CONFIRMED_FIELD_NUMBER,
           GroupConfirmed.newBuilder().setGroup(group).setNumber(confirmed.number()).build());
-    } else if (message instanceof GroupWord.TooOld old) {
+    } else if (message instanceof HandshakeMessage.TooOld old) {
       return PacketBody.of(
           PeerPacket.GROUP_TOO_OLD_FIELD_NUMBER,
           GroupTooOld.newBuilder()
@@ -68,7 +67,7 @@ final class HandshakeCodec {
               .setFeatureLevel(old.featureLevel())
               .setApplicationLevel(old.applicationLevel())
               .build());
-    } else if (message instanceof GroupWord.Removed removed) {
+    } else if (message instanceof HandshakeMessage.Removed removed) {
       return PacketBody.of(
           PeerPacket.GROUP_REMOVED_FIELD_NUMBER,
           GroupRemoved.newBuilder()
@@ -83,9 +82,9 @@ final class HandshakeCodec {
     }
   }
 
-  private static Directory encodeReplica(DirectoryState state) {
-    Directory.Builder out =
-        Directory.newBuilder()
+  private static io.bowline.raft.grpc.proto.ReplicaState encodeReplica(ReplicaState state) {
+    io.bowline.raft.grpc.proto.ReplicaState.Builder out =
+        io.bowline.raft.grpc.proto.ReplicaState.newBuilder()
             .setIncarnationHigh(state.incarnation().high())
             .setIncarnationLow(state.incarnation().low())
             .setStart(encodeBootId(state.start()))
@@ -101,14 +100,14 @@ final class HandshakeCodec {
     return out.build();
   }
 
-  private static io.bowline.raft.grpc.proto.StartPair encodeBootId(StartPair pair) {
-    return io.bowline.raft.grpc.proto.StartPair.newBuilder()
+  private static io.bowline.raft.grpc.proto.BootId encodeBootId(BootId pair) {
+    return io.bowline.raft.grpc.proto.BootId.newBuilder()
         .setCounter(pair.counter())
         .setNonce(pair.nonce())
         .build();
   }
 
-  static GroupWord decode(PacketEnvelope in) throws IOException {
+  static HandshakeMessage decode(PacketEnvelope in) throws IOException {
     return switch (in.type) {
       case GROUP_HELLO -> hello(in.parseBody(GroupHello.parser()));
       case GROUP_ANSWER -> answer(in.parseBody(GroupAnswer.parser()));
@@ -120,13 +119,13 @@ final class HandshakeCodec {
     };
   }
 
-  private static GroupWord hello(GroupHello in) throws IOException {
-    return new GroupWord.Hello(
+  private static HandshakeMessage hello(GroupHello in) throws IOException {
+    return new HandshakeMessage.Hello(
         group(in.getGroup()), number(in.getNumber()), read(in.getSelf()), in.getNamed());
   }
 
-  private static GroupWord answer(GroupAnswer in) throws IOException {
-    return new GroupWord.Answer(
+  private static HandshakeMessage answer(GroupAnswer in) throws IOException {
+    return new HandshakeMessage.Answer(
         group(in.getGroup()),
         number(in.getNumber()),
         read(in.getSelf()),
@@ -134,27 +133,27 @@ final class HandshakeCodec {
         in.hasRemembered() ? read(in.getRemembered()) : null);
   }
 
-  private static GroupWord confirm(GroupConfirm in) throws IOException {
-    return new GroupWord.Confirm(
+  private static HandshakeMessage confirm(GroupConfirm in) throws IOException {
+    return new HandshakeMessage.Confirm(
         group(in.getGroup()),
         number(in.getNumber()),
         in.hasRemembered() ? read(in.getRemembered()) : null);
   }
 
-  private static GroupWord confirmed(GroupConfirmed in) throws IOException {
-    return new GroupWord.Confirmed(group(in.getGroup()), number(in.getNumber()));
+  private static HandshakeMessage confirmed(GroupConfirmed in) throws IOException {
+    return new HandshakeMessage.Confirmed(group(in.getGroup()), number(in.getNumber()));
   }
 
-  private static GroupWord tooOld(GroupTooOld in) throws IOException {
-    return new GroupWord.TooOld(
+  private static HandshakeMessage tooOld(GroupTooOld in) throws IOException {
+    return new HandshakeMessage.TooOld(
         group(in.getGroup()),
         number(in.getNumber()),
         NetworkInputChecks.nonNegativeInt("feature_level", in.getFeatureLevel()),
         NetworkInputChecks.nonNegativeInt("application_level", in.getApplicationLevel()));
   }
 
-  private static GroupWord removed(GroupRemoved in) throws IOException {
-    return new GroupWord.Removed(
+  private static HandshakeMessage removed(GroupRemoved in) throws IOException {
+    return new HandshakeMessage.Removed(
         group(in.getGroup()),
         number(in.getNumber()),
         new Incarnation(in.getIncarnationHigh(), in.getIncarnationLow()),
@@ -169,8 +168,8 @@ final class HandshakeCodec {
     return NetworkInputChecks.positive("hello number", number);
   }
 
-  private static DirectoryState read(Directory in) throws IOException {
-    return new DirectoryState(
+  private static ReplicaState read(io.bowline.raft.grpc.proto.ReplicaState in) throws IOException {
+    return new ReplicaState(
         new Incarnation(in.getIncarnationHigh(), in.getIncarnationLow()),
         read(in.getStart()),
         decodeBootstrapState(in),
@@ -184,9 +183,8 @@ final class HandshakeCodec {
    * Decodes a boot ID, which consists of a node's restart counter and a random nonce. The nonce
    * needs no range check, because it is only compared for equality.
    */
-  private static StartPair read(io.bowline.raft.grpc.proto.StartPair in) throws IOException {
-    return new StartPair(
-        NetworkInputChecks.positive("boot counter", in.getCounter()), in.getNonce());
+  private static BootId read(io.bowline.raft.grpc.proto.BootId in) throws IOException {
+    return new BootId(NetworkInputChecks.positive("boot counter", in.getCounter()), in.getNonce());
   }
 
   private static int code(Founding.State state) {
@@ -198,7 +196,8 @@ final class HandshakeCodec {
     };
   }
 
-  private static Founding decodeBootstrapState(Directory in) throws IOException {
+  private static Founding decodeBootstrapState(io.bowline.raft.grpc.proto.ReplicaState in)
+      throws IOException {
     Membership record = record(in.getRecord());
     return switch (in.getFounding()) {
       case 0 -> new Founding(Founding.State.FRESH, record);

@@ -1,9 +1,9 @@
 package io.bowline.raft.grpc.internal.wire;
 
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +13,7 @@ public sealed interface Packet {
   record NodeHello(int protocol, LocalNode node, int connection) implements Packet {}
 
   /** A group handshake message. The sender's later packets identify the group by {@code number}. */
-  record Handshake(int number, GroupWord message) implements Packet {}
+  record Handshake(int number, HandshakeMessage message) implements Packet {}
 
   /**
    * Rejects a group, or the whole connection if {@code group} is null. {@code notServed} means that

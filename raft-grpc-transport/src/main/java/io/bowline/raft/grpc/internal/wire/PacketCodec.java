@@ -9,10 +9,10 @@ import io.bowline.raft.grpc.proto.PeerPacket;
 import io.bowline.raft.grpc.proto.Refused;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ final class PacketCodec {
       return PacketBody.of(PeerPacket.NODE_HELLO_FIELD_NUMBER, nodeHello(hello));
     } else if (packet instanceof Packet.HostMessage content) {
       return new PacketBody.Encoded(
-          PeerPacket.HOST_WORD_FIELD_NUMBER, Payload.EMPTY, content.bytes());
+          PeerPacket.HOST_MESSAGE_FIELD_NUMBER, Payload.EMPTY, content.bytes());
     } else if (packet instanceof Packet.Handshake handshake) {
       return HandshakeCodec.encode(handshake.message());
     } else if (packet instanceof Packet.Refused refused) {
@@ -79,8 +79,8 @@ final class PacketCodec {
             HEARTBEAT_REPLY,
             READ_INDEX,
             READ_INDEX_REPLY,
-            REST,
-            REST_REPLY,
+            QUIESCE,
+            QUIESCE_REPLY,
             PRE_VOTE,
             PRE_VOTE_REPLY,
             REQUEST_VOTE,
@@ -107,7 +107,7 @@ final class PacketCodec {
     return switch (in.type) {
       case NODE_HELLO -> nodeHello(in.parseBody(NodeHello.parser()));
       case REFUSED -> refused(in.parseBody(Refused.parser()));
-      case HOST_WORD ->
+      case HOST_MESSAGE ->
           new Packet.HostMessage(Payload.of(in.bodyReader().readRawBytes(in.bodyLength)));
       case BODY_NOT_SET -> null;
       default -> handshake(in, HandshakeCodec.decode(in));
@@ -124,7 +124,7 @@ final class PacketCodec {
     return new Packet.NodeHello(in.getProtocol(), node, in.getConnection());
   }
 
-  private static Packet handshake(PacketEnvelope in, GroupWord content) throws IOException {
+  private static Packet handshake(PacketEnvelope in, HandshakeMessage content) throws IOException {
     if (in.group <= 0 || in.group > NetworkInputChecks.MAX_GROUPS) {
       throw new IOException(
           "a peer sent a group number out of range: " + Integer.toUnsignedString(in.group));

@@ -7,11 +7,11 @@ import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.PeerBatch;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.transport.DirectoryState;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.transport.HandshakeMessage;
+import io.bowline.raft.transport.ReplicaState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,11 +65,11 @@ public final class PeerBatchCodec {
         : HELLO_BYTES;
   }
 
-  private static long recordBytes(GroupWord content) {
-    DirectoryState self =
-        content instanceof GroupWord.Hello hello
+  private static long recordBytes(HandshakeMessage content) {
+    ReplicaState self =
+        content instanceof HandshakeMessage.Hello hello
             ? hello.self()
-            : content instanceof GroupWord.Answer answer ? answer.self() : null;
+            : content instanceof HandshakeMessage.Answer answer ? answer.self() : null;
     if (self == null) {
       return 0;
     }

@@ -12,7 +12,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.threads.DeferredWakeups;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
 import io.grpc.Attributes;
 import java.io.IOException;
@@ -34,7 +34,7 @@ class HandshakeBatchingTest {
           () -> {
             for (int number = 0; number < 32; number++) {
               GroupId group = GroupId.of("g" + number);
-              stream.bindingFor(group).say(new GroupWord.Confirmed(group, 1));
+              stream.bindingFor(group).sendHandshake(new HandshakeMessage.Confirmed(group, 1));
             }
           });
 

@@ -2,7 +2,7 @@ package io.bowline.raft.grpc.internal.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;

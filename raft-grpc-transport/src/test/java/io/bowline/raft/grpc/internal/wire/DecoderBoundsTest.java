@@ -251,7 +251,7 @@ class DecoderBoundsTest {
     Packet late =
         new Packet.Raft(
             1,
-            new io.bowline.raft.model.Message.AppendEntries(
+            new io.bowline.raft.protocol.Message.AppendEntries(
                 N1, 4, 1, EntryId.ZERO, TestHost.entries(1, 5, 1, 10), 0));
     byte[] bytes = WireRoundTripProperties.drained(PeerBatchCodec.encode(List.of(late)));
 

@@ -2,21 +2,21 @@ package io.bowline.raft.grpc.internal.wire;
 
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.StartPair;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.transport.HandshakeMessage;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -43,8 +43,8 @@ final class RecordArbitraries {
 
   private static final Membership RECORD =
       Membership.of(
-          Member.voter(NodeId.of("n1"), "a:1").named(new Incarnation(1, -1)),
-          Member.voter(NodeId.of("n2"), "b:2").named(new Incarnation(-2, 2)));
+          Member.voter(NodeId.of("n1"), "a:1").withIncarnation(new Incarnation(1, -1)),
+          Member.voter(NodeId.of("n2"), "b:2").withIncarnation(new Incarnation(-2, 2)));
 
   private RecordArbitraries() {}
 
@@ -85,8 +85,8 @@ final class RecordArbitraries {
           Founding.rejoining(RECORD),
           Founding.written(RECORD),
           Founding.complete(RECORD));
-    } else if (raw == StartPair.class) {
-      return Combinators.combine(positiveNumbers(), Arbitraries.longs()).as(StartPair::new);
+    } else if (raw == BootId.class) {
+      return Combinators.combine(positiveNumbers(), Arbitraries.longs()).as(BootId::new);
     } else if (raw == ReadMode.AtMostOld.class) {
       return Arbitraries.longs()
           .between(1, Duration.ofDays(365).toNanos())
@@ -94,8 +94,8 @@ final class RecordArbitraries {
     } else if (raw == Packet.Handshake.class) {
       return Combinators.combine(
               Arbitraries.integers().between(1, NetworkInputChecks.MAX_GROUPS),
-              any(GroupWord.class))
-          .as((number, handshake) -> new Packet.Handshake(number, (GroupWord) handshake));
+              any(HandshakeMessage.class))
+          .as((number, handshake) -> new Packet.Handshake(number, (HandshakeMessage) handshake));
     } else if (raw == Message.AppendEntries.class) {
       return append();
     } else if (raw == Refusal.Invalid.Kind.class) {
@@ -139,7 +139,7 @@ final class RecordArbitraries {
     List<Class<?>> types = new ArrayList<>();
     for (RecordComponent component : type.getRecordComponents()) {
       boolean isNumber =
-          GroupWord.class.isAssignableFrom(type)
+          HandshakeMessage.class.isAssignableFrom(type)
               && List.of("number", "index").contains(component.getName());
       Arbitrary<?> value = isNumber ? positiveNumbers() : any(component.getGenericType());
       values.add(value.asGeneric());

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import com.sun.management.ThreadMXBean;
 import io.bowline.raft.grpc.WireCodec;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.transport.HandshakeMessage;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;
@@ -47,8 +47,8 @@ class WireCodecProperties {
   }
 
   @Provide
-  Arbitrary<GroupWord> handshakes() {
-    return RecordArbitraries.of(GroupWord.class);
+  Arbitrary<HandshakeMessage> handshakes() {
+    return RecordArbitraries.of(HandshakeMessage.class);
   }
 
   @Provide
@@ -87,7 +87,7 @@ class WireCodecProperties {
 
   @Property(tries = 100)
   void handshakesRequestsAndRepliesRoundTrip(
-      @ForAll("handshakes") GroupWord handshake,
+      @ForAll("handshakes") HandshakeMessage handshake,
       @ForAll("requests") List<ClientRequest> requests,
       @ForAll("replies") List<ClientReply> replies)
       throws IOException {
@@ -129,7 +129,7 @@ class WireCodecProperties {
 
   @Example
   void bytesOfAnotherKindAreRejected() {
-    byte[] handshake = WireCodec.encode(new GroupWord.Confirmed(GROUP, 1));
+    byte[] handshake = WireCodec.encode(new HandshakeMessage.Confirmed(GROUP, 1));
     byte[] message = WireCodec.encode(new Message.TimeoutNow(N1, 1));
 
     assertThatIOException()

@@ -3,32 +3,32 @@ package io.bowline.raft.grpc.internal.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.grpc.TestHost;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.StartPair;
-import io.bowline.raft.model.TermRun;
 import io.bowline.raft.model.TraceContext;
-import io.bowline.raft.transport.DirectoryState;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.TermRun;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
+import io.bowline.raft.transport.ReplicaState;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -60,12 +60,12 @@ class WireGoldenTest {
   private static final SnapshotId SNAPSHOT = new SnapshotId(-7, 8);
 
   private static final Membership RECORD =
-      Membership.of(Member.voter(N1, "10.0.0.1:4000").named(new Incarnation(-2, 99)))
+      Membership.of(Member.voter(N1, "10.0.0.1:4000").withIncarnation(new Incarnation(-2, 99)))
           .withFeatureLevel(1);
 
   private static List<Packet> packets() {
     LocalNode node = new LocalNode(ClusterId.of("prod"), N1, 1, 4 << 20);
-    StartPair remembered = new StartPair(11, -5);
+    BootId remembered = new BootId(11, -5);
     EntryBatch entries =
         EntryBatch.builder(new EntryId(301, 5), 2, 5, 1_000)
             .add(EntryType.NO_OP, new byte[0])
@@ -73,14 +73,15 @@ class WireGoldenTest {
             .build();
     return List.of(
         new Packet.NodeHello(2, node, 2),
-        new Packet.Handshake(1, new GroupWord.Hello(GROUP, 7, replicaState(Founding.FRESH), false)),
+        new Packet.Handshake(
+            1, new HandshakeMessage.Hello(GROUP, 7, replicaState(Founding.FRESH), false)),
         new Packet.Handshake(
             2,
-            new GroupWord.Answer(
+            new HandshakeMessage.Answer(
                 GROUP, 7, replicaState(Founding.complete(RECORD)), false, remembered)),
-        new Packet.Handshake(2, new GroupWord.TooOld(GROUP, 7, 2, 3)),
-        new Packet.Handshake(1, new GroupWord.Confirm(GROUP, 7, remembered)),
-        new Packet.Handshake(2, new GroupWord.Confirmed(GROUP, 7)),
+        new Packet.Handshake(2, new HandshakeMessage.TooOld(GROUP, 7, 2, 3)),
+        new Packet.Handshake(1, new HandshakeMessage.Confirm(GROUP, 7, remembered)),
+        new Packet.Handshake(2, new HandshakeMessage.Confirmed(GROUP, 7)),
         new Packet.Refused(GROUP, "a stranger", false),
         raft(new Message.PreVote(N1, 6, LAST)),
         raft(new Message.PreVoteReply(N1, 6, true)),
@@ -108,15 +109,16 @@ class WireGoldenTest {
         raft(new Message.ReleaseReply(N1, 6)),
         raft(new Message.ReadIndex(N1, 6, 77)),
         raft(new Message.ReadIndexReply(N1, 6, 77, 299)),
-        new Packet.Handshake(2, new GroupWord.Removed(GROUP, 7, new Incarnation(-2, 99), 300)),
-        raft(new Message.Rest(N1, 6, 2, 77, 299)),
-        raft(new Message.RestReply(N1, 6, 77)),
+        new Packet.Handshake(
+            2, new HandshakeMessage.Removed(GROUP, 7, new Incarnation(-2, 99), 300)),
+        raft(new Message.Quiesce(N1, 6, 2, 77, 299)),
+        raft(new Message.QuiesceReply(N1, 6, 77)),
         new Packet.HostMessage(Payload.of(new byte[] {1, 2, 3})));
   }
 
-  private static DirectoryState replicaState(Founding founding) {
-    return new DirectoryState(
-        new Incarnation(-2, 99), new StartPair(12, -3), founding, -4, 1, 1, "10.0.0.1:4000");
+  private static ReplicaState replicaState(Founding founding) {
+    return new ReplicaState(
+        new Incarnation(-2, 99), new BootId(12, -3), founding, -4, 1, 1, "10.0.0.1:4000");
   }
 
   private static Packet raft(Message message) {
@@ -237,7 +239,7 @@ class WireGoldenTest {
   void everyMessageTypeHasAGoldenSample() {
     assertThat(packets().stream().map(WireGoldenTest::name).collect(Collectors.toSet()))
         .containsAll(names(Message.class))
-        .containsAll(names(GroupWord.class))
+        .containsAll(names(HandshakeMessage.class))
         .containsAll(
             names(Packet.class).stream()
                 .filter(

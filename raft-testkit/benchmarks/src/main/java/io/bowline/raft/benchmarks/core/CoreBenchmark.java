@@ -4,14 +4,14 @@ import io.bowline.raft.core.CoreConfig;
 import io.bowline.raft.core.Effect;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.core.RaftCore;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.Message;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -70,9 +70,9 @@ public class CoreBenchmark {
   private static RaftCore newCore() {
     Membership members =
         Membership.of(
-            Member.voter(SELF, "").named(incarnation(SELF)),
-            Member.voter(PEERS.get(0), "").named(incarnation(PEERS.get(0))),
-            Member.voter(PEERS.get(1), "").named(incarnation(PEERS.get(1))));
+            Member.voter(SELF, "").withIncarnation(incarnation(SELF)),
+            Member.voter(PEERS.get(0), "").withIncarnation(incarnation(PEERS.get(0))),
+            Member.voter(PEERS.get(1), "").withIncarnation(incarnation(PEERS.get(1))));
     CoreConfig config =
         new CoreConfig(
             SELF,

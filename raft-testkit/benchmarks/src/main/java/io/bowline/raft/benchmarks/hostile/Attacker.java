@@ -251,7 +251,7 @@ final class Attacker {
             .getStartBuilder()
             .setCounter(1);
       } else if (tries.get() % 2 == 0) {
-        packet.setTerm(Long.MAX_VALUE).getHeartbeatBuilder().setSession(1);
+        packet.setTerm(Long.MAX_VALUE).getHeartbeatBuilder().setReplication(1);
       } else {
         packet.setTerm(1).getRequestVoteBuilder().setLastTerm(1).setLastIndex(Long.MAX_VALUE);
       }

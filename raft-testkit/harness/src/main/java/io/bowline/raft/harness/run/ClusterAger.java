@@ -4,15 +4,15 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.Disk;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.SnapshotCompression;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
@@ -72,8 +72,8 @@ final class ClusterAger {
       storages.add(storage);
       members.add(
           Member.voter(Names.id(slot), Names.address(slot))
-              .named(storage.identity().incarnation())
-              .able(Membership.FEATURE_LEVEL, settings.group().applicationLevel()));
+              .withIncarnation(storage.identity().incarnation())
+              .withLevels(Membership.FEATURE_LEVEL, settings.group().applicationLevel()));
     }
     Membership record = new Membership(members, settings.group());
     Ballot ballot = new Ballot(age.last().term(), null);
@@ -91,7 +91,7 @@ final class ClusterAger {
                 record,
                 new MembershipAt(EntryId.ZERO, record));
         writeSnapshot(storage, snapshot, cluster.service().application().replica());
-        storage.beginBehind(snapshot, ClusterAger::requireWritten);
+        storage.resetAfter(snapshot, ClusterAger::requireWritten);
       }
       if (!settings.hosts().sharesLog()) {
         setBootCounter(disks.get(slot).process(), storage.identity(), age.starts());

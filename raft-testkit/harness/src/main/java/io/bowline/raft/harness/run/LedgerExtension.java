@@ -68,7 +68,7 @@ final class LedgerExtension implements RunExtension {
     int nodes = plan.nodes() == 0 ? drawn : plan.nodes();
     ClusterSettings settings =
         ClusterSettings.draw(
-            simulation.random("settings"), nodes, plan.clients(), Ledger.MOST_BYTES);
+            simulation.random("settings"), nodes, plan.clients(), Ledger.MAX_COMMAND_BYTES);
 
     Prng database = simulation.random("database");
     usesDatabase =
@@ -87,8 +87,9 @@ final class LedgerExtension implements RunExtension {
     ClusterAge age = hasTightVolumes ? ClusterAge.NEW : ClusterAge.ofSeed(plan.seed());
     settings = settings.withAge(age).withHosts(hosts);
     return usesAutopilot()
-        ? settings.withAutopilot(simulation.random("spares"), Ledger.MOST_BYTES)
-        : Nemesis.adaptToFaults(settings, plan.areas(), given, simulation, Ledger.MOST_BYTES);
+        ? settings.withAutopilot(simulation.random("spares"), Ledger.MAX_COMMAND_BYTES)
+        : Nemesis.adaptToFaults(
+            settings, plan.areas(), given, simulation, Ledger.MAX_COMMAND_BYTES);
   }
 
   private boolean rebuilds() {

@@ -136,7 +136,7 @@ class ShrinkerTest {
                 progressLines::add)
             .shrink();
 
-    assertThat(shrunk.replays()).isLessThanOrEqualTo(Shrinker.MOST_REPLAYS);
+    assertThat(shrunk.replays()).isLessThanOrEqualTo(Shrinker.MAX_REPLAYS);
     assertThat(progressLines).hasSize(shrunk.replays() - 1);
     assertThat(progressLines.get(0))
         .startsWith("replay 2 of at most 500: the recorded faults: reproduced");

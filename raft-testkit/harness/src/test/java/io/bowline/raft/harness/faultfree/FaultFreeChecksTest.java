@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.FaultFreeCallListener;
 import io.bowline.raft.testkit.checks.calls.FaultFreeCallListener.Kind;

@@ -11,7 +11,7 @@ import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.harness.groups.DamageCluster.Layout;
 import io.bowline.raft.harness.groups.DamageCluster.Machine;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.io.ByteArrayInputStream;

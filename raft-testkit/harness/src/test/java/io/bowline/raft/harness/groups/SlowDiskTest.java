@@ -16,7 +16,7 @@ import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.harness.groups.DamageCluster.Layout;
 import io.bowline.raft.harness.groups.DamageCluster.Machine;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.io.IOException;

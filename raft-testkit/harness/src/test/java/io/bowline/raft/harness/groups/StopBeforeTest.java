@@ -12,7 +12,7 @@ import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
-import io.bowline.raft.disk.WholeFile;
+import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.harness.groups.DamageCluster.Layout;
 import io.bowline.raft.harness.groups.DamageCluster.Machine;
 import io.bowline.raft.model.EntryId;

@@ -1,8 +1,8 @@
 package io.bowline.raft.harness.upgrade;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.transport.ClientHandshakes;
 import java.io.ByteArrayOutputStream;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationHandler;
@@ -198,9 +198,9 @@ final class ClassLoaderBridge {
     } else if (type.getName().equals(Payload.class.getName())) {
       byte[] bytes = bytes(value.getClass().getMethod("view").invoke(value));
       return type.getMethod("of", byte[].class).invoke(null, (Object) bytes);
-      // Greetings holds handshake state that only the host that created it reads. The other
+      // ClientHandshakes holds handshake state that only the host that created it reads. The other
       // library version therefore gets an empty instance instead of a copy.
-    } else if (type.getName().equals(Greetings.class.getName())) {
+    } else if (type.getName().equals(ClientHandshakes.class.getName())) {
       counterparts.putIfAbsent(value, type.getConstructor().newInstance());
       return Objects.requireNonNull(counterparts.get(value));
     }

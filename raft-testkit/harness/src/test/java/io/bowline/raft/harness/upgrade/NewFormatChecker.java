@@ -3,8 +3,8 @@ package io.bowline.raft.harness.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.harness.upgrade.NextRelease.NewFormat;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.EnumSet;

@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
 import io.bowline.raft.testkit.checks.model.HeartbeatRoundTimes;
 import io.bowline.raft.testkit.checks.model.LogTermModel;

@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
 import io.bowline.raft.testkit.checks.leader.LeaderStepDownChecks;
 import io.bowline.raft.testkit.checks.model.HeartbeatRoundTimes;

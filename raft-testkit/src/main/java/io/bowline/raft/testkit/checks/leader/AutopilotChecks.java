@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.checks.leader;
 
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
 import io.bowline.raft.testkit.engine.Names;

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks.leader;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
 import io.bowline.raft.testkit.engine.Simulation;
@@ -57,7 +57,7 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
   public void received(int from, int to, boolean fromTheDead, Message message) {
     if (message instanceof Message.HeartbeatReply
         || message instanceof Message.AppendReply
-        || message instanceof Message.RestReply) {
+        || message instanceof Message.QuiesceReply) {
       lastReplyAt[to][from] = simulation.now();
     }
     if (message instanceof Message.HeartbeatReply) {
@@ -92,8 +92,8 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
 
   @Override
   public void sent(int from, int to, Message message) {
-    if (message instanceof Message.Rest || message instanceof Message.Heartbeat) {
-      quiescent[from][to] = message instanceof Message.Rest;
+    if (message instanceof Message.Quiesce || message instanceof Message.Heartbeat) {
+      quiescent[from][to] = message instanceof Message.Quiesce;
     }
     if (!(message instanceof Message.Heartbeat) || lastCheckedAt[from] == simulation.now()) {
       return;

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.checks.leader;
 
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.coverage.LeadershipTransferCoverage;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;

@@ -1,6 +1,5 @@
 package io.bowline.raft.testkit.checks.leader;
 
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
@@ -11,6 +10,7 @@ import io.bowline.raft.model.MembershipOutcome.Conflict;
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.testkit.checks.coverage.MembershipCoverage;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.model.MembershipTransitionRules;

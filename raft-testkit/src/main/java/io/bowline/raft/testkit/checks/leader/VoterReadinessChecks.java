@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.checks.leader;
 
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Member.Role;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;

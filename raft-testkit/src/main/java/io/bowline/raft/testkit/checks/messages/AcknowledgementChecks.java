@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks.messages;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;

@@ -1,10 +1,10 @@
 package io.bowline.raft.testkit.checks.messages;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
-import io.bowline.raft.model.Frame;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Frame;
 import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 import io.bowline.raft.testkit.checks.model.SessionModel;
 import io.bowline.raft.testkit.engine.Prng;

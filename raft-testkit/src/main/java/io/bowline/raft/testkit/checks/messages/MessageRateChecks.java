@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks.messages;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.engine.Names;
@@ -60,7 +60,7 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
         || message instanceof Message.Heartbeat
         || message instanceof Message.SnapshotChunk
         || message instanceof Message.Release
-        || message instanceof Message.Rest
+        || message instanceof Message.Quiesce
         || message instanceof Message.ReadIndex
         || message instanceof Message.PreVote
         || message instanceof Message.RequestVote;
@@ -93,7 +93,8 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
     if (isRequest(message)) {
       // The last chunk of a snapshot is answered on arrival and again after installation.
       repliesOwed[to][from] += message instanceof Message.SnapshotChunk ? 2 : 1;
-    } else if (message instanceof Message.HeartbeatReply || message instanceof Message.RestReply) {
+    } else if (message instanceof Message.HeartbeatReply
+        || message instanceof Message.QuiesceReply) {
       Arrays.fill(earlyHeartbeats[to], 0);
     }
   }

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks.messages;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks.model;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks.model;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.TermRun;
 import java.util.Arrays;
 import java.util.List;
 

@@ -1,10 +1,10 @@
 package io.bowline.raft.testkit.checks.model;
 
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.util.ArrayList;
 import java.util.Collections;

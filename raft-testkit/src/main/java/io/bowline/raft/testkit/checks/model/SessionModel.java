@@ -1,13 +1,13 @@
 package io.bowline.raft.testkit.checks.model;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.SessionOpening;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.SessionOpening;
 import io.bowline.raft.testkit.engine.Prng;
 import java.util.ArrayList;
 import java.util.Arrays;

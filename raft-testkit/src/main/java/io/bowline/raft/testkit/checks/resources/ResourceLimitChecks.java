@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks.resources;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryType;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;

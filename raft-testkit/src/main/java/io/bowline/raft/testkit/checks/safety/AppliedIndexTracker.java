@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.checks.safety;
 
 import io.bowline.raft.model.Member;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Reach;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.network.SimulatedNetwork;

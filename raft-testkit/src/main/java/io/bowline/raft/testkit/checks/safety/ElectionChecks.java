@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks.safety;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.coverage.ElectionCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.engine.Marks;

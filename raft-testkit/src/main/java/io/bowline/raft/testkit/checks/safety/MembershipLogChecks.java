@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.checks.safety;
 
-import io.bowline.raft.model.EntryBatch.MembershipAt;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.LogShape;
 import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.engine.Names;

@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks.safety;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.coverage.ElectionCoverage;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;

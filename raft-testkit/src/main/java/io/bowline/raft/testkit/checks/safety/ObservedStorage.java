@@ -2,17 +2,17 @@ package io.bowline.raft.testkit.checks.safety;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
@@ -53,7 +53,7 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public void saveFoundingAsync(Founding next, Completion done) {
-    if (!storage.onlyHandsOver()) {
+    if (!storage.isNonBlocking()) {
       RaftStorage.super.saveFoundingAsync(next, done);
       return;
     }
@@ -68,7 +68,7 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
-  public Map<Incarnation, StartPair> remembered() {
+  public Map<Incarnation, BootId> remembered() {
     return storage.remembered();
   }
 
@@ -78,7 +78,7 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
-  public @Nullable StartPair sharedBootId(Incarnation peer) {
+  public @Nullable BootId sharedBootId(Incarnation peer) {
     return storage.sharedBootId(peer);
   }
 
@@ -89,12 +89,12 @@ public final class ObservedStorage implements RaftStorage {
         ? null
         : new BootArchive() {
           @Override
-          public Verdict find(Incarnation self, Incarnation peer, StartPair remembered) {
+          public Verdict find(Incarnation self, Incarnation peer, BootId remembered) {
             return archive.find(self, peer, remembered);
           }
 
           @Override
-          public boolean add(Incarnation self, Incarnation peer, @Nullable StartPair remembered) {
+          public boolean add(Incarnation self, Incarnation peer, @Nullable BootId remembered) {
             return archive.add(self, peer, remembered);
           }
 
@@ -107,7 +107,7 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public @Nullable Incarnation remember(
-      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+      Incarnation of, BootId pair, Predicate<Incarnation> isMember) throws StorageException {
     @Nullable Incarnation[] forgotten = new Incarnation[1];
     checks.writeMetadata(() -> forgotten[0] = storage.remember(of, pair, isMember));
     onRemembered(of, pair);
@@ -117,10 +117,10 @@ public final class ObservedStorage implements RaftStorage {
   @Override
   public void rememberAsync(
       Incarnation of,
-      StartPair pair,
+      BootId pair,
       Predicate<Incarnation> isMember,
       BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
-    if (!storage.onlyHandsOver()) {
+    if (!storage.isNonBlocking()) {
       RaftStorage.super.rememberAsync(of, pair, isMember, done);
       return;
     }
@@ -136,7 +136,7 @@ public final class ObservedStorage implements RaftStorage {
         });
   }
 
-  private void onRemembered(Incarnation of, StartPair pair) {
+  private void onRemembered(Incarnation of, BootId pair) {
     checks.onPeerBootIdSaved(of, storage.remembered().getOrDefault(of, pair));
   }
 
@@ -193,8 +193,8 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
-  public void onRoom(RoomListener listener) {
-    storage.onRoom(checks.writes().observeFreeSpace(listener));
+  public void onDiskSpace(DiskSpaceListener listener) {
+    storage.onDiskSpace(checks.writes().observeFreeSpace(listener));
   }
 
   @Override
@@ -212,13 +212,13 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
-  public void seekRoom() {
-    storage.seekRoom();
+  public void retryAllocation() {
+    storage.retryAllocation();
   }
 
   @Override
-  public void waitNoLonger() {
-    storage.waitNoLonger();
+  public void stopWaitingForSpace() {
+    storage.stopWaitingForSpace();
   }
 
   @Override
@@ -238,8 +238,8 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
-  public boolean onlyHandsOver() {
-    return storage.onlyHandsOver();
+  public boolean isNonBlocking() {
+    return storage.isNonBlocking();
   }
 
   @Override
@@ -258,13 +258,13 @@ public final class ObservedStorage implements RaftStorage {
   }
 
   @Override
-  public long beginsBehind() {
-    return storage.beginsBehind();
+  public long compactedIndex() {
+    return storage.compactedIndex();
   }
 
   @Override
-  public void beginBehind(SnapshotMeta snapshot, Completion done) {
-    storage.beginBehind(snapshot, checks.onInstall(snapshot, done));
+  public void resetAfter(SnapshotMeta snapshot, Completion done) {
+    storage.resetAfter(snapshot, checks.onInstall(snapshot, done));
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks.safety;
 
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.util.ArrayList;
@@ -27,17 +27,17 @@ final class PeerBootIdChecks {
    * The boot ID (a unique ID for each start of a replica) under which a message was last accepted,
    * indexed by receiver and sender.
    */
-  private final @Nullable StartPair[][] newest;
+  private final @Nullable BootId[][] newest;
 
   private final @Nullable Incarnation[][] directory;
 
   /** For each node, the latest start of each peer that the node has recorded on its disk. */
-  private final List<Map<Incarnation, StartPair>> remembered = new ArrayList<>();
+  private final List<Map<Incarnation, BootId>> remembered = new ArrayList<>();
 
   PeerBootIdChecks(Simulation simulation, ProtocolChecks protocol, int nodes) {
     this.simulation = simulation;
     this.protocol = protocol;
-    this.newest = new StartPair[nodes][nodes];
+    this.newest = new BootId[nodes][nodes];
     this.directory = new Incarnation[nodes][nodes];
     for (int slot = 0; slot < nodes; slot++) {
       remembered.add(new HashMap<>());
@@ -45,12 +45,12 @@ final class PeerBootIdChecks {
   }
 
   /** Records what a starting node read from its disk about the latest start of each peer. */
-  void opened(int slot, Map<Incarnation, StartPair> read) {
+  void opened(int slot, Map<Incarnation, BootId> read) {
     remembered.set(slot, new HashMap<>(read));
   }
 
   /** Records that the node has durably saved the ID of a peer's latest start. */
-  void onBootIdSaved(int slot, Incarnation of, StartPair bootId) {
+  void onBootIdSaved(int slot, Incarnation of, BootId bootId) {
     remembered.get(slot).put(of, bootId);
   }
 
@@ -67,7 +67,7 @@ final class PeerBootIdChecks {
   void onDelivered(int from, int to) {
     StorageChecks sender = protocol.node(from);
     Incarnation incarnation = sender.incarnation();
-    StartPair bootId = sender.bootId();
+    BootId bootId = sender.bootId();
     if (incarnation == null || bootId == null) {
       return;
     }
@@ -75,7 +75,7 @@ final class PeerBootIdChecks {
       directory[to][from] = incarnation;
       newest[to][from] = null;
     }
-    StartPair before = newest[to][from];
+    BootId before = newest[to][from];
     if (before != null && !sender.hasBootId(before)) {
       throw simulation.failure(
           "COPY_ACCEPTED",
@@ -89,7 +89,7 @@ final class PeerBootIdChecks {
               + ", so that peer runs from an outdated disk copy");
     }
     newest[to][from] = bootId;
-    StartPair durable = remembered.get(to).get(incarnation);
+    BootId durable = remembered.get(to).get(incarnation);
     if (!bootId.equals(durable)) {
       throw simulation.failure(
           "START_REMEMBERED",

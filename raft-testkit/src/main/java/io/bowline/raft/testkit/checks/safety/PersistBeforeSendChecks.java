@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.checks.safety;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
@@ -124,9 +124,10 @@ public final class PersistBeforeSendChecks {
       if (reply.matched()) {
         checkMatchIndex(from, reply);
       }
-    } else if (message instanceof Message.Rest) {
+    } else if (message instanceof Message.Quiesce) {
       requireVote(from, message.term(), Names.id(from), message);
-    } else if (message instanceof Message.HeartbeatReply || message instanceof Message.RestReply) {
+    } else if (message instanceof Message.HeartbeatReply
+        || message instanceof Message.QuiesceReply) {
       requireTerm(from, message);
     } else if (message instanceof Message.AppendEntries || message instanceof Message.Heartbeat) {
       requireVote(from, message.term(), Names.id(from), message);

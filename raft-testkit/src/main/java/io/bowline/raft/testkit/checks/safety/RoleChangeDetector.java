@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.checks.safety;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Simulation;
 
 /** Infers each node's role from its messages and reports changes to the run's observer. */

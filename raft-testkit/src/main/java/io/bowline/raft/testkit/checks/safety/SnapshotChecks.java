@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.checks.safety;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
@@ -111,10 +111,10 @@ final class SnapshotChecks {
    * (durability.md rule F7).
    */
   void compactAndCheck(RaftStorage storage, long upTo) {
-    long before = storage.beginsBehind();
+    long before = storage.compactedIndex();
     syncedPosition.checkCompaction(upTo, mayHaveLostSnapshots());
     storage.compact(upTo);
-    long now = storage.beginsBehind();
+    long now = storage.compactedIndex();
     marks.hitIf(now > before, SnapshotCoverage.LOG_COMPACTED);
     protocol.retainedLogs().setCompactedIndex(slot, now);
     List<EntryId> kept = retainedSnapshots(storage);

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.checks.safety;
 
 import io.bowline.raft.disk.Completion;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.model.DurableStateModel;
@@ -74,13 +74,13 @@ public final class WriteOrderChecks {
   }
 
   /** Wraps the listener to record when the disk has no space for another segment. */
-  RaftStorage.RoomListener observeFreeSpace(RaftStorage.RoomListener listener) {
+  RaftStorage.DiskSpaceListener observeFreeSpace(RaftStorage.DiskSpaceListener listener) {
     return lack -> {
       if (lack == null && fullSince != Long.MAX_VALUE) {
         spaceFreedAt = simulation.now();
       }
       fullSince = lack == null ? Long.MAX_VALUE : simulation.now();
-      listener.room(lack);
+      listener.diskSpaceChanged(lack);
     };
   }
 

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.junit.conformance;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.testkit.engine.Prng;
 import java.time.Duration;

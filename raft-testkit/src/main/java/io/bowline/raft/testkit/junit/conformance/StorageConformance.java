@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.StorageProvider;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -336,7 +336,7 @@ public abstract class StorageConformance extends StorageSnapshotContract {
         "an append is waiting for disk space, but the listener was not notified");
 
     medium.setFull(false);
-    storage.storage().seekRoom();
+    storage.storage().retryAllocation();
     String waited = "the append that waited for disk space";
     assertNull(held.awaitResult(patience(), waited).failure(), waited);
     assertTrue(

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Ballot;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

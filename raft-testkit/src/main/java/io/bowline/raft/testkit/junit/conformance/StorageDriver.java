@@ -8,14 +8,14 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryBatch.MembershipAt;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
@@ -57,7 +57,7 @@ final class StorageDriver {
     this.model = model;
     this.dead = dead;
     this.timeout = timeout;
-    storage.onRoom(
+    storage.onDiskSpace(
         lack -> {
           isDiskFull = lack != null;
           diskFullReported |= lack != null;
@@ -144,7 +144,7 @@ final class StorageDriver {
     WriteResult reported = pending.poll(isDiskFull ? FREE_SPACE_POLL_MILLIS : timeout.toMillis());
     while (reported == null && System.nanoTime() < deadline) {
       if (isDiskFull) {
-        storage.seekRoom();
+        storage.retryAllocation();
       }
       reported = pending.poll(FREE_SPACE_POLL_MILLIS);
     }

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.testkit.engine.Prng;
@@ -44,7 +44,7 @@ final class StorageHistory {
   private final ExpectedLog log = new ExpectedLog();
   private final ConcurrentLogReader reader;
   private final List<SnapshotMeta> snapshots = new ArrayList<>();
-  private final Map<Incarnation, StartPair> peerBootIds = new HashMap<>();
+  private final Map<Incarnation, BootId> peerBootIds = new HashMap<>();
   private final List<String> steps = new ArrayList<>();
 
   /** Terms up to the saved one that have no entries yet. */
@@ -150,7 +150,7 @@ final class StorageHistory {
 
   private void rememberPeer() throws StorageException {
     Incarnation peer = Incarnation.draw(new Prng(random.nextInt(4)));
-    StartPair bootId = new StartPair(steps.size() + 1, random.nextLong());
+    BootId bootId = new BootId(steps.size() + 1, random.nextLong());
     steps.add("remember " + peer);
     storage().remember(peer, bootId, any -> true);
     peerBootIds.put(peer, bootId);
@@ -209,7 +209,7 @@ final class StorageHistory {
       crashDuring(() -> storage().compact(upTo));
     } else {
       reader.readDuring(storage(), committed, log.discardableUpTo(), () -> storage().compact(upTo));
-      log.assertHoldsEntriesAfter(storage().beginsBehind(), driver);
+      log.assertHoldsEntriesAfter(storage().compactedIndex(), driver);
     }
   }
 
@@ -223,13 +223,13 @@ final class StorageHistory {
     EntryBatch committed = log.committed();
     log.restartAfter(snapshot);
     if (random.chance(0.4)) {
-      crashDuring(() -> storage().beginBehind(snapshot, failure -> {}));
+      crashDuring(() -> storage().resetAfter(snapshot, failure -> {}));
     } else {
       reader.readDuring(
           storage(),
           committed,
           log.discardableUpTo(),
-          () -> driver.complete("beginBehind", done -> storage().beginBehind(snapshot, done)));
+          () -> driver.complete("resetAfter", done -> storage().resetAfter(snapshot, done)));
     }
   }
 

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageProvider;
@@ -127,7 +127,7 @@ abstract class StorageIdentityContract extends StorageContract {
       StorageFixture fixture = newFixture();
       StorageDriver storage = fixture.bootstrap();
       assertEquals(Map.of(), storage.storage().remembered());
-      for (StartPair pair : List.of(new StartPair(3, 5), new StartPair(4, -9))) {
+      for (BootId pair : List.of(new BootId(3, 5), new BootId(4, -9))) {
         storage.storage().remember(PEER_INCARNATION, pair, any -> false);
         stop(fixture, storage, how);
         storage = fixture.resume();
@@ -141,16 +141,16 @@ abstract class StorageIdentityContract extends StorageContract {
   final void fullPeerTableEvictsLeastRecentNonMember() throws StorageException {
     StorageFixture fixture = newFixture();
     RaftStorage storage = fixture.bootstrap().storage();
-    for (int peer = 1; peer <= RaftStorage.MOST_REMEMBERED; peer++) {
-      storage.remember(new Incarnation(1, peer), new StartPair(1, peer), any -> false);
+    for (int peer = 1; peer <= RaftStorage.MAX_REMEMBERED_PEERS; peer++) {
+      storage.remember(new Incarnation(1, peer), new BootId(1, peer), any -> false);
     }
     Incarnation member = new Incarnation(1, 1);
-    assertNull(storage.remember(new Incarnation(1, 2), new StartPair(2, 2), member::equals));
+    assertNull(storage.remember(new Incarnation(1, 2), new BootId(2, 2), member::equals));
 
-    Incarnation evicted = storage.remember(PEER_INCARNATION, new StartPair(1, 1), member::equals);
+    Incarnation evicted = storage.remember(PEER_INCARNATION, new BootId(1, 1), member::equals);
 
     assertEquals(new Incarnation(1, 3), evicted, "peer 1 is a member, and peer 2 was just updated");
-    assertEquals(RaftStorage.MOST_REMEMBERED, storage.remembered().size());
+    assertEquals(RaftStorage.MAX_REMEMBERED_PEERS, storage.remembered().size());
     assertFalse(storage.remembered().containsKey(evicted), "the evicted peer is still stored");
   }
 
@@ -185,24 +185,24 @@ abstract class StorageIdentityContract extends StorageContract {
   @Test
   final void eachBootRecordsUniqueNonce() throws StorageException {
     StorageFixture fixture = newFixture();
-    List<StartPair> starts = new ArrayList<>();
+    List<BootId> starts = new ArrayList<>();
     StorageDriver storage = fixture.bootstrap();
     for (int start = 1; start <= 4; start++) {
       Identity now = storage.storage().identity();
       starts.add(now.current());
-      for (StartPair earlier : starts) {
+      for (BootId earlier : starts) {
         assertTrue(now.holds(earlier), "boot " + start + " lost the earlier boot ID " + earlier);
-        assertFalse(now.holds(new StartPair(earlier.counter(), earlier.nonce() + 1)));
+        assertFalse(now.holds(new BootId(earlier.counter(), earlier.nonce() + 1)));
       }
       assertFalse(
-          now.holds(new StartPair(start + 1, now.current().nonce())),
+          now.holds(new BootId(start + 1, now.current().nonce())),
           "a future boot ID must not be recognized");
       storage.close();
       storage = fixture.resume();
     }
     assertEquals(
         4,
-        starts.stream().map(StartPair::nonce).distinct().count(),
+        starts.stream().map(BootId::nonce).distinct().count(),
         "each start must have a different nonce, but the starts were " + starts);
     assertNotEquals(starts.get(3), storage.storage().identity().current());
   }

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.testkit.junit.conformance.TestEntries.EncodedEntry;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import java.io.IOException;
 import java.util.List;
@@ -53,7 +53,7 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
 
         driver.storage().compact(upTo);
 
-        long before = driver.storage().beginsBehind();
+        long before = driver.storage().compactedIndex();
         assertTrue(before <= upTo, "compact(" + upTo + ") discarded entries up to " + before);
         assertHolds(driver, after(before));
         stop(fixture, driver, how);
@@ -87,7 +87,7 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
           "after compact(9), read(" + index + ") returned " + read);
     }
     SnapshotMeta snapshot = publishLeaderSnapshot(driver, new EntryId(20, LEADER_TERM));
-    driver.complete("beginBehind", done -> driver.storage().beginBehind(snapshot, done));
+    driver.complete("resetAfter", done -> driver.storage().resetAfter(snapshot, done));
     appendAfter(driver, snapshot.last());
     assertNothingUpTo(driver, 20);
     driver.close();
@@ -110,7 +110,7 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
         StorageDriver driver = withLog(fixture);
         SnapshotMeta snapshot = publishLeaderSnapshot(driver, last);
 
-        driver.complete("beginBehind", done -> driver.storage().beginBehind(snapshot, done));
+        driver.complete("resetAfter", done -> driver.storage().resetAfter(snapshot, done));
 
         assertContinuesAfter(fixture, driver, snapshot, how);
       }

@@ -1,11 +1,11 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.testkit.engine.Prng;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -7,17 +7,17 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.client.ClientTransportProvider;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.watch.WatchProtocol;
 import java.io.IOException;
 import java.time.Duration;
@@ -393,13 +393,13 @@ public abstract class TransportConformance extends TransportClusterContract {
     cable.holdAfter(0);
     fillQueueAndNetwork(n1, n2);
     n2.runsHandshakes = false;
-    GroupWord hello =
-        new GroupWord.Hello(
+    HandshakeMessage hello =
+        new HandshakeMessage.Hello(
             TransportTestHost.GROUP, 99, TransportTestHost.replicaState(n1.id, 1), false);
 
     n1.events(TransportTestHost.Event.Opened.class).stream()
         .filter(one -> one.link().isForEntries())
-        .forEach(one -> one.link().say(hello));
+        .forEach(one -> one.link().sendHandshake(hello));
     cable.holdAfter(Long.MAX_VALUE);
 
     awaitUntil(
@@ -466,7 +466,7 @@ public abstract class TransportConformance extends TransportClusterContract {
 
     awaitUntil("both notices arrive", () -> client.replies().containsAll(notices));
     client.close();
-    awaitUntil("the host learns that the client is gone", client.sink().greetings()::hasEnded);
+    awaitUntil("the host learns that the client is gone", client.sink().handshakes()::hasEnded);
   }
 
   @Test

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryType;
-import io.bowline.raft.model.Frame;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Frame;
+import io.bowline.raft.protocol.Message;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

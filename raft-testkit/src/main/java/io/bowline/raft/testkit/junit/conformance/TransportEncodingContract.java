@@ -2,13 +2,13 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.junit.conformance.TransportTestHost.Event;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -67,13 +67,13 @@ abstract class TransportEncodingContract extends TransportTestBase {
     awaitUntil("the control link opens", () -> controlLink(n1).isPresent());
     GroupLink initiator = controlLink(n1).orElseThrow();
 
-    for (GroupWord sent : TransportSamples.handshakes()) {
+    for (HandshakeMessage sent : TransportSamples.handshakes()) {
       boolean isFromInitiator =
-          sent instanceof GroupWord.Hello || sent instanceof GroupWord.Confirm;
+          sent instanceof HandshakeMessage.Hello || sent instanceof HandshakeMessage.Confirm;
       TransportTestHost to = isFromInitiator ? n2 : n1;
       int before = handshakes(to).size();
 
-      (isFromInitiator ? initiator : handshakes(n2).get(0).link()).say(sent);
+      (isFromInitiator ? initiator : handshakes(n2).get(0).link()).sendHandshake(sent);
 
       assertEquals(sent, awaitNext(() -> handshakes(to), before, sent).message());
     }

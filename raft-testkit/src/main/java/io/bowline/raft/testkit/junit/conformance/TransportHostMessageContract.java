@@ -44,7 +44,7 @@ abstract class TransportHostMessageContract extends TransportIdentityContract {
     TransportTestHost n2 = start("n2").openGroup();
     n1.setPeers(n2);
 
-    sendAndAwaitDelivery(n1, n2, payload(Transport.MAX_WORD_BYTES));
+    sendAndAwaitDelivery(n1, n2, payload(Transport.MAX_HOST_MESSAGE_BYTES));
   }
 
   @Test

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -59,8 +59,8 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
         (link, types) ->
             assertEquals(
                 link.isDialled()
-                    ? List.of(GroupWord.Answer.class, GroupWord.Confirmed.class)
-                    : List.of(GroupWord.Hello.class, GroupWord.Confirm.class),
+                    ? List.of(HandshakeMessage.Answer.class, HandshakeMessage.Confirmed.class)
+                    : List.of(HandshakeMessage.Hello.class, HandshakeMessage.Confirm.class),
                 types,
                 () -> "handshake messages on " + link));
     assertEquals(
@@ -95,7 +95,7 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     TransportTestHost n1 = start("n1").openGroup();
     TransportTestHost n2 = start("n2").openGroup();
     // n1 accepts n2 partway through the handshake and starts sending, while n2 never accepts n1.
-    n1.admitsAt = GroupWord.Answer.class;
+    n1.admitsAt = HandshakeMessage.Answer.class;
     n2.admitsAt = null;
 
     n1.setPeers(n2);

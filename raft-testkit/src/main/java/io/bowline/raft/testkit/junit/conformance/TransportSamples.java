@@ -1,28 +1,28 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
-import io.bowline.raft.model.SnapshotId;
-import io.bowline.raft.model.StartPair;
-import io.bowline.raft.model.TermRun;
 import io.bowline.raft.model.TraceContext;
-import io.bowline.raft.transport.DirectoryState;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.protocol.SnapshotId;
+import io.bowline.raft.protocol.TermRun;
+import io.bowline.raft.transport.HandshakeMessage;
+import io.bowline.raft.transport.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -72,7 +72,7 @@ final class TransportSamples {
         new Message.TimeoutNow(from, TERM),
         new Message.Release(from, TERM),
         new Message.ReadIndex(from, TERM, wide(1)),
-        new Message.Rest(from, TERM, STREAM, wide(1), wide(2)));
+        new Message.Quiesce(from, TERM, STREAM, wide(1), wide(2)));
   }
 
   /** Returns the Raft messages that travel back on the streams that the receiver opened. */
@@ -92,7 +92,7 @@ final class TransportSamples {
         new Message.HeartbeatReply(from, TERM, STREAM, wide(1), wide(2), false, wide(3), true),
         new Message.ReleaseReply(from, TERM),
         new Message.ReadIndexReply(from, TERM, wide(1), wide(2)),
-        new Message.RestReply(from, TERM, wide(1)));
+        new Message.QuiesceReply(from, TERM, wide(1)));
   }
 
   /** Returns the message as a transport delivers it that omits the two optional fields. */
@@ -115,10 +115,10 @@ final class TransportSamples {
   }
 
   /** Returns several handshakes on one stream, each with its messages in the protocol's order. */
-  static List<GroupWord> handshakes() {
+  static List<HandshakeMessage> handshakes() {
     Incarnation directory = new Incarnation(-wide(11), wide(12));
     Membership record = Membership.parse("n1=127.0.0.1:7101").naming(NodeId.of("n1"), directory);
-    List<GroupWord> messages = new ArrayList<>();
+    List<HandshakeMessage> messages = new ArrayList<>();
     long number = wide(1);
     for (Founding founding :
         List.of(
@@ -127,18 +127,18 @@ final class TransportSamples {
             Founding.rejoining(record),
             Founding.written(record),
             Founding.complete(record))) {
-      StartPair start = new StartPair(wide(13), -wide(14));
-      DirectoryState self = new DirectoryState(directory, start, founding, -wide(15), 3, 7, "a:1");
+      BootId start = new BootId(wide(13), -wide(14));
+      ReplicaState self = new ReplicaState(directory, start, founding, -wide(15), 3, 7, "a:1");
       boolean named = founding.isComplete();
-      StartPair remembered = founding.mayHaveLog() ? new StartPair(wide(16), -wide(17)) : null;
+      BootId remembered = founding.mayHaveLog() ? new BootId(wide(16), -wide(17)) : null;
       number++;
-      messages.add(new GroupWord.Hello(GROUP, number, self, named));
-      messages.add(new GroupWord.Answer(GROUP, number, self, named, remembered));
-      messages.add(new GroupWord.Confirm(GROUP, number, remembered));
+      messages.add(new HandshakeMessage.Hello(GROUP, number, self, named));
+      messages.add(new HandshakeMessage.Answer(GROUP, number, self, named, remembered));
+      messages.add(new HandshakeMessage.Confirm(GROUP, number, remembered));
     }
-    messages.add(new GroupWord.Confirmed(GROUP, number));
-    messages.add(new GroupWord.TooOld(GROUP, number, 3, 7));
-    messages.add(new GroupWord.Removed(GROUP, number, directory, wide(18)));
+    messages.add(new HandshakeMessage.Confirmed(GROUP, number));
+    messages.add(new HandshakeMessage.TooOld(GROUP, number, 3, 7));
+    messages.add(new HandshakeMessage.Removed(GROUP, number, directory, wide(18)));
     return messages;
   }
 

@@ -2,9 +2,9 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.ClientTransportProvider;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.checks.leader;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.safety.CheckerFixture;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;

@@ -3,13 +3,13 @@ package io.bowline.raft.testkit.checks.leader;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Reach;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.calls.ReadChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.safety.AppliedIndexTracker;

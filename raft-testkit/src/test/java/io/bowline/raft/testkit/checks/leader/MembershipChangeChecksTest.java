@@ -17,10 +17,10 @@ import io.bowline.raft.model.MembershipOutcome.Conflict;
 import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Removal;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.checks.safety.CheckerFixture;
@@ -223,7 +223,8 @@ class MembershipChangeChecksTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void learnerMayBeWrittenLateOnlyIfItsRequestWasAbandoned(boolean abandoned) {
-    Member learner = Member.voter(Names.id(3), "there:1").named(new Incarnation(4, 4)).as(LEARNER);
+    Member learner =
+        Member.voter(Names.id(3), "there:1").withIncarnation(new Incarnation(4, 4)).as(LEARNER);
     List<Member> members = new ArrayList<>(initial.members());
     members.add(learner);
     Membership next = new Membership(members, initial.settings());

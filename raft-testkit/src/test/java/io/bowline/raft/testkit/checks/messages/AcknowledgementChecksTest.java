@@ -4,7 +4,7 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolati
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.commands;
 
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.util.List;

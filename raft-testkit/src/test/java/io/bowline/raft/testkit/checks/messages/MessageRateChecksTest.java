@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.checks.messages;
 
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolation;
 
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
 import io.bowline.raft.testkit.engine.Names;

@@ -3,9 +3,9 @@ package io.bowline.raft.testkit.checks.messages;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolation;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.commands;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
 import io.bowline.raft.testkit.engine.Names;

@@ -4,10 +4,10 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolati
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.commands;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.bowline.raft.model.CorruptFrameException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.CorruptFrameException;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.nio.ByteBuffer;

@@ -3,13 +3,13 @@ package io.bowline.raft.testkit.checks.model;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolation;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.model.SessionHeader;
-import io.bowline.raft.model.SessionKey;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.SessionHeader;
+import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.testkit.checks.safety.CheckerFixture;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;

@@ -4,9 +4,9 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolati
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.cluster.Cluster;

@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
@@ -298,7 +298,10 @@ public final class CheckerFixture {
 
     /** Reports to the checkers that the storage has found its disk full. */
     void reportFullDisk() {
-      checks.writes().observeFreeSpace(lack -> {}).room(new IOException("no space left"));
+      checks
+          .writes()
+          .observeFreeSpace(lack -> {})
+          .diskSpaceChanged(new IOException("no space left"));
     }
 
     /** Blocks all further fsyncs. */

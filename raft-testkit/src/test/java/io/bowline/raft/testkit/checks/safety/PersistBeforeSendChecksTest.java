@@ -5,10 +5,10 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.heartbeat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.engine.Names;
 import java.io.IOException;
@@ -167,9 +167,9 @@ class PersistBeforeSendChecksTest {
     group.on(0).blockFsyncs();
     group.on(0).append(1, 1, 1);
     var space = group.on(0).checks().writes().observeFreeSpace(lack -> {});
-    space.room(new IOException("no space left"));
+    space.diskSpaceChanged(new IOException("no space left"));
     group.simulation.run(Duration.ofSeconds(4));
-    space.room(null);
+    space.diskSpaceChanged(null);
     group.simulation.run(Duration.ofSeconds(2));
 
     group.send(0, heartbeat(0, 1));

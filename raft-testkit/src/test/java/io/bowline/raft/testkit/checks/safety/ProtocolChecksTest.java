@@ -4,10 +4,10 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolati
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Founding;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.cluster.process.CheckingMetricsSink;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.engine.Life;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.bowline.raft.disk.Completion;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.CorruptFrameException;
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.CorruptFrameException;
+import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
 import io.bowline.raft.testkit.disk.SimulatedDisk;

@@ -1,11 +1,8 @@
 package io.bowline.raft.testkit.checks.safety;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
@@ -13,6 +10,9 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;

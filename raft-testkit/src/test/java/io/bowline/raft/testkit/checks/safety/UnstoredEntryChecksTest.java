@@ -4,7 +4,7 @@ import static io.bowline.raft.testkit.checks.safety.CheckerFixture.assertViolati
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.commands;
 import static io.bowline.raft.testkit.checks.safety.CheckerFixture.membershipEntry;
 
-import io.bowline.raft.model.EntryBatch;
+import io.bowline.raft.protocol.EntryBatch;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

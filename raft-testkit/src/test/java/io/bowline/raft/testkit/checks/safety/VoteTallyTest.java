@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Names;
 import org.junit.jupiter.api.Test;
 

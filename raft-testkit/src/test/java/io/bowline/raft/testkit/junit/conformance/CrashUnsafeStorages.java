@@ -2,9 +2,9 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryType;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.testkit.NonDurableMemoryStorage;
 import io.bowline.raft.testkit.engine.Prng;

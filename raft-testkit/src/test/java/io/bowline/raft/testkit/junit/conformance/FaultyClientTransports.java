@@ -2,9 +2,9 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.ClientTransportProvider;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ final class FaultyClientTransports {
     }
 
     @Override
-    void onClientClosed(Greetings client) {}
+    void onClientClosed(ClientHandshakes client) {}
   }
 
   static final class CountsNoticesAsAnswers extends WithClients {
@@ -112,7 +112,7 @@ final class FaultyClientTransports {
       return true;
     }
 
-    void onClientClosed(Greetings client) {
+    void onClientClosed(ClientHandshakes client) {
       client.end();
     }
 
@@ -131,7 +131,7 @@ final class FaultyClientTransports {
 
     private final class DirectConnection implements ClientTransport.Connection, ReplySink {
       private final ClientTransport.Listener listener;
-      private final Greetings greetings = new Greetings();
+      private final ClientHandshakes handshakes = new ClientHandshakes();
       private final List<ClientRequest> waiting = new ArrayList<>();
       private long unanswered;
 
@@ -170,13 +170,13 @@ final class FaultyClientTransports {
       }
 
       @Override
-      public Greetings greetings() {
-        return greetings;
+      public ClientHandshakes handshakes() {
+        return handshakes;
       }
 
       @Override
       public void close() {
-        onClientClosed(greetings);
+        onClientClosed(handshakes);
       }
     }
   }

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.junit.conformance;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
 import java.util.HashMap;
 import java.util.List;
@@ -23,11 +23,11 @@ final class FaultyConnectionTransports {
     }
 
     @Override
-    void deliverHandshake(LoopbackLink link, GroupWord word) {
-      GroupWord delivered = word;
-      if (word instanceof GroupWord.Answer a) {
+    void deliverHandshake(LoopbackLink link, HandshakeMessage word) {
+      HandshakeMessage delivered = word;
+      if (word instanceof HandshakeMessage.Answer a) {
         delivered =
-            new GroupWord.Answer(a.group(), a.number() + 1, a.self(), false, a.remembered());
+            new HandshakeMessage.Answer(a.group(), a.number() + 1, a.self(), false, a.remembered());
       }
       super.deliverHandshake(link, delivered);
     }
@@ -39,11 +39,11 @@ final class FaultyConnectionTransports {
     }
 
     @Override
-    void deliverHandshake(LoopbackLink link, GroupWord word) {
+    void deliverHandshake(LoopbackLink link, HandshakeMessage word) {
       super.deliverHandshake(
           link,
-          word instanceof GroupWord.Confirm
-              ? new GroupWord.Confirm(word.group(), word.number(), null)
+          word instanceof HandshakeMessage.Confirm
+              ? new HandshakeMessage.Confirm(word.group(), word.number(), null)
               : word);
     }
   }

@@ -1,12 +1,12 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.LocalNode;
 import java.util.HashMap;
 import java.util.List;

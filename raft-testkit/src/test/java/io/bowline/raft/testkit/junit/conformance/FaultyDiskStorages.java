@@ -5,15 +5,15 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.TermRun;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.SegmentedStorage;
@@ -111,8 +111,8 @@ final class FaultyDiskStorages {
     }
 
     @Override
-    public void onRoom(RoomListener listener) {
-      super.onRoom(lack -> {});
+    public void onDiskSpace(DiskSpaceListener listener) {
+      super.onDiskSpace(lack -> {});
     }
   }
 

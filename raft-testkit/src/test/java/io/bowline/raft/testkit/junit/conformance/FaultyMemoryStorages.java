@@ -2,18 +2,18 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.CorruptFrameException;
-import io.bowline.raft.model.EntryBatch;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.CorruptFrameException;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.LogShape;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.Identity.Starts;
 import io.bowline.raft.storage.RaftStorage;
@@ -171,8 +171,7 @@ final class FaultyMemoryStorages {
       return new ForwardingStorage(storage) {
         @Override
         public @Nullable Incarnation remember(
-            Incarnation of, StartPair pair, Predicate<Incarnation> isMember)
-            throws StorageException {
+            Incarnation of, BootId pair, Predicate<Incarnation> isMember) throws StorageException {
           return super.remember(of, pair, any -> false);
         }
       };
@@ -305,7 +304,7 @@ final class FaultyMemoryStorages {
     RaftStorage wrap(RaftStorage storage) {
       return new ForwardingStorage(storage) {
         @Override
-        public Map<Incarnation, StartPair> remembered() {
+        public Map<Incarnation, BootId> remembered() {
           return Map.of();
         }
       };

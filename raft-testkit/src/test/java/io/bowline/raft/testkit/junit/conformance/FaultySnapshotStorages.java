@@ -4,10 +4,10 @@ import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.SnapshotMeta;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
@@ -75,7 +75,7 @@ final class FaultySnapshotStorages {
               public void compact(long upTo) {}
 
               @Override
-              public long beginsBehind() {
+              public long compactedIndex() {
                 return 0;
               }
             });
@@ -123,9 +123,9 @@ final class FaultySnapshotStorages {
               }
 
               @Override
-              public void beginBehind(SnapshotMeta snapshot, Completion done) {
+              public void resetAfter(SnapshotMeta snapshot, Completion done) {
                 isNeeded.set(true);
-                super.beginBehind(snapshot, done);
+                super.resetAfter(snapshot, done);
               }
             });
   }
@@ -146,13 +146,13 @@ final class FaultySnapshotStorages {
     }
 
     @Override
-    public long beginsBehind() {
-      return storage.beginsBehind();
+    public long compactedIndex() {
+      return storage.compactedIndex();
     }
 
     @Override
-    public void beginBehind(SnapshotMeta snapshot, Completion done) {
-      storage.beginBehind(snapshot, done);
+    public void resetAfter(SnapshotMeta snapshot, Completion done) {
+      storage.resetAfter(snapshot, done);
     }
   }
 
@@ -199,7 +199,7 @@ final class FaultySnapshotStorages {
 
     @Override
     public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
-      if (firstIndex <= beginsBehind()) {
+      if (firstIndex <= compactedIndex()) {
         throw new StorageException("entry " + firstIndex + " was compacted");
       }
       return super.read(firstIndex, maxBytes);
@@ -212,10 +212,10 @@ final class FaultySnapshotStorages {
     }
 
     @Override
-    public void beginBehind(SnapshotMeta snapshot, Completion done) {
+    public void resetAfter(SnapshotMeta snapshot, Completion done) {
       try {
         if (read(snapshot.last().index(), 1).isEmpty()) {
-          super.beginBehind(snapshot, done);
+          super.resetAfter(snapshot, done);
         } else {
           done.completed(null);
         }

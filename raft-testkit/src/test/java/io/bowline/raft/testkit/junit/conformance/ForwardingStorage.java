@@ -2,20 +2,20 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
 import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.RaftStorage.RoomListener;
+import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageProvider;
 import java.util.List;
@@ -86,12 +86,12 @@ class ForwardingStorage implements RaftStorage {
   }
 
   @Override
-  public Map<Incarnation, StartPair> remembered() {
+  public Map<Incarnation, BootId> remembered() {
     return storage.remembered();
   }
 
   @Override
-  public @Nullable StartPair sharedBootId(Incarnation peer) {
+  public @Nullable BootId sharedBootId(Incarnation peer) {
     return storage.sharedBootId(peer);
   }
 
@@ -102,7 +102,7 @@ class ForwardingStorage implements RaftStorage {
 
   @Override
   public @Nullable Incarnation remember(
-      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+      Incarnation of, BootId pair, Predicate<Incarnation> isMember) throws StorageException {
     return storage.remember(of, pair, isMember);
   }
 
@@ -142,18 +142,18 @@ class ForwardingStorage implements RaftStorage {
   }
 
   @Override
-  public void onRoom(RoomListener listener) {
-    storage.onRoom(listener);
+  public void onDiskSpace(DiskSpaceListener listener) {
+    storage.onDiskSpace(listener);
   }
 
   @Override
-  public void seekRoom() {
-    storage.seekRoom();
+  public void retryAllocation() {
+    storage.retryAllocation();
   }
 
   @Override
-  public void waitNoLonger() {
-    storage.waitNoLonger();
+  public void stopWaitingForSpace() {
+    storage.stopWaitingForSpace();
   }
 
   @Override

@@ -1,11 +1,11 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.transport.HandshakeMessage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,7 +94,7 @@ final class LoopbackConnection {
     return links;
   }
 
-  void sendHandshake(boolean byDialer, GroupWord message) {
+  void sendHandshake(boolean byDialer, HandshakeMessage message) {
     (byDialer ? out : back).addHandshake(new Item(message.group(), message, HEADER_BYTES));
   }
 

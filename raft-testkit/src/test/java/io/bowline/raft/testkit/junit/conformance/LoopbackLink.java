@@ -4,7 +4,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import org.jspecify.annotations.Nullable;
 
 /** One end of a loopback connection, for one group. */
@@ -17,7 +17,7 @@ final class LoopbackLink implements GroupLink {
    * The latest handshake request from the side that opened the connection. Set only on the
    * accepting side.
    */
-  volatile GroupWord.@Nullable Hello hello;
+  volatile HandshakeMessage.@Nullable Hello hello;
 
   /** Whether the transport handler has been notified of this link. */
   volatile boolean handlerNotified;
@@ -66,7 +66,7 @@ final class LoopbackLink implements GroupLink {
   }
 
   @Override
-  public void say(GroupWord word) {
+  public void sendHandshake(HandshakeMessage word) {
     connection.sendHandshake(isDialled, word);
   }
 

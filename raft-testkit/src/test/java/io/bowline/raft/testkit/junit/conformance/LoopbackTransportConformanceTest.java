@@ -3,8 +3,8 @@ package io.bowline.raft.testkit.junit.conformance;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
 import java.util.List;

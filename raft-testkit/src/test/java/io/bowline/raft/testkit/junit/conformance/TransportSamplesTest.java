@@ -2,15 +2,15 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.Message;
+import io.bowline.raft.transport.HandshakeMessage;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,7 +33,7 @@ class TransportSamplesTest {
   @Test
   void everyKindAndFieldHasASample() throws ReflectiveOperationException {
     assertThat(gaps(Message.class, MESSAGES)).isEmpty();
-    assertThat(gaps(GroupWord.class, TransportSamples.handshakes())).isEmpty();
+    assertThat(gaps(HandshakeMessage.class, TransportSamples.handshakes())).isEmpty();
     assertThat(gaps(ClientRequest.class, TransportSamples.clientRequests())).isEmpty();
     assertThat(gaps(ClientReply.class, TransportSamples.clientReplies())).isEmpty();
   }
@@ -42,13 +42,13 @@ class TransportSamplesTest {
   void missingKindsAndFieldsAreReported() throws ReflectiveOperationException {
     List<Message> incomplete =
         MESSAGES.stream()
-            .filter(message -> !(message instanceof Message.Rest))
+            .filter(message -> !(message instanceof Message.Quiesce))
             .map(TransportSamples::withoutOptionalFields)
             .toList();
 
     assertThat(gaps(Message.class, incomplete))
         .containsExactlyInAnyOrder(
-            "Message.Rest has no sample",
+            "Message.Quiesce has no sample",
             "Message.SnapshotReply.window has only default values",
             "Message.HeartbeatReply.declinesLeadership has only default values");
   }

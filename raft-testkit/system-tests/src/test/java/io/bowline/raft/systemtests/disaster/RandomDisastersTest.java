@@ -2,7 +2,7 @@ package io.bowline.raft.systemtests.disaster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.storage.disaster.LossVerdict.Kind;
+import io.bowline.raft.storage.directory.disaster.LossVerdict.Kind;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package io.bowline.raft.examples.plugins.sqlite;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.CorruptFrameException;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.CorruptFrameException;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.TermRun;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.sql.ResultSet;

@@ -1,7 +1,6 @@
 package io.bowline.raft.examples.plugins.sqlite;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
@@ -9,7 +8,8 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.Identity;
 import java.nio.ByteBuffer;
 import java.sql.ResultSet;
@@ -109,7 +109,7 @@ final class MetadataTables {
   }
 
   /** Replaces the peer's row with a new one, which gets the highest row ID. */
-  void savePeer(Incarnation peer, StartPair bootId) throws StorageException {
+  void savePeer(Incarnation peer, BootId bootId) throws StorageException {
     database.execute(
         "REPLACE INTO peers VALUES(?, ?, ?)", peer.toString(), bootId.counter(), bootId.nonce());
   }
@@ -119,13 +119,13 @@ final class MetadataTables {
   }
 
   /** Returns the boot IDs, starting with the least recently saved. */
-  Map<Incarnation, StartPair> peers() throws StorageException {
+  Map<Incarnation, BootId> peers() throws StorageException {
     return database.query(
         "SELECT incarnation, counter, nonce FROM peers ORDER BY rowid",
         rows -> {
-          Map<Incarnation, StartPair> peers = new LinkedHashMap<>();
+          Map<Incarnation, BootId> peers = new LinkedHashMap<>();
           while (rows.next()) {
-            StartPair bootId = new StartPair(rows.getLong(2), rows.getLong(3));
+            BootId bootId = new BootId(rows.getLong(2), rows.getLong(3));
             peers.put(Incarnation.parse(rows.getString(1)), bootId);
           }
           return peers;

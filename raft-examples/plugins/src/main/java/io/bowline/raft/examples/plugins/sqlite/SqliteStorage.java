@@ -2,13 +2,13 @@ package io.bowline.raft.examples.plugins.sqlite;
 
 import io.bowline.raft.disk.Completion;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.model.LogShape;
-import io.bowline.raft.model.SnapshotMeta;
-import io.bowline.raft.model.StartPair;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RecoveryReport;
@@ -49,7 +49,7 @@ final class SqliteStorage implements RaftStorage {
 
   // Copies of stored values. Each changes only after its transaction has committed.
   private volatile Identity identity;
-  private volatile Map<Incarnation, StartPair> peers;
+  private volatile Map<Incarnation, BootId> peers;
   private volatile long indexBeforeLog;
 
   SqliteStorage(Database database, SnapshotFiles snapshots, Closeable directoryLock)
@@ -60,7 +60,7 @@ final class SqliteStorage implements RaftStorage {
     this.snapshots = snapshots;
     this.directoryLock = directoryLock;
 
-    // The process may have died after it received a snapshot, but before beginBehind.
+    // The process may have died after it received a snapshot, but before resetAfter.
     snapshots.settle();
     SnapshotMeta newest = snapshots.newest();
     if (newest != null && !log.reaches(newest.last())) {
@@ -98,15 +98,15 @@ final class SqliteStorage implements RaftStorage {
   }
 
   @Override
-  public Map<Incarnation, StartPair> remembered() {
+  public Map<Incarnation, BootId> remembered() {
     return Collections.unmodifiableMap(peers);
   }
 
   @Override
   public synchronized @Nullable Incarnation remember(
-      Incarnation of, StartPair pair, Predicate<Incarnation> isMember) throws StorageException {
+      Incarnation of, BootId pair, Predicate<Incarnation> isMember) throws StorageException {
     Incarnation evicted =
-        peers.containsKey(of) || peers.size() < MOST_REMEMBERED
+        peers.containsKey(of) || peers.size() < MAX_REMEMBERED_PEERS
             ? null
             : peers.keySet().stream().filter(isMember.negate()).findFirst().orElseThrow();
     database.write(
@@ -199,25 +199,25 @@ final class SqliteStorage implements RaftStorage {
   }
 
   @Override
-  public long beginsBehind() {
+  public long compactedIndex() {
     return indexBeforeLog;
   }
 
   @Override
-  public void beginBehind(SnapshotMeta snapshot, Completion done) {
+  public void resetAfter(SnapshotMeta snapshot, Completion done) {
     done.after(() -> write(() -> log.restartAfter(snapshot.last(), snapshot.replicatedTime())));
   }
 
   // A write fails on a full disk instead of waiting, so these three methods have nothing to do.
 
   @Override
-  public void onRoom(RoomListener listener) {}
+  public void onDiskSpace(DiskSpaceListener listener) {}
 
   @Override
-  public void seekRoom() {}
+  public void retryAllocation() {}
 
   @Override
-  public void waitNoLonger() {}
+  public void stopWaitingForSpace() {}
 
   @Override
   public synchronized void close() {

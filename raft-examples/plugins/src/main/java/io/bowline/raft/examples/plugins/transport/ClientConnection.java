@@ -2,8 +2,8 @@ package io.bowline.raft.examples.plugins.transport;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.WireCodec;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.protocol.ClientRequest;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

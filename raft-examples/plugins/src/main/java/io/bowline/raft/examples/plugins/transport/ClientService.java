@@ -1,11 +1,11 @@
 package io.bowline.raft.examples.plugins.transport;
 
 import io.bowline.raft.grpc.WireCodec;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.transport.Greetings;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler;
 import java.io.IOException;
 import java.util.List;
@@ -21,7 +21,7 @@ final class ClientService implements TransportHandler.ReplySink {
   private static final int MAX_REPLY_BYTES = WireCodec.MAX_BYTES - 1_024;
 
   private final Connection connection;
-  private final Greetings greetings = new Greetings();
+  private final ClientHandshakes handshakes = new ClientHandshakes();
   private final AtomicInteger unanswered = new AtomicInteger();
 
   ClientService(Connection connection) {
@@ -48,7 +48,7 @@ final class ClientService implements TransportHandler.ReplySink {
         }
       }
     } finally {
-      greetings.end();
+      handshakes.end();
     }
   }
 
@@ -88,7 +88,7 @@ final class ClientService implements TransportHandler.ReplySink {
   }
 
   @Override
-  public @Nullable Refusal noRoom() {
+  public @Nullable Refusal checkCapacity() {
     long queued = connection.queuedBytes();
     return queued < Connection.QUEUE_BYTES
         ? null
@@ -96,7 +96,7 @@ final class ClientService implements TransportHandler.ReplySink {
   }
 
   @Override
-  public Greetings greetings() {
-    return greetings;
+  public ClientHandshakes handshakes() {
+    return handshakes;
   }
 }

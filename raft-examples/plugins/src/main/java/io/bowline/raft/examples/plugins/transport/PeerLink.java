@@ -2,11 +2,11 @@ package io.bowline.raft.examples.plugins.transport;
 
 import io.bowline.raft.grpc.WireCodec;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.TransportHandler;
 import java.io.IOException;
 import java.util.List;
@@ -66,9 +66,9 @@ final class PeerLink implements GroupLink {
     switch (frame.type) {
       case REFUSAL -> handler.refused(this, frame.text());
       case HANDSHAKE -> {
-        GroupWord message = WireCodec.decodeHandshake(frame.body);
+        HandshakeMessage message = WireCodec.decodeHandshake(frame.body);
         if (message != null) {
-          handler.said(this, message);
+          handler.handshakeReceived(this, message);
         }
       }
       case MESSAGE -> {
@@ -117,7 +117,7 @@ final class PeerLink implements GroupLink {
   }
 
   @Override
-  public void say(GroupWord message) {
+  public void sendHandshake(HandshakeMessage message) {
     connection.add(new Frame(Frame.Type.HANDSHAKE, WireCodec.encode(message)));
   }
 

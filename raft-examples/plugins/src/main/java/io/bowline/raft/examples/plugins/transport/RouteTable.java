@@ -1,8 +1,8 @@
 package io.bowline.raft.examples.plugins.transport;
 
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.protocol.Message;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -5,16 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.Ballot;
 import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.EntryBatch;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.EntryType;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.model.TermRun;
+import io.bowline.raft.protocol.Ballot;
+import io.bowline.raft.protocol.EntryBatch;
+import io.bowline.raft.protocol.EntryType;
+import io.bowline.raft.protocol.TermRun;
 import io.bowline.raft.storage.RaftStorage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,7 +75,7 @@ class SqliteStorageTest {
 
       storage.compact(59_999);
 
-      assertThat(storage.beginsBehind()).isEqualTo(59_999);
+      assertThat(storage.compactedIndex()).isEqualTo(59_999);
       // SQLite reuses this file without shrinking it, so its size is the most that it has held.
       assertThat(Files.size(directory.resolve("raft.db-wal"))).isLessThan(8 << 20);
     }

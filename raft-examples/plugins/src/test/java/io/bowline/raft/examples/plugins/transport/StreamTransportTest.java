@@ -8,17 +8,17 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.grpc.WireCodec;
-import io.bowline.raft.model.ClientReply;
-import io.bowline.raft.model.ClientRequest;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Message;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.protocol.ClientReply;
+import io.bowline.raft.protocol.ClientRequest;
+import io.bowline.raft.protocol.Message;
 import io.bowline.raft.transport.GroupLink;
-import io.bowline.raft.transport.GroupWord;
+import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
 import io.bowline.raft.transport.TransportHandler;
 import java.io.IOException;
@@ -115,7 +115,8 @@ class StreamTransportTest {
       for (int i = 0; i < 16; i++) {
         unwritten.add(frame);
       }
-      assertThat(new ClientService(unwritten).noRoom()).isInstanceOf(Refusal.Overloaded.class);
+      assertThat(new ClientService(unwritten).checkCapacity())
+          .isInstanceOf(Refusal.Overloaded.class);
       assertThat(unwritten.isOpen()).isTrue();
 
       for (int i = 0; i < 128; i++) {
@@ -302,11 +303,11 @@ class StreamTransportTest {
 
     @Override
     public void opened(GroupLink link) {
-      link.say(new GroupWord.Confirmed(link.group(), 1));
+      link.sendHandshake(new HandshakeMessage.Confirmed(link.group(), 1));
     }
 
     @Override
-    public void said(GroupLink link, GroupWord message) {
+    public void handshakeReceived(GroupLink link, HandshakeMessage message) {
       greetedLinks.add(link);
     }
 

@@ -5,7 +5,7 @@ import static io.bowline.raft.grpc.internal.tls.DerValue.SEQUENCE;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.bowline.raft.fuzz.FuzzTarget;
-import io.bowline.raft.model.Problems;
+import io.bowline.raft.model.internal.Problems;
 import java.nio.ByteBuffer;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;

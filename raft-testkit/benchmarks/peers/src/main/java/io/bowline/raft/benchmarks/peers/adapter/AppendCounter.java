@@ -1,6 +1,6 @@
 package io.bowline.raft.benchmarks.peers.adapter;
 
-import io.bowline.raft.model.Message.AppendEntries;
+import io.bowline.raft.protocol.Message.AppendEntries;
 import io.bowline.raft.transport.Transport;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;

@@ -1,0 +1,8 @@
+/**
+ * The messages that a transport carries, and the entries that a storage keeps. An application needs
+ * these types only to write a plug-in. Start with {@code Message} or {@code EntryBatch}.
+ */
+@NullMarked
+package io.bowline.raft.protocol;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-package io.bowline.raft.storage.archive;
-
-import io.bowline.raft.model.EntryId;
-import java.nio.file.Path;
-import java.time.Instant;
-
-/** A backup that ends with the entry {@code last}, and that was complete at {@code date}. */
-public record ArchivedBackup(
-    Path file, EntryId last, Instant date, int featureLevel, int applicationLevel) {}

@@ -1,9 +1,0 @@
-/**
- * Continuous backup: an {@link io.bowline.raft.storage.archive.Archiver} stores a group's backups
- * and applied entries, and an {@link io.bowline.raft.storage.archive.Archive} finds those that
- * restore a given moment. docs/design/formats.md describes the files.
- */
-@NullMarked
-package io.bowline.raft.storage.archive;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Reads directory format version 1, for {@code bowline migrate}. */
+@NullMarked
+package io.bowline.raft.storage.directory.legacy;
+
+import org.jspecify.annotations.NullMarked;
