@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.protocol.SessionHeader;
@@ -73,6 +74,11 @@ class FairAdmissionTest {
     @Override
     public void reply(List<ClientReply> replies) {
       replies.forEach(reply -> answer(reply.id()).complete(reply));
+    }
+
+    @Override
+    public Refusal checkCapacity() {
+      return null;
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.protocol.EntryBatch;
@@ -127,6 +128,11 @@ final class GoldenDataHost implements AutoCloseable {
           @Override
           public void reply(List<ClientReply> replies) {
             replies.stream().filter(reply -> reply.id() == request.id()).forEach(result::complete);
+          }
+
+          @Override
+          public Refusal checkCapacity() {
+            return null;
           }
 
           @Override

@@ -95,6 +95,11 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
           public void reply(List<ClientReply> replies) {}
 
           @Override
+          public Refusal checkCapacity() {
+            return null;
+          }
+
+          @Override
           public ClientHandshakes handshakes() {
             return connection;
           }

@@ -13,6 +13,7 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.ReadMode;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.runtime.request.ReplyBuffer;
@@ -225,6 +226,11 @@ class ViewReadTest {
     @Override
     public void reply(List<ClientReply> replies) {
       received.addAll(replies);
+    }
+
+    @Override
+    public Refusal checkCapacity() {
+      return null;
     }
 
     @Override

@@ -32,14 +32,16 @@ import org.jspecify.annotations.Nullable;
  * is to make each call one transaction. {@link #append}, {@link #compact} and {@link #resetAfter}
  * each state which partial results are allowed.
  *
- * <p>To support snapshots, override {@link #snapshots} and {@link #resetAfter}, and follow the
- * rules of {@link StorageProvider#resume}. To free the log's space, also override {@link #compact}
- * and {@link #compactedIndex}. {@link StorageProvider} lists the limits of a custom storage.
+ * <p>No method has a default, so that the compiler finds what a wrapper fails to forward. An
+ * optional method says what a storage without that feature does. To support snapshots, implement
+ * {@link #snapshots} and {@link #resetAfter}, and follow the rules of {@link
+ * StorageProvider#resume}. To free the log's space, also implement {@link #compact} and {@link
+ * #compactedIndex}. {@link StorageProvider} lists the limits of a custom storage.
  */
 public interface RaftStorage extends AutoCloseable {
   /**
-   * The maximum number of peers whose latest start (boot ID) is stored. It is four times the
-   * maximum group size.
+   * The maximum number of peers whose latest boot ID is stored. It is four times the maximum group
+   * size.
    */
   int MAX_REMEMBERED_PEERS = 256;
 
@@ -59,58 +61,64 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Like {@link #saveFounding}, but may return early and call {@code done} from another thread, so
-   * that many groups can share an fsync. The default blocks. The node repeats the call after a
-   * {@linkplain StorageException#isRetryable retryable} failure.
+   * that many groups can share an fsync. A simple storage calls {@code done.after(() ->
+   * saveFounding(next))}. The node repeats the call after a {@linkplain
+   * StorageException#isRetryable retryable} failure.
    */
-  default void saveFoundingAsync(Founding next, Completion done) {
-    done.after(() -> saveFounding(next));
-  }
+  void saveFoundingAsync(Founding next, Completion done);
 
   /**
-   * Returns the latest boot ID (start counter and nonce) of each peer passed to {@link #remember}.
-   * The handshake uses them to detect a peer restored from an old copy (identity.md rule 11).
+   * Returns the latest boot ID of each peer passed to {@link #remember}. The handshake uses them to
+   * detect a peer restored from an old copy (identity.md rule 11).
    */
   Map<Incarnation, BootId> remembered();
 
   /**
-   * Returns the newest boot ID (start counter and nonce) that any group sharing this storage has
-   * durably recorded for a peer's data directory, even if this group has never met the peer. When
-   * the peer connects, the node checks it against this value before calling {@link #remember}.
-   * Otherwise a peer restored from an old backup could overwrite the record that exposes it. Called
-   * from any thread; must not block. A storage that wraps another must forward this call.
+   * Returns the newest boot ID that any group sharing this storage has durably recorded for a
+   * peer's data directory, even if this group has never met the peer. When the peer connects, the
+   * node checks it against this value before calling {@link #remember}. Otherwise a peer restored
+   * from an old backup could overwrite the record that exposes it. Called from any thread; must not
+   * block.
    *
    * @param peer the unique ID of the peer's replica
-   * @return {@code null} if none is known or, by default, if groups do not share boot IDs
+   * @return {@code null} if none is known, or if groups do not share boot IDs
    */
-  default @Nullable BootId sharedBootId(Incarnation peer) {
-    return null;
-  }
+  @Nullable BootId sharedBootId(Incarnation peer);
 
   /**
-   * Durably stores a peer's latest boot ID (start counter and nonce), so that the node can later
-   * detect if that peer was restored from an old copy. If {@link #MAX_REMEMBERED_PEERS} other peers
-   * are stored, evicts the least recently updated one that is not a member.
+   * Durably stores a peer's latest boot ID, so that the node can later detect if that peer was
+   * restored from an old copy. If {@link #MAX_REMEMBERED_PEERS} other peers are stored, evicts the
+   * least recently updated one that is not a member.
    *
    * @param isMember tests whether a peer is in the current membership
    * @return the ID of the evicted peer, or {@code null}
    * @throws StorageException if the boot ID could not be made durable
    */
-  @Nullable Incarnation remember(Incarnation of, BootId pair, Predicate<Incarnation> isMember)
+  @Nullable Incarnation remember(Incarnation of, BootId bootId, Predicate<Incarnation> isMember)
       throws StorageException;
 
   /**
-   * Like {@link #remember}, with the threading and retries of {@link #saveFoundingAsync}.
+   * Like {@link #remember}, with the threading and retries of {@link #saveFoundingAsync}. A simple
+   * storage calls {@link #rememberAndReport}.
    *
    * @param done receives the evicted peer and the failure; each is {@code null} if there is none
    */
-  default void rememberAsync(
+  void rememberAsync(
       Incarnation of,
-      BootId pair,
+      BootId bootId,
+      Predicate<Incarnation> isMember,
+      BiConsumer<@Nullable Incarnation, @Nullable IOException> done);
+
+  /** Implements {@link #rememberAsync} with a blocking call of {@link #remember}. */
+  static void rememberAndReport(
+      RaftStorage storage,
+      Incarnation of,
+      BootId bootId,
       Predicate<Incarnation> isMember,
       BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
     Incarnation evicted;
     try {
-      evicted = remember(of, pair, isMember);
+      evicted = storage.remember(of, bootId, isMember);
     } catch (StorageException e) {
       done.accept(null, e);
       return;
@@ -121,13 +129,11 @@ public interface RaftStorage extends AutoCloseable {
   /**
    * Returns the archive of this replica's own boot IDs. Without one, the node refuses a peer that
    * remembers a start older than the history in {@link #identity}. Called from any thread; must not
-   * block. A storage that wraps another must forward this call.
+   * block.
    *
-   * @return {@code null} by default
+   * @return {@code null} if the storage has no archive
    */
-  default @Nullable BootArchive bootArchive() {
-    return null;
-  }
+  @Nullable BootArchive bootArchive();
 
   /**
    * Durably bars this replica from running, because it was restored from an old copy and may have
@@ -151,13 +157,11 @@ public interface RaftStorage extends AutoCloseable {
 
   /**
    * Returns an index up to which {@link #log} is committed, such as one that {@link #append} was
-   * given. A restarted replica applies that far without a leader. A wrapper should forward this.
+   * given. A restarted replica applies that far without a leader.
    *
-   * @return at most the last index of the log; by default 0
+   * @return at most the last index of the log, or 0 if the storage keeps none
    */
-  default long storedCommitIndex() {
-    return 0;
-  }
+  long storedCommitIndex();
 
   /**
    * Returns the findings of crash recovery, for the operator. A storage with nothing to report
@@ -195,27 +199,19 @@ public interface RaftStorage extends AutoCloseable {
    * Signals that the group is idle. The storage only has to complete the call. The built-in storage
    * also records that its last write was durable, so that recovery can distinguish later corruption
    * from a torn write (durability.md rule D-c).
+   *
+   * @param commitIndex the current commit index, which the storage may keep for {@link
+   *     #storedCommitIndex}
    */
-  void idle(Completion done);
-
-  /**
-   * Like {@link #idle(Completion)}, and may also store the commit index for {@link
-   * #storedCommitIndex}. A wrapper should forward this.
-   */
-  default void idle(long commitIndex, Completion done) {
-    idle(done);
-  }
+  void idle(long commitIndex, Completion done);
 
   /**
    * Returns whether the log is durable beyond the point that {@link #saveLogEnd} has recorded. The
-   * node asks at its start and after each completed write. Must not block. A wrapper should forward
-   * this method and {@link #saveLogEnd}.
+   * node asks at its start and after each completed write. Must not block.
    *
-   * @return false by default, so that {@link #saveLogEnd} is never called
+   * @return false if the storage records no such point; {@link #saveLogEnd} is then never called
    */
-  default boolean hasUnsavedLogEnd() {
-    return false;
-  }
+  boolean hasUnsavedLogEnd();
 
   /**
    * Records, apart from the log, how far the log is durable. A start after a crash can then detect
@@ -223,18 +219,16 @@ public interface RaftStorage extends AutoCloseable {
    * true, the node calls this once every five seconds. A storage that lacks space should complete
    * the call without saving, because a failure halts the node.
    */
-  default void saveLogEnd(Completion done) {
-    done.completed(null);
-  }
+  void saveLogEnd(Completion done);
 
   /** Notified when the storage runs out of disk space and when space is available again. */
   @FunctionalInterface
   interface DiskSpaceListener {
     /**
-     * Reports that disk space has run out, or that it is available again if {@code lack} is {@code
-     * null}. Called on any thread; must not block.
+     * Reports that disk space has run out, or that it is available again if {@code shortage} is
+     * {@code null}. Called on any thread; must not block.
      */
-    void diskSpaceChanged(@Nullable IOException lack);
+    void diskSpaceChanged(@Nullable IOException shortage);
   }
 
   /**
@@ -252,16 +246,16 @@ public interface RaftStorage extends AutoCloseable {
    * Sets a listener for fatal errors that did not arise from this group's own calls, as can happen
    * in a shared log (durability.md rule D-e). The listener is called on any thread and must not
    * block. An error that occurred before this call must be reported too; reporting it twice is
-   * harmless.
+   * harmless. A storage of one group may ignore the listener.
    */
-  default void onFailure(Consumer<IOException> listener) {}
+  void onFailure(Consumer<IOException> listener);
 
   /**
    * Sets a listener for the attempts to free the space of compacted entries, which the node's
    * status shows. It receives the error of a failed attempt that will be retried, and null after a
-   * success. The listener is called on any thread. A wrapper should forward this method.
+   * success. The listener is called on any thread, and a storage may ignore it.
    */
-  default void onCleanup(Consumer<@Nullable String> listener) {}
+  void onCleanup(Consumer<@Nullable String> listener);
 
   /**
    * Retries allocating disk space. The node calls this periodically while the disk is full, even
@@ -297,9 +291,7 @@ public interface RaftStorage extends AutoCloseable {
    * Returns the snapshot store, or null if snapshots are unsupported and the log is never
    * compacted. Always return the same instance, and close it in {@link #close}.
    */
-  default @Nullable SnapshotFiles snapshots() {
-    return null;
-  }
+  @Nullable SnapshotFiles snapshots();
 
   /**
    * Allows the storage to discard entries up to {@code upTo}, inclusive. It may discard fewer, or
@@ -314,67 +306,57 @@ public interface RaftStorage extends AutoCloseable {
    * #onDiskSpace lacks space}. It may block. An exception halts the node, so log a failure instead,
    * and retry on the next call.
    */
-  default void compact(long upTo) {}
+  void compact(long upTo);
 
   /**
    * Lists the files, other than snapshots, that the host's scrubber should verify and repair.
-   * Called from any thread; must not block. A storage that wraps another should forward this call.
+   * Called from any thread; must not block.
    *
-   * @return no files by default
+   * @return an empty list if the storage has no such files
    */
-  default List<StoredFile> storedFiles() {
-    return List.of();
-  }
+  List<StoredFile> storedFiles();
 
-  /** Returns the log's size on disk in bytes. Callable from any thread. */
-  default long logBytes() {
-    return 0;
-  }
+  /** Returns the log's size on disk in bytes, or 0 if unknown. Callable from any thread. */
+  long logBytes();
 
   /**
    * Returns whether {@link #saveBallot}, {@link #append}, {@link #resetAfter}, {@link #idle},
    * {@link #compact} and {@link #retryAllocation} are non-blocking. If so, they are called directly
    * on the thread that produces the work, still one at a time.
    *
-   * @return a constant value; false by default
+   * @return a constant value. False is always safe
    */
-  default boolean isNonBlocking() {
-    return false;
-  }
+  boolean isNonBlocking();
 
   /**
    * Returns the free disk space in bytes, or {@link Long#MAX_VALUE} if unknown. Callable from any
    * thread.
    */
-  default long usableBytes() {
-    return Long.MAX_VALUE;
-  }
+  long usableBytes();
 
-  /** Estimates the bytes on disk of the entries from {@code index} on. Callable from any thread. */
-  default long bytesFrom(long index) {
-    return 0;
-  }
+  /**
+   * Estimates the bytes on disk of the entries from {@code index} on, or returns 0 if unknown.
+   * Callable from any thread.
+   */
+  long bytesFrom(long index);
 
   /**
    * Returns the index just before the first entry that compaction has retained. The node calls this
-   * on the log stage after {@link #compact}, and expects {@link #read} to find every later entry.
+   * on the log stage after {@link #compact}, and expects {@link #read} to find every later entry. A
+   * storage that never compacts returns 0.
    */
-  default long compactedIndex() {
-    return 0;
-  }
+  long compactedIndex();
 
   /**
    * Discards the entire log and restarts it after the given snapshot, which is already durable.
    * Entries after the snapshot's index go too, because they may conflict with it. The snapshot's
    * last entry and time become {@link LogShape#before} and {@link LogShape#lastTime}. Called by the
-   * log stage under the same rules as {@link #append}.
+   * log stage under the same rules as {@link #append}, and never if {@link #snapshots} is null.
    *
    * <p>A crash must leave either the old log, which {@link StorageProvider#resume} then discards,
    * or the empty new one. It must never leave an old entry after the new start.
    */
-  default void resetAfter(SnapshotMeta snapshot, Completion done) {
-    throw new IllegalStateException("this storage does not support snapshots");
-  }
+  void resetAfter(SnapshotMeta snapshot, Completion done);
 
   /**
    * Releases the storage's files and its lock, so that it can be opened again. Completed writes are

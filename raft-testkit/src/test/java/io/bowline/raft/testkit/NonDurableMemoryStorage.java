@@ -120,7 +120,7 @@ public final class NonDurableMemoryStorage implements StorageProvider {
     return new LogShape(EntryId.ZERO, terms.all(), memberships, lastTime);
   }
 
-  private final class OpenStorage implements RaftStorage {
+  private final class OpenStorage extends MinimalStorage {
     private final Ballot recovered;
     private final LogShape log;
 
@@ -152,14 +152,14 @@ public final class NonDurableMemoryStorage implements StorageProvider {
 
     @Override
     public @Nullable Incarnation remember(
-        Incarnation of, BootId pair, Predicate<Incarnation> isMember) {
+        Incarnation of, BootId bootId, Predicate<Incarnation> isMember) {
       synchronized (NonDurableMemoryStorage.this) {
         Incarnation forgotten = null;
         if (peers.remove(of) == null && peers.size() >= MAX_REMEMBERED_PEERS) {
           forgotten = peers.keySet().stream().filter(isMember.negate()).findFirst().orElseThrow();
           peers.remove(forgotten);
         }
-        peers.put(of, pair);
+        peers.put(of, bootId);
         return forgotten;
       }
     }
@@ -233,7 +233,7 @@ public final class NonDurableMemoryStorage implements StorageProvider {
     }
 
     @Override
-    public void idle(Completion done) {
+    public void idle(long commitIndex, Completion done) {
       done.completed(null);
     }
 

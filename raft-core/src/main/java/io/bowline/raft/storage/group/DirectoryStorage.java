@@ -23,6 +23,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -182,11 +183,6 @@ final class DirectoryStorage implements RaftStorage {
   }
 
   @Override
-  public void idle(Completion done) {
-    idle(0, done);
-  }
-
-  @Override
   public void idle(long commitIndex, Completion done) {
     log.runOrWait(
         termVoteFile::repairCorruptSlots,
@@ -264,6 +260,33 @@ final class DirectoryStorage implements RaftStorage {
   @Override
   public void resetAfter(SnapshotMeta snapshot, Completion done) {
     log.resetAfter(snapshot.last(), snapshot.replicatedTime(), done);
+  }
+
+  @Override
+  public void saveFoundingAsync(Founding next, Completion done) {
+    done.after(() -> saveFounding(next));
+  }
+
+  @Override
+  public void rememberAsync(
+      Incarnation of,
+      BootId pair,
+      Predicate<Incarnation> isMember,
+      BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
+    RaftStorage.rememberAndReport(this, of, pair, isMember, done);
+  }
+
+  @Override
+  public @Nullable BootId sharedBootId(Incarnation peer) {
+    return null;
+  }
+
+  @Override
+  public void onFailure(Consumer<IOException> listener) {}
+
+  @Override
+  public boolean isNonBlocking() {
+    return false;
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -81,6 +82,11 @@ class MembershipPublisherTest {
     @Override
     public void reply(List<ClientReply> replies) {
       received.addAll(replies);
+    }
+
+    @Override
+    public Refusal checkCapacity() {
+      return null;
     }
 
     @Override

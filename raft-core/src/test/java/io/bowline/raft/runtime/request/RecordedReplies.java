@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.request;
 
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler.ReplySink;
@@ -14,6 +15,11 @@ final class RecordedReplies implements ReplySink {
   @Override
   public void reply(List<ClientReply> replies) {
     messages.add(replies);
+  }
+
+  @Override
+  public Refusal checkCapacity() {
+    return null;
   }
 
   @Override

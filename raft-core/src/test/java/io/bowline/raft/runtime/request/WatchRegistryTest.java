@@ -80,6 +80,11 @@ class WatchRegistryTest {
     }
 
     @Override
+    public Refusal checkCapacity() {
+      return null;
+    }
+
+    @Override
     public ClientHandshakes handshakes() {
       return handshakes;
     }

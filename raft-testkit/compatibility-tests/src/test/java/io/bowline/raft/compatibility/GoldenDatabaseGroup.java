@@ -15,6 +15,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.protocol.SessionHeader;
@@ -224,6 +225,11 @@ final class GoldenDatabaseGroup implements AutoCloseable {
           @Override
           public void reply(List<ClientReply> replies) {
             replies.stream().filter(one -> one.id() == request.id()).forEach(result::complete);
+          }
+
+          @Override
+          public Refusal checkCapacity() {
+            return null;
           }
 
           @Override

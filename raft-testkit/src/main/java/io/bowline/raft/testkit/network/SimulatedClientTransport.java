@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.client.ClientTransport;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.testkit.engine.Event;
@@ -184,6 +185,11 @@ final class SimulatedClientTransport implements ClientTransport {
       TransportHandler handler = to.handler();
       repeated.onRequests(batch);
       simulation.run(() -> handler.requests(batch, this));
+    }
+
+    @Override
+    public @Nullable Refusal checkCapacity() {
+      return null;
     }
 
     @Override

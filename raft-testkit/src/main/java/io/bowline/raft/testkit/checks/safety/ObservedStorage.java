@@ -54,7 +54,7 @@ public final class ObservedStorage implements RaftStorage {
   @Override
   public void saveFoundingAsync(Founding next, Completion done) {
     if (!storage.isNonBlocking()) {
-      RaftStorage.super.saveFoundingAsync(next, done);
+      done.after(() -> saveFounding(next));
       return;
     }
     storage.saveFoundingAsync(
@@ -107,37 +107,37 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public @Nullable Incarnation remember(
-      Incarnation of, BootId pair, Predicate<Incarnation> isMember) throws StorageException {
+      Incarnation of, BootId bootId, Predicate<Incarnation> isMember) throws StorageException {
     @Nullable Incarnation[] forgotten = new Incarnation[1];
-    checks.writeMetadata(() -> forgotten[0] = storage.remember(of, pair, isMember));
-    onRemembered(of, pair);
+    checks.writeMetadata(() -> forgotten[0] = storage.remember(of, bootId, isMember));
+    onRemembered(of, bootId);
     return forgotten[0];
   }
 
   @Override
   public void rememberAsync(
       Incarnation of,
-      BootId pair,
+      BootId bootId,
       Predicate<Incarnation> isMember,
       BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
     if (!storage.isNonBlocking()) {
-      RaftStorage.super.rememberAsync(of, pair, isMember, done);
+      RaftStorage.rememberAndReport(this, of, bootId, isMember, done);
       return;
     }
     storage.rememberAsync(
         of,
-        pair,
+        bootId,
         isMember,
         (evicted, failure) -> {
           if (failure == null) {
-            onRemembered(of, pair);
+            onRemembered(of, bootId);
           }
           done.accept(evicted, failure);
         });
   }
 
-  private void onRemembered(Incarnation of, BootId pair) {
-    checks.onPeerBootIdSaved(of, storage.remembered().getOrDefault(of, pair));
+  private void onRemembered(Incarnation of, BootId bootId) {
+    checks.onPeerBootIdSaved(of, storage.remembered().getOrDefault(of, bootId));
   }
 
   @Override
@@ -170,11 +170,6 @@ public final class ObservedStorage implements RaftStorage {
   public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
     Completion checked = checks.onAppend(batches, commitIndex, done);
     checks.writes().runAndDetectFullDisk(() -> storage.append(batches, commitIndex, checked));
-  }
-
-  @Override
-  public void idle(Completion done) {
-    idle(0, done);
   }
 
   @Override
@@ -265,6 +260,11 @@ public final class ObservedStorage implements RaftStorage {
   @Override
   public void resetAfter(SnapshotMeta snapshot, Completion done) {
     storage.resetAfter(snapshot, checks.onInstall(snapshot, done));
+  }
+
+  @Override
+  public long usableBytes() {
+    return storage.usableBytes();
   }
 
   @Override

@@ -227,7 +227,7 @@ abstract class StorageContract {
       storage.storage().append(List.of(TestEntries.commands(i, 1, 1, 10)), 0, append);
       assertSucceeds(append);
       StorageDriver.Pending sync = new StorageDriver.Pending(() -> {});
-      storage.storage().idle(sync);
+      storage.storage().idle(0, sync);
       assertSucceeds(sync);
       StorageDriver.Pending vote = new StorageDriver.Pending(() -> {});
       storage.storage().saveBallot(new Ballot(i, StorageFixture.SELF), vote);

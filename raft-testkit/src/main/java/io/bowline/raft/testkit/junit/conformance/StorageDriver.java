@@ -107,7 +107,7 @@ final class StorageDriver {
   }
 
   @Nullable IOException tryIdle() {
-    return write(storage::idle);
+    return write(done -> storage.idle(0, done));
   }
 
   /** Makes a write that the model does not follow, and asserts that it succeeds. */

@@ -386,7 +386,7 @@ class StorageChecksTest {
     machine.append(1, 1, 3);
     group.simulation.run(Duration.ofSeconds(1));
     machine.blockFsyncs();
-    machine.storage().idle(failure -> {});
+    machine.storage().idle(0, failure -> {});
     machine
         .checks()
         // An oversized cache is allowed here, because new entries stay in memory until the sync

@@ -153,7 +153,7 @@ final class StorageCrashSimulation {
     if (kind < 2 || ballot.term() == 0) {
       vote(environment, storage);
     } else if (kind < 4) {
-      storage.idle(failure -> done(environment, storage, failure));
+      storage.idle(0, failure -> done(environment, storage, failure));
     } else if (kind < 6 && !log.isEmpty()) {
       checkRead(storage);
       done(environment, storage, null);

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.ClientTransportProvider;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.transport.ClientHandshakes;
@@ -167,6 +168,11 @@ final class FaultyClientTransports {
                 .map(WithClients.this::carryReply)
                 .toList());
         deliverWaiting();
+      }
+
+      @Override
+      public Refusal checkCapacity() {
+        return null;
       }
 
       @Override

@@ -433,8 +433,8 @@ final class FaultyMemoryStorages {
     RaftStorage wrap(RaftStorage storage) {
       return new ForwardingStorage(storage) {
         @Override
-        public void idle(Completion done) {
-          super.idle(done);
+        public void idle(long commitIndex, Completion done) {
+          super.idle(commitIndex, done);
           done.completed(null);
         }
       };

@@ -18,6 +18,7 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.testkit.MinimalStorage;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -25,7 +26,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** Forwards every call to another storage. Subclasses override a method to introduce a defect. */
-class ForwardingStorage implements RaftStorage {
+class ForwardingStorage extends MinimalStorage {
   final RaftStorage storage;
 
   ForwardingStorage(RaftStorage storage) {
@@ -102,8 +103,8 @@ class ForwardingStorage implements RaftStorage {
 
   @Override
   public @Nullable Incarnation remember(
-      Incarnation of, BootId pair, Predicate<Incarnation> isMember) throws StorageException {
-    return storage.remember(of, pair, isMember);
+      Incarnation of, BootId bootId, Predicate<Incarnation> isMember) throws StorageException {
+    return storage.remember(of, bootId, isMember);
   }
 
   @Override
@@ -137,8 +138,8 @@ class ForwardingStorage implements RaftStorage {
   }
 
   @Override
-  public void idle(Completion done) {
-    storage.idle(done);
+  public void idle(long commitIndex, Completion done) {
+    storage.idle(commitIndex, done);
   }
 
   @Override

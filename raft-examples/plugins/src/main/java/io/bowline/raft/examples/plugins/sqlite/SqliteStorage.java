@@ -9,15 +9,19 @@ import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.LogShape;
 import io.bowline.raft.protocol.SnapshotMeta;
+import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RecoveryReport;
+import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -104,7 +108,7 @@ final class SqliteStorage implements RaftStorage {
 
   @Override
   public synchronized @Nullable Incarnation remember(
-      Incarnation of, BootId pair, Predicate<Incarnation> isMember) throws StorageException {
+      Incarnation of, BootId bootId, Predicate<Incarnation> isMember) throws StorageException {
     Incarnation evicted =
         peers.containsKey(of) || peers.size() < MAX_REMEMBERED_PEERS
             ? null
@@ -114,7 +118,7 @@ final class SqliteStorage implements RaftStorage {
           if (evicted != null) {
             metadata.deletePeer(evicted);
           }
-          metadata.savePeer(of, pair);
+          metadata.savePeer(of, bootId);
         });
     peers = metadata.peers();
     return evicted;
@@ -156,7 +160,7 @@ final class SqliteStorage implements RaftStorage {
 
   /** Writes nothing, because SQLite recovers from torn writes itself. */
   @Override
-  public void idle(Completion done) {
+  public void idle(long commitIndex, Completion done) {
     done.after(() -> write(() -> {}));
   }
 
@@ -218,6 +222,76 @@ final class SqliteStorage implements RaftStorage {
 
   @Override
   public void stopWaitingForSpace() {}
+
+  @Override
+  public void saveFoundingAsync(Founding next, Completion done) {
+    done.after(() -> saveFounding(next));
+  }
+
+  @Override
+  public void rememberAsync(
+      Incarnation of,
+      BootId bootId,
+      Predicate<Incarnation> isMember,
+      BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
+    RaftStorage.rememberAndReport(this, of, bootId, isMember, done);
+  }
+
+  @Override
+  public @Nullable BootId sharedBootId(Incarnation peer) {
+    return null;
+  }
+
+  @Override
+  public @Nullable BootArchive bootArchive() {
+    return null;
+  }
+
+  @Override
+  public long storedCommitIndex() {
+    return 0;
+  }
+
+  @Override
+  public boolean hasUnsavedLogEnd() {
+    return false;
+  }
+
+  @Override
+  public void saveLogEnd(Completion done) {
+    done.completed(null);
+  }
+
+  @Override
+  public void onFailure(Consumer<IOException> listener) {}
+
+  @Override
+  public void onCleanup(Consumer<@Nullable String> listener) {}
+
+  @Override
+  public List<StoredFile> storedFiles() {
+    return List.of();
+  }
+
+  @Override
+  public long logBytes() {
+    return 0;
+  }
+
+  @Override
+  public boolean isNonBlocking() {
+    return false;
+  }
+
+  @Override
+  public long usableBytes() {
+    return Long.MAX_VALUE;
+  }
+
+  @Override
+  public long bytesFrom(long index) {
+    return 0;
+  }
 
   @Override
   public synchronized void close() {
