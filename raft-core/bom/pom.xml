@@ -11,6 +11,7 @@
   <licenses><license><name>Apache-2.0</name><url>https://www.apache.org/licenses/LICENSE-2.0.txt</url></license></licenses>
   <developers><developer><name>The Bowline authors</name></developer></developers>
   <dependencyManagement><dependencies>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-protocol</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport-shaded</artifactId><version>${project.version}</version></dependency>

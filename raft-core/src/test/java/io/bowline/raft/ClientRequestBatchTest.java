@@ -325,6 +325,11 @@ class ClientRequestBatchTest {
     }
 
     @Override
+    public Refusal checkCapacity() {
+      return null;
+    }
+
+    @Override
     public ClientHandshakes handshakes() {
       return handshakes;
     }

@@ -171,7 +171,8 @@ class ExtensionsPageTest {
     assertThat(checkNamedTests(pages.toString(), sources())).isPositive();
     Matcher scenario = Pattern.compile("`([a-z0-9-]+\\.scenario)`").matcher(pages);
     while (scenario.find()) {
-      assertThat(Path.of("src/test/resources/scenarios").resolve(scenario.group(1))).exists();
+      assertThat(Path.of("protocol/src/test/resources/scenarios").resolve(scenario.group(1)))
+          .exists();
     }
   }
 
@@ -196,6 +197,7 @@ class ExtensionsPageTest {
     Map<String, String> sources = new HashMap<>();
     for (String root :
         List.of(
+            "raft-core/protocol/src/test/java",
             "raft-core/src/test/java",
             "raft-grpc-transport/src/test/java",
             "raft-grpc-transport/spring-boot-starter/src/test/java",

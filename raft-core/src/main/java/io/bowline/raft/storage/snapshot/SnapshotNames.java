@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Formats snapshot file names from the index and term of the last entry, so that they sort by age.
  *
- * <p><b>Not meant for applications.</b> It is an internal helper, and may change.
+ * <p>Only a custom storage needs this class, through {@link SnapshotFiles}.
  */
 public final class SnapshotNames {
   private static final String SUFFIX = ".snapshot";

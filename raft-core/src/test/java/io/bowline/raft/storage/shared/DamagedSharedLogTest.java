@@ -140,7 +140,7 @@ class DamagedSharedLogTest extends SharedLogTestBase {
   @Test
   void partialPayloadIsDroppedUnlessKnownDurable() throws IOException {
     assertStarts(withHalfAPayload(1), ENTRIES - 1);
-    assertCompletes(written::idle);
+    assertCompletes(done -> written.idle(0, done));
     assertRefused(withHalfAPayload(2), "is corrupt", "were durable");
   }
 

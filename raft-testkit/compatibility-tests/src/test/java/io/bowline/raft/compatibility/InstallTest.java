@@ -77,6 +77,7 @@ class InstallTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "raft-protocol",
         "raft-core",
         "raft-grpc-transport",
         "raft-grpc-transport-shaded",
@@ -126,7 +127,9 @@ class InstallTest {
     assertThat(project.resolve("target/dependency").toFile().list())
         .filteredOn(name -> name.startsWith("raft-"))
         .containsExactlyInAnyOrder(
-            "raft-core-" + VERSION + ".jar", "raft-grpc-transport-" + VERSION + ".jar");
+            "raft-protocol-" + VERSION + ".jar",
+            "raft-core-" + VERSION + ".jar",
+            "raft-grpc-transport-" + VERSION + ".jar");
   }
 
   @Test
@@ -275,7 +278,9 @@ class InstallTest {
         .contains("grpc-api-1.53.0.jar", "protobuf-java-3.20.3.jar", "slf4j-api-1.7.36.jar")
         .filteredOn(name -> name.startsWith("raft-"))
         .containsExactlyInAnyOrder(
-            "raft-core-" + VERSION + ".jar", shadedTransport().getFileName().toString());
+            "raft-protocol-" + VERSION + ".jar",
+            "raft-core-" + VERSION + ".jar",
+            shadedTransport().getFileName().toString());
     return Path.of("target/test-classes").toAbsolutePath() + File.pathSeparator + libraries + "/*";
   }
 

@@ -106,11 +106,15 @@ final class LedgerExtension implements RunExtension {
   }
 
   @Override
-  public void prepare(Cluster cluster, ClusterSettings settings) {
-    this.cluster = cluster;
+  public void installDirectories(Cluster cluster, ClusterSettings settings) {
     if (!settings.age().isNew()) {
       ClusterAger.age(cluster, settings);
     }
+  }
+
+  @Override
+  public void prepare(Cluster cluster, ClusterSettings settings) {
+    this.cluster = cluster;
     if (usesDatabase) {
       cluster.service().useSimulatedDatabase(hasTightVolumes ? Nemesis.TIGHT_STATE_BYTES : 0);
       cluster.service().setHeldBatchBytes(heldBatchBytes);

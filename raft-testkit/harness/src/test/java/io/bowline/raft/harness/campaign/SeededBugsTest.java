@@ -86,7 +86,6 @@ class SeededBugsTest {
     SeededBug bug = SeededBugs.read(temp).get(0);
 
     assertThat(bug.checks()).containsExactly("A", "B");
-    assertThat(bug.module()).isEqualTo("m");
     assertThat(bug.apply(temp)).containsEntry("m/A.java", "one\nfour\nthree\n");
   }
 

@@ -2,7 +2,7 @@ package io.bowline.raft.harness.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.File;
+import io.bowline.raft.harness.campaign.MutantCompiler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
 class LeakChecksNamesTest {
   private static final Path SOURCE =
       Path.of("src/main/java/io/bowline/raft/harness/checks/LeakChecks.java");
-  private static final Path LIBRARY = Path.of("../../raft-core/src/main/java");
 
   /**
    * Matches a string literal that names a class, optionally followed by a nested class and a field.
@@ -28,14 +27,10 @@ class LeakChecksNamesTest {
 
   @Test
   void everyNamedClassAndFieldExists() throws IOException {
-    List<String> classes;
-    try (Stream<Path> files = Files.walk(LIBRARY)) {
-      classes =
-          files
-              .map(file -> LIBRARY.relativize(file).toString())
-              .map(file -> file.replace(".java", "").replace(File.separatorChar, '.'))
-              .toList();
-    }
+    List<String> classes =
+        MutantCompiler.readLibrary(Path.of("../..")).keySet().stream()
+            .map(file -> file.replaceAll(".*/java/|\\.java$", "").replace('/', '.'))
+            .toList();
 
     assertThat(NAME.matcher(Files.readString(SOURCE)).results())
         .isNotEmpty()

@@ -57,19 +57,19 @@ class HuntCommandTest {
         = Z1 a vote throws
         breaks nothing
         checks NONE
-        file raft-core/src/main/java/io/bowline/raft/core/TermState.java
+        file raft-core/protocol/src/main/java/io/bowline/raft/core/TermState.java
         -return votedFor == null || votedFor.equals(candidate);
         +throw new IllegalStateException("Z1");
         = Z2 nothing is wrong
         breaks nothing
         checks NONE
-        file raft-core/src/main/java/io/bowline/raft/model/EntryId.java
+        file raft-core/protocol/src/main/java/io/bowline/raft/model/EntryId.java
         -term > other.term ||
         +other.term < term ||
         = Z3 a vote throws, with a new field
         breaks nothing
         checks NONE
-        file raft-core/src/main/java/io/bowline/raft/core/TermState.java
+        file raft-core/protocol/src/main/java/io/bowline/raft/core/TermState.java
         -return votedFor == null || votedFor.equals(candidate);
         +throw new IllegalStateException(name); } String name = "Z3"; {
         """);

@@ -46,6 +46,7 @@ final class NextRelease {
 
       import io.bowline.raft.core.Effect;
       import io.bowline.raft.model.*;
+      import io.bowline.raft.protocol.*;
       import java.util.*;
 
       final class Stamps {
@@ -109,10 +110,13 @@ final class NextRelease {
         "EntryEncoder.encode(proposed.proposals(), append.first(), append.replicatedTime());";
     return List.of(
         edit(
-            "model/EntryType",
+            "protocol/EntryType",
             "  SESSION_OPEN(5),",
             "  SESSION_OPEN(5), STAMPED(" + ENTRY_TYPE + "),"),
-        edit("model/EntryValidator", "case SESSION_COMMAND ->", "case SESSION_COMMAND, STAMPED ->"),
+        edit(
+            "protocol/EntryValidator",
+            "case SESSION_COMMAND ->",
+            "case SESSION_COMMAND, STAMPED ->"),
         edit(
             "runtime/apply/ApplyCursor",
             "type == EntryType.SESSION_COMMAND",
@@ -128,7 +132,7 @@ final class NextRelease {
         "NodeId from, long term, int replication, long round, long commit, long leaseNanos";
     return List.of(
         edit(
-            "model/Message",
+            "protocol/Message",
             fields + ")\n      implements Message {",
             (fields + ", int " + FIELD + ") implements Message {")
                 + ("public Heartbeat(" + fields + ") {")
@@ -182,7 +186,13 @@ final class NextRelease {
   }
 
   private static SeededBug.Edit edit(String file, String find, String put) {
-    return new SeededBug.Edit(CORE + file + ".java", find, put);
+    String path =
+        MutantCompiler.LIBRARY.stream()
+            .map(sources -> sources + "io/bowline/raft/" + file + ".java")
+            .filter(one -> Files.exists(ROOT.resolve(one)))
+            .findFirst()
+            .orElseThrow();
+    return new SeededBug.Edit(path, find, put);
   }
 
   /**
@@ -190,14 +200,13 @@ final class NextRelease {
    * inlines that constant.
    */
   private static void addSourcesUsingFeatureLevel(Map<String, String> texts) throws IOException {
-    try (Stream<Path> all = Files.walk(ROOT.resolve(CORE))) {
-      for (Path file : all.filter(Files::isRegularFile).toList()) {
-        String text = Files.readString(file);
-        if (text.contains("FEATURE_LEVEL")) {
-          texts.putIfAbsent(ROOT.relativize(file).toString().replace('\\', '/'), text);
-        }
-      }
-    }
+    MutantCompiler.readLibrary(ROOT)
+        .forEach(
+            (file, text) -> {
+              if (text.contains("FEATURE_LEVEL")) {
+                texts.putIfAbsent(file, text);
+              }
+            });
   }
 
   /** Returns this JVM's combined module path and class path. */

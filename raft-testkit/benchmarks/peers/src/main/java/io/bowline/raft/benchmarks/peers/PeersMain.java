@@ -269,6 +269,7 @@ final class PeersMain extends Benchmark {
     require(
         classes.stream().allMatch(Files::isDirectory),
         "--baseline " + baseline + " is not a compiled checkout: run mvn compile in it");
+    classes.add(baseline.resolve("raft-core/protocol/target/classes")); // Preview 15 has none.
     return classes;
   }
 

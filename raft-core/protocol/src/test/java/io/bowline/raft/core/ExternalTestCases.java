@@ -20,7 +20,7 @@ final class ExternalTestCases {
   static List<Path> files(String kind) throws IOException {
     String given = System.getProperty("bowline.testdata");
     assumeTrue(given != null, "-Dbowline.testdata=DIR is not set");
-    Path folder = Path.of("..").resolve(given).resolve(kind);
+    Path folder = Path.of("..", "..").resolve(given).resolve(kind);
     try (Stream<Path> all = Files.list(folder)) {
       List<Path> files = all.filter(file -> file.toString().endsWith(".txt")).sorted().toList();
       assertThat(files).as("cases in " + folder).isNotEmpty();
