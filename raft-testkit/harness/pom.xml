@@ -33,4 +33,32 @@
       </configuration></plugin>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId></plugin>
   </plugins></build>
+  <profiles><profile>
+    <!-- Mutation testing of the protocol, with its unit tests and a block of seeds. See docs/development.md. -->
+    <id>pit</id>
+    <properties>
+      <targetClasses>io.bowline.raft.core.*</targetClasses>
+      <protocol.directory>${maven.multiModuleProjectDirectory}/raft-core/protocol</protocol.directory>
+    </properties>
+    <dependencies>
+      <!-- PIT mutates only a direct dependency. -->
+      <dependency><groupId>io.bowline</groupId><artifactId>raft-protocol</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
+    </dependencies>
+    <build><plugins>
+      <plugin><groupId>org.pitest</groupId><artifactId>pitest-maven</artifactId><version>1.30.2</version>
+        <dependencies><dependency><groupId>org.pitest</groupId><artifactId>pitest-junit5-plugin</artifactId><version>1.2.3</version></dependency></dependencies>
+        <executions><execution><phase>test-compile</phase><goals><goal>mutationCoverage</goal></goals><configuration>
+          <crossModule>true</crossModule>
+          <parseSurefireConfig>false</parseSurefireConfig>
+          <parseSurefireArgLine>false</parseSurefireArgLine>
+          <additionalClasspathElements><element>${protocol.directory}/target/test-classes</element></additionalClasspathElements>
+          <targetTests><test>io.bowline.raft.core.*</test><test>io.bowline.raft.harness.run.MutationSeeds</test></targetTests>
+          <excludedTestClasses><test>*.ArchitectureTest</test></excludedTestClasses>
+          <excludedGroups><group>slow</group><group>long</group></excludedGroups>
+          <jvmArgs><arg>-Dbasedir=${protocol.directory}</arg><arg>-Dbowline.failOnBug=true</arg><arg>-XX:+UseSerialGC</arg></jvmArgs>
+          <outputFormats><format>HTML</format><format>CSV</format></outputFormats>
+        </configuration></execution></executions></plugin>
+    </plugins></build>
+  </profile></profiles>
 </project>

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.TestFactory;
  * effects.
  */
 class ScenarioTest {
-  static final Path FOLDER = Path.of("src/test/resources/scenarios");
+  static final Path FOLDER =
+      Path.of(System.getProperty("basedir", ""), "src/test/resources/scenarios");
 
   static List<Path> files() throws IOException {
     try (Stream<Path> files = Files.list(FOLDER)) {
