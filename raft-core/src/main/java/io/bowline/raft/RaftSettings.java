@@ -23,8 +23,8 @@ import java.util.regex.Pattern;
  * {@code bowline.election-timeout=2s}. The Spring Boot starter reads the same keys, which are
  * listed in docs/operations/configuration.md.
  *
- * <p>Keys ignore case, dashes and underscores. Values use the formats of {@link
- * io.bowline.raft.model.internal.Units}, and a blank value means the default. An unknown {@code
+ * <p>Keys ignore case, dashes and underscores. A duration is written like {@code 500ms} or {@code
+ * 1m30s}, and a size like {@code 64MiB}. A blank value means the default. An unknown {@code
  * bowline.*} key is logged as a warning rather than refused, so that a file still loads after a
  * rollback.
  *

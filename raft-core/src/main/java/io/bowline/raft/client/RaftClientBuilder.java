@@ -95,8 +95,8 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Sets the group and addresses to those of a replica, and expects its cluster and bootstrap ID.
-   * {@code RaftNode.clientBuilder} calls this method, so applications rarely need it.
+   * For {@code RaftNode.clientBuilder}: sets the group and addresses to those of a replica, and
+   * expects its cluster and bootstrap ID. Applications rarely need this method.
    *
    * <p>If the builder is also given another {@link #group} or {@link #cluster}, it expects no
    * bootstrap ID. If it is given another group and other {@link #addresses}, it expects the

@@ -1,6 +1,6 @@
 /**
- * File system access: the {@code Disk} interface, its local implementation, and helpers for field
- * encoding, atomic file replacement and write failures. Depends only on {@code model}.
+ * File system access: the {@code Disk} interface, its local implementation, and the exceptions of
+ * storage. Depends only on Bowline's logging.
  */
 @NullMarked
 package io.bowline.raft.disk;

@@ -41,7 +41,7 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
   private final HostMessageSender sender;
   private final long bootId;
 
-  /** The hosts that share at least one quiesced (idle, without heartbeats) group with this host. */
+  /** The hosts that share at least one quiesced group with this host. */
   private final Map<NodeId, PeerHost> peers = new TreeMap<>();
 
   /** Creates the instance for a host that has just started. */
@@ -51,9 +51,7 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     this.bootId = environment.random("roll calls").nextLong();
   }
 
-  /**
-   * Another host, and the quiesced (idle) groups that have a member on both that host and this one.
-   */
+  /** Another host, and the quiesced groups that have a member on both that host and this one. */
   private static final class PeerHost {
     final NodeId other;
     final Map<Long, MemberWatch> watches = new LinkedHashMap<>();

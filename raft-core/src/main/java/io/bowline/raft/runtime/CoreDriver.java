@@ -100,9 +100,8 @@ final class CoreDriver {
   }
 
   /**
-   * Tells the Raft core of a quiescent (idle) group when this host last heard from each peer. The
-   * core cannot know that itself, because an idle group exchanges no heartbeats (protocol.md rule
-   * 37).
+   * Tells the Raft core of a quiescent group when this host last heard from each peer. The core
+   * cannot know that itself, because an idle group exchanges no heartbeats (protocol.md rule 37).
    */
   private void reportPeerContacts(long now) {
     if (runner.quiescence.isQuiescent()) {

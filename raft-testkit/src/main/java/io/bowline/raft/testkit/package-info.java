@@ -4,9 +4,9 @@
  * calling thread (docs/development.md). Use {@code SimulatedRun} for random faults or {@code
  * SimulatedCluster} for scripted ones.
  *
- * <p>This package builds on these layers, lowest first: {@code engine}, {@code disk}, {@code
- * network}, {@code service}, {@code checks}, {@code cluster} and {@code faults}. Only {@code
- * junit}, {@code jqwik}, {@code shrink} and {@code picture} depend on it.
+ * <p>This package builds on these layers, lowest first: {@code simulation}, {@code engine}, {@code
+ * disk}, {@code network}, {@code service}, {@code checks}, {@code cluster} and {@code faults}. Only
+ * {@code junit}, {@code jqwik}, {@code report} and {@code shrink} depend on it.
  */
 @NullMarked
 package io.bowline.raft.testkit;

@@ -28,8 +28,8 @@ final class MessageValidator {
     } else if (message instanceof Message.HeartbeatReply reply) {
       return checkReplication(
           reply.replication(), reply.round(), reply.applied(), reply.promisedNanos());
-    } else if (message instanceof Message.Quiesce rest) {
-      return checkReplication(rest.replication(), rest.round(), rest.commit());
+    } else if (message instanceof Message.Quiesce quiesce) {
+      return checkReplication(quiesce.replication(), quiesce.round(), quiesce.commit());
     } else if (message instanceof Message.QuiesceReply reply) {
       return checkRange(reply.round());
     } else if (message instanceof Message.ReadIndex request) {

@@ -96,8 +96,8 @@ public final class ClientHandshakes {
   }
 
   /**
-   * Returns the group's bootstrap ID (the unique ID assigned when it was formed) as confirmed in
-   * this client's handshake, or null if there was no handshake or it was refused.
+   * Returns the group's bootstrap ID as confirmed in this client's handshake, or null if there was
+   * no handshake or it was refused.
    */
   public @Nullable FoundingId bootstrapId(GroupId group) {
     return bootstrapIds.get(group);

@@ -38,17 +38,16 @@ public sealed interface HandshakeMessage {
    *
    * @param named whether the responder's current membership includes the initiator (identity.md
    *     rule 16)
-   * @param remembered the boot ID of the initiator's latest startup that the responder knows of, or
-   *     null
+   * @param remembered the initiator's latest boot ID known to the responder, or null
    */
   record Answer(
       GroupId group, long number, ReplicaState self, boolean named, @Nullable BootId remembered)
       implements HandshakeMessage {}
 
   /**
-   * The third handshake message. The {@link Answer} named the initiator's latest startup (boot ID)
-   * that the responder knows of. The initiator confirms that it has a record of that startup, and
-   * so is not running on an old copy of its data.
+   * The third handshake message. The {@link Answer} named the initiator's latest boot ID that the
+   * responder knows of. The initiator confirms that it has a record of that boot ID, and so is not
+   * running on an old copy of its data.
    *
    * @param remembered the responder's latest boot ID known to the initiator, or null
    */
@@ -56,9 +55,9 @@ public sealed interface HandshakeMessage {
       implements HandshakeMessage {}
 
   /**
-   * The last handshake message. The responder confirms that it has a record of the startup (boot
-   * ID) named in the {@link Confirm}, and so is not running on an old copy of its data. It now
-   * accepts Raft messages.
+   * The last handshake message. The responder confirms that it has a record of the boot ID named in
+   * the {@link Confirm}, and so is not running on an old copy of its data. It now accepts Raft
+   * messages.
    */
   record Confirmed(GroupId group, long number) implements HandshakeMessage {}
 

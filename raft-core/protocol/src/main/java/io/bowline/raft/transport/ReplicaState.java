@@ -8,7 +8,7 @@ import io.bowline.raft.protocol.BootId;
  * The identity and state that a replica announces to a peer in a group handshake (identity.md rules
  * 1, 11).
  *
- * @param start the boot ID (restart counter and nonce) of its current startup
+ * @param start its current boot ID
  * @param listHash the {@code Membership.listHash()} of its initial member list
  * @param featureLevel the highest version of the library's formats that it can read
  * @param applicationLevel the highest version of the application's commands that it supports

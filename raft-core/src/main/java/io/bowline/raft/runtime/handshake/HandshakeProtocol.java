@@ -508,8 +508,8 @@ final class HandshakeProtocol {
   }
 
   /**
-   * Checks that this replica has a record of the startup (boot ID) that the peer remembers. If not,
-   * its data directory was restored from a copy, unless the records do not reach back that far.
+   * Checks that this replica has a record of the boot ID that the peer remembers. If not, its data
+   * directory was restored from a copy, unless the records do not reach back that far.
    */
   private boolean verifyOwnBootId(
       LinkState state, ReplicaState remote, @Nullable BootId remembered) {
@@ -540,8 +540,8 @@ final class HandshakeProtocol {
   }
 
   /**
-   * Returns an error message if the peer's boot ID (restart counter and nonce) shows that it was
-   * restored from a copy, otherwise null (identity.md rule 12).
+   * Returns an error message if the peer's boot ID shows that it was restored from a copy,
+   * otherwise null (identity.md rule 12).
    */
   private @Nullable String describeIfRestored(LinkState state, ReplicaState remote) {
     return bootIds.isStale(remote.incarnation(), remote.start())

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the latest boot ID (restart counter and nonce) of each peer. A peer that later presents
- * an older or conflicting one was restored from a copy of its data (identity.md rules 11, 12).
+ * Remembers the latest boot ID of each peer. A peer that later presents an older or conflicting one
+ * was restored from a copy of its data (identity.md rules 11, 12).
  *
  * <p>A boot ID is made durable before any Raft message from that run of the peer is accepted. This
  * includes non-members, because a log entry can make them members at any time.
@@ -58,7 +58,7 @@ final class PeerBootRegistry {
     this.durable = new LinkedHashMap<>(storage.remembered());
   }
 
-  /** The latest boot ID (restart counter and nonce) seen from the replica, or null. */
+  /** The latest boot ID seen from the replica, or null. */
   @Nullable BootId latest(Incarnation replica) {
     // When several groups share one log, the storage keeps a single record of each peer's latest
     // startup for all of them. Prefer that record, because another group may have updated it.
@@ -67,8 +67,8 @@ final class PeerBootRegistry {
   }
 
   /**
-   * Whether the peer's boot ID (restart counter and nonce) is older than the last one seen from it
-   * or conflicts with that one. If so, the peer's data directory was restored from a copy.
+   * Whether the peer's boot ID is older than the last one seen from it or conflicts with that one.
+   * If so, the peer's data directory was restored from a copy.
    */
   boolean isStale(Incarnation replica, BootId bootId) {
     BootId known = latest(replica);

@@ -130,8 +130,8 @@ public final class PeerDiagnostics {
   }
 
   /**
-   * Builds the error for a peer that was restored from a copy: its boot ID (restart counter and
-   * nonce) cannot follow the one last seen from it.
+   * Builds the error for a peer that was restored from a copy: its boot ID cannot follow the one
+   * last seen from it.
    */
   static String describeRestoredPeer(NodeId peer, ReplicaState remote, @Nullable BootId seen) {
     return "node "

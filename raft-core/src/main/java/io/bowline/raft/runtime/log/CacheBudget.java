@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Divides a host's memory for caching recent log entries equally among the groups that are not
- * quiescent (idle). Thread-safe.
+ * quiescent. Thread-safe.
  */
 public final class CacheBudget {
   private final long bytes;

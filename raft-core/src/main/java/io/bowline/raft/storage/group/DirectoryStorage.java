@@ -82,8 +82,8 @@ final class DirectoryStorage implements RaftStorage {
 
   @Override
   public @Nullable Incarnation remember(
-      Incarnation of, BootId pair, Predicate<Incarnation> isMember) throws StorageException {
-    return metadata.savePeerBootId(of, pair, isMember);
+      Incarnation of, BootId bootId, Predicate<Incarnation> isMember) throws StorageException {
+    return metadata.savePeerBootId(of, bootId, isMember);
   }
 
   @Override
@@ -270,10 +270,10 @@ final class DirectoryStorage implements RaftStorage {
   @Override
   public void rememberAsync(
       Incarnation of,
-      BootId pair,
+      BootId bootId,
       Predicate<Incarnation> isMember,
       BiConsumer<@Nullable Incarnation, @Nullable IOException> done) {
-    RaftStorage.rememberAndReport(this, of, pair, isMember, done);
+    RaftStorage.rememberAndReport(this, of, bootId, isMember, done);
   }
 
   @Override

@@ -19,9 +19,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the latest boot ID (start counter and nonce) of one group's peers, which is used to detect
- * a peer restored from an old copy (identity.md rule 11). All groups share one record per peer data
- * directory, so a peer host's restart costs only one write. Thread-safe.
+ * Stores the latest boot ID of one group's peers, which is used to detect a peer restored from an
+ * old copy (identity.md rule 11). All groups share one record per peer data directory, so a peer
+ * host's restart costs only one write. Thread-safe.
  */
 final class PeerBootRecords {
   /** Bounds the two records of an update: one boot ID and the longest list of peers. */

@@ -380,7 +380,12 @@ public final class SnapshotFiles {
     return metadataOnly.getOrDefault(name, false);
   }
 
-  /** Lets a metadata snapshot that replaces a full one use the data directory's reserve. */
+  /**
+   * Only for the built-in storage. Lets a metadata snapshot that replaces a full one use the data
+   * directory's reserve.
+   *
+   * @hidden
+   */
   public void useReserve(DiskReserve directoryReserve) {
     reserve = directoryReserve;
   }

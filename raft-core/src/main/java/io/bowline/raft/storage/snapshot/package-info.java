@@ -1,6 +1,6 @@
 /**
  * Writes, receives and reads a group's snapshot files (docs/design/formats.md). Depends on {@code
- * model} and {@code disk}. Start with {@code SnapshotFiles}.
+ * model}, {@code protocol}, {@code disk} and Bowline's logging. Start with {@code SnapshotFiles}.
  */
 @NullMarked
 package io.bowline.raft.storage.snapshot;

@@ -29,7 +29,8 @@ public sealed interface Fault
         LivenessFault,
         CalmFault {
   /**
-   * Injects this fault.
+   * Only for the simulator, which injects this fault by calling it. A test calls {@code
+   * SimulatedCluster.strike} instead.
    *
    * @return the action that ends the fault
    */

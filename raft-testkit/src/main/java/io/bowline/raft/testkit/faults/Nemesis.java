@@ -17,8 +17,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fault injector of a run. It injects faults from a given schedule or from {@link
- * FaultGenerator}, records them, and undoes each when it expires. Owned by the simulation thread.
+ * Only for the simulator: the fault injector of a run. It injects faults from a given schedule or
+ * from {@link FaultGenerator}, records them, and undoes each when it expires. Owned by the
+ * simulation thread.
+ *
+ * @hidden
  */
 public final class Nemesis {
   /** The size of the state in a run on tight volumes. */

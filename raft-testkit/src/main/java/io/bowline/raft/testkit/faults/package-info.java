@@ -3,7 +3,7 @@
  * them. Start with {@code Fault}.
  *
  * <p>The faults and {@code FaultSchedule} are intended for users. Other types are public only for
- * the rest of the testkit, and may change in any release.
+ * the rest of the testkit and Bowline's own test harness, and may change in any release.
  */
 @NullMarked
 package io.bowline.raft.testkit.faults;

@@ -100,10 +100,10 @@ final class HandshakeCodec {
     return out.build();
   }
 
-  private static io.bowline.raft.grpc.proto.BootId encodeBootId(BootId pair) {
+  private static io.bowline.raft.grpc.proto.BootId encodeBootId(BootId bootId) {
     return io.bowline.raft.grpc.proto.BootId.newBuilder()
-        .setCounter(pair.counter())
-        .setNonce(pair.nonce())
+        .setCounter(bootId.counter())
+        .setNonce(bootId.nonce())
         .build();
   }
 
@@ -180,8 +180,7 @@ final class HandshakeCodec {
   }
 
   /**
-   * Decodes a boot ID, which consists of a node's restart counter and a random nonce. The nonce
-   * needs no range check, because it is only compared for equality.
+   * Decodes a boot ID. Its nonce needs no range check, because it is only compared for equality.
    */
   private static BootId read(io.bowline.raft.grpc.proto.BootId in) throws IOException {
     return new BootId(NetworkInputChecks.positive("boot counter", in.getCounter()), in.getNonce());

@@ -23,10 +23,7 @@ final class PeerBootIdChecks {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
 
-  /**
-   * The boot ID (a unique ID for each start of a replica) under which a message was last accepted,
-   * indexed by receiver and sender.
-   */
+  /** The boot ID under which a message was last accepted, indexed by receiver and sender. */
   private final @Nullable BootId[][] newest;
 
   private final @Nullable Incarnation[][] directory;

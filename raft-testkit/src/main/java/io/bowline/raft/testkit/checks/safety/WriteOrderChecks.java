@@ -75,12 +75,12 @@ public final class WriteOrderChecks {
 
   /** Wraps the listener to record when the disk has no space for another segment. */
   RaftStorage.DiskSpaceListener observeFreeSpace(RaftStorage.DiskSpaceListener listener) {
-    return lack -> {
-      if (lack == null && fullSince != Long.MAX_VALUE) {
+    return shortage -> {
+      if (shortage == null && fullSince != Long.MAX_VALUE) {
         spaceFreedAt = simulation.now();
       }
-      fullSince = lack == null ? Long.MAX_VALUE : simulation.now();
-      listener.diskSpaceChanged(lack);
+      fullSince = shortage == null ? Long.MAX_VALUE : simulation.now();
+      listener.diskSpaceChanged(shortage);
     };
   }
 

@@ -58,9 +58,9 @@ final class StorageDriver {
     this.dead = dead;
     this.timeout = timeout;
     storage.onDiskSpace(
-        lack -> {
-          isDiskFull = lack != null;
-          diskFullReported |= lack != null;
+        shortage -> {
+          isDiskFull = shortage != null;
+          diskFullReported |= shortage != null;
         });
   }
 

@@ -118,8 +118,7 @@ abstract class StorageIdentityContract extends StorageContract {
   }
 
   /**
-   * A node stores each peer's boot ID (restart counter and nonce) to detect a peer whose data was
-   * restored from an old copy.
+   * A node stores each peer's boot ID to detect a peer whose data was restored from an old copy.
    */
   @Test
   final void peerBootIdsSurviveRestart() throws StorageException {
@@ -127,12 +126,14 @@ abstract class StorageIdentityContract extends StorageContract {
       StorageFixture fixture = newFixture();
       StorageDriver storage = fixture.bootstrap();
       assertEquals(Map.of(), storage.storage().remembered());
-      for (BootId pair : List.of(new BootId(3, 5), new BootId(4, -9))) {
-        storage.storage().remember(PEER_INCARNATION, pair, any -> false);
+      for (BootId bootId : List.of(new BootId(3, 5), new BootId(4, -9))) {
+        storage.storage().remember(PEER_INCARNATION, bootId, any -> false);
         stop(fixture, storage, how);
         storage = fixture.resume();
         assertEquals(
-            Map.of(PEER_INCARNATION, pair), storage.storage().remembered(), how + " after " + pair);
+            Map.of(PEER_INCARNATION, bootId),
+            storage.storage().remembered(),
+            how + " after " + bootId);
       }
     }
   }
