@@ -515,7 +515,8 @@ public final class RaftAdmin {
   }
 
   /**
-   * Writes an earlier backup again, byte for byte, so that the caller can resume its transfer.
+   * For the admin API of a transport: writes an earlier backup again, byte for byte, so that the
+   * caller can resume its transfer.
    *
    * @param sink receives the whole backup, as in {@link #backup}
    * @param head the first 88 bytes of the backup, or more

@@ -19,7 +19,8 @@ public interface SimulatableService<M extends QueryableStateMachine<Command, Rep
   M inMemory();
 
   /**
-   * Hashes the entire state. The simulator calls it after every command, also within a batch.
+   * Hashes the entire state for the simulator, which calls this after every command, also within a
+   * batch.
    *
    * @param machine from {@link #inMemory} or {@link #afterCrash}
    * @return a value that is equal on all replicas that have applied the same commands

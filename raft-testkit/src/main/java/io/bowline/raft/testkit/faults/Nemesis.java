@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Only for the simulator: the fault injector of a run. It injects faults from a given schedule or
- * from {@link FaultGenerator}, records them, and undoes each when it expires. Owned by the
- * simulation thread.
+ * from the seed, records them, and undoes each when it expires. Owned by the simulation thread.
  *
  * @hidden
  */
