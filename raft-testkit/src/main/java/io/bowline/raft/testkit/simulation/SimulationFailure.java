@@ -20,11 +20,7 @@ public final class SimulationFailure extends AssertionError {
   private final String check;
   private final long step;
 
-  /**
-   * Only for the simulator.
-   *
-   * @hidden
-   */
+  /** Only for the simulator, which creates the failure of a check. */
   public SimulationFailure(long seed, String check, long step, long time, String what) {
     super(
         String.format(
