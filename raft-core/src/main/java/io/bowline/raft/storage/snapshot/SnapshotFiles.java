@@ -383,8 +383,6 @@ public final class SnapshotFiles {
   /**
    * Only for the built-in storage. Lets a metadata snapshot that replaces a full one use the data
    * directory's reserve.
-   *
-   * @hidden
    */
   public void useReserve(DiskReserve directoryReserve) {
     reserve = directoryReserve;

@@ -7,8 +7,6 @@ import java.util.List;
 /**
  * Only for the simulator and Bowline's own test harness: faults and combinations of faults that a
  * large batch of simulation runs must produce at least once.
- *
- * @hidden
  */
 public enum FaultMark implements Mark {
   /** A fault was injected while another was active. */

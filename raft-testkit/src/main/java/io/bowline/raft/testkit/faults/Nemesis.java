@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Only for the simulator: the fault injector of a run. It injects faults from a given schedule or
  * from the seed, records them, and undoes each when it expires. Owned by the simulation thread.
- *
- * @hidden
  */
 public final class Nemesis {
   /** The size of the state in a run on tight volumes. */
