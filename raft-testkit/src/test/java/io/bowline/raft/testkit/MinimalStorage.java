@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A storage without any optional feature, such as snapshots. */
 public abstract class MinimalStorage implements RaftStorage {
+  protected MinimalStorage() {}
+
   @Override
   public void saveFoundingAsync(Founding next, Completion done) {
     done.after(() -> saveFounding(next));
