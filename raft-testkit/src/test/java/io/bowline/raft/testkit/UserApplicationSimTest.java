@@ -11,6 +11,7 @@ import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.shrink.PlanFile;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.RunObserver;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -113,7 +114,10 @@ class UserApplicationSimTest {
                       }
                     }));
 
-    assertThat(report.failure()).isNotNull().extracting("check").isEqualTo("INVARIANT");
+    assertThat(report.failure())
+        .isNotNull()
+        .extracting(SimulationFailure::check)
+        .isEqualTo("INVARIANT");
   }
 
   @Test
@@ -135,7 +139,7 @@ class UserApplicationSimTest {
 
     assertThat(report.failure())
         .isNotNull()
-        .extracting("check")
+        .extracting(SimulationFailure::check)
         .isEqualTo("STATE_MACHINE_EQUALITY");
   }
 
@@ -152,7 +156,7 @@ class UserApplicationSimTest {
                     0L, (sum, add) -> sum + add, (sum, asked) -> asked == 0 ? 0 : sum % 1_000));
 
     assertThat(report.failure()).isNull();
-    assertThat(wrong.failure()).isNotNull().extracting("check").isEqualTo("MODEL");
+    assertThat(wrong.failure()).isNotNull().extracting(SimulationFailure::check).isEqualTo("MODEL");
   }
 
   @Test
@@ -214,7 +218,7 @@ class UserApplicationSimTest {
     RunReport report =
         run(service(Bank::new).endingWith(end -> assertThat(end.acknowledged()).isEmpty()));
 
-    assertThat(report.failure()).isNotNull().extracting("check").isEqualTo("END");
+    assertThat(report.failure()).isNotNull().extracting(SimulationFailure::check).isEqualTo("END");
   }
 
   @Test

@@ -39,7 +39,7 @@ class DisasterCommandTest {
 
     CommandOutput output = CommandOutput.of("disaster", "plan", saved.toString());
 
-    assertThat(output.exit()).isEqualTo(2);
+    assertThat(output.exit()).isEqualTo(1);
     assertThat(output.err()).contains("n1.report", "UTF-8");
   }
 

@@ -53,6 +53,7 @@ class DocSamplesTest {
       import io.bowline.raft.grpc.*;
       import io.bowline.raft.micrometer.MicrometerMetrics;
       import io.bowline.raft.model.*;
+      import io.bowline.raft.protocol.*;
       import io.bowline.raft.opentelemetry.*;
       import io.bowline.raft.rocksdb.*;
       import io.bowline.raft.storage.*;

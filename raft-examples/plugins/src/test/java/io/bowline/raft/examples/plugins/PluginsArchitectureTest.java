@@ -12,6 +12,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.examples.plugins.transport.TcpNetwork;
 import io.bowline.raft.grpc.WireCodec;
+import io.bowline.raft.protocol.Message;
 import java.lang.module.ModuleFinder;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -25,9 +26,9 @@ class PluginsArchitectureTest {
 
   @Test
   void usesOnlyExportedPackagesAndWireCodec() throws URISyntaxException {
-    Path core = Path.of(RaftHost.class.getProtectionDomain().getCodeSource().getLocation().toURI());
     String[] exported =
-        ModuleFinder.of(core).find("io.bowline.raft").orElseThrow().descriptor().exports().stream()
+        ModuleFinder.of(locationOf(RaftHost.class), locationOf(Message.class)).findAll().stream()
+            .flatMap(module -> module.descriptor().exports().stream())
             .filter(export -> !export.isQualified())
             .map(export -> export.source())
             .toArray(String[]::new);
@@ -40,6 +41,10 @@ class PluginsArchitectureTest {
                 .or(resideInAnyPackage("io.bowline.raft.examples.plugins.."))
                 .or(belongToAnyOf(WireCodec.class)))
         .check(EXAMPLE);
+  }
+
+  private static Path locationOf(Class<?> type) throws URISyntaxException {
+    return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
   }
 
   @Test
