@@ -266,7 +266,9 @@ class KubernetesManifestsTest {
 
   @Test
   void podsMeetTheRestrictedSecurityLevelAndUseTheLocalImage() throws IOException {
-    for (String file : List.of(VISITS, "campaign.yaml", "merge.yaml")) {
+    for (String file :
+        List.of(
+            VISITS, "../harness/kubernetes/campaign.yaml", "../harness/kubernetes/merge.yaml")) {
       PodSpec pod = pod(file);
       Container container = pod.getContainers().get(0);
 
