@@ -100,8 +100,10 @@ public final class GroupBuilder<C, R> {
   /**
    * Sets the directory for this replica's log and snapshots. Set either this or {@link #storage}.
    *
-   * <p>A {@link StateMachineFactory} always needs a directory. Its files go in the subdirectory
-   * {@code database}. The log goes in {@code raft}, unless {@link #storage} is set too.
+   * <p>The log of a state machine that is passed as an object goes in the directory itself. A
+   * {@link StateMachineFactory}, such as a service, always needs a directory. Its files go in the
+   * subdirectory {@code database}, and its log goes in {@code raft}, unless {@link #storage} is set
+   * too.
    *
    * @param path a directory that no other replica uses; bootstrap creates it if necessary
    * @return this builder
@@ -112,7 +114,10 @@ public final class GroupBuilder<C, R> {
   }
 
   /**
-   * Sets a storage provider to use instead of {@link #directory}.
+   * Sets the storage of the log and snapshots, in place of the built-in one. A {@link
+   * StateMachineFactory} still needs a {@link #directory}. The provider has its own options and
+   * disk: {@link #storageOptions}, the settings {@code bowline.storage.*} and the host's disk do
+   * not apply to it.
    *
    * @param provider a provider whose storage is not open yet
    * @return this builder

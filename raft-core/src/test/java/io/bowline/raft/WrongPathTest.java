@@ -3,10 +3,13 @@ package io.bowline.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +27,9 @@ class WrongPathTest {
 
   enum Layout {
     GROUP,
-    HOST
+    HOST,
+    /** A group directory that is opened through a provider, as under a wrapper. */
+    PROVIDED
   }
 
   @TempDir Path volume;
@@ -48,7 +53,10 @@ class WrongPathTest {
     "HOST, data/raft, GROUP, data",
     "HOST, data, GROUP, data/raft",
     "HOST, data, HOST, data/raft",
-    "GROUP, data, GROUP, data/raft"
+    "GROUP, data, GROUP, data/raft",
+    "GROUP, data, PROVIDED, data/raft",
+    "GROUP, data/raft, PROVIDED, data",
+    "HOST, data, PROVIDED, data/raft"
   })
   void refusesToStartEmptyOneLevelOffExistingData(
       Layout stored, String storedIn, Layout started, String startedIn) throws Exception {
@@ -86,6 +94,12 @@ class WrongPathTest {
         RaftHost host = network.host(SELF).open()) {
       if (layout == Layout.GROUP) {
         describe(host, GROUP).directory(path).bootstrapOrResume(ALONE);
+      } else if (layout == Layout.PROVIDED) {
+        describe(host, GROUP)
+            .storage(
+                new SegmentedStorage(
+                    new FileDisk(), path, StorageOptions.defaults(), Runnable::run))
+            .bootstrapOrResume(ALONE);
       } else {
         HostDirectory shared = host.directory(path, StorageFixture.SMALL, WrongPathTest::describe);
         describe(host, GROUP).storage(shared.place(GROUP)).bootstrapOrResume(ALONE);

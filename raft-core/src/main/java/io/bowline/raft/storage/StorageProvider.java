@@ -6,7 +6,9 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import java.nio.file.Path;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates or opens the storage of one replica. {@code SegmentedStorage} does so in a directory.
@@ -20,8 +22,9 @@ import java.util.random.RandomGenerator;
  *   <li>Its snapshots are still files, kept by {@link SnapshotFiles}.
  *   <li>{@code rebuildFromPeers} does not rebuild it. Replace a corrupt replica by a new member.
  *   <li>It cannot be part of a host directory.
- *   <li>The offline commands, such as {@code recover}, {@code restore} and {@code renew}, cannot
- *       read it. No tool can therefore recover a group that has lost its majority.
+ *   <li>The offline commands, such as {@code recover}, {@code restore} and {@code renew}, read only
+ *       the files of the built-in storage. No tool can therefore recover a group that has lost its
+ *       majority.
  * </ul>
  *
  * <p>An open storage holds a lock, so that a second attempt to open it fails, in this process or
@@ -94,11 +97,16 @@ public interface StorageProvider {
 
   /**
    * Returns a provider whose {@link #resume} refuses a group above an application level, before it
-   * changes any data. The default returns this provider, and the node checks the level afterwards.
+   * changes any data. A simple storage returns itself, and the node checks the level afterwards.
    *
    * @param level the highest level that the application supports, at least 1
    */
-  default StorageProvider withApplicationLevel(int level) {
-    return this;
-  }
+  StorageProvider withApplicationLevel(int level);
+
+  /**
+   * Returns the storage's own directory on the host's {@code Disk}, or null if it has none. The
+   * node examines it as it does {@code GroupBuilder.directory}, so that a wrong path or an
+   * unmounted volume does not start an empty group.
+   */
+  @Nullable Path location();
 }

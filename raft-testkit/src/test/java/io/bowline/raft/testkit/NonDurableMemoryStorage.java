@@ -19,6 +19,7 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageProvider;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,6 +42,16 @@ public final class NonDurableMemoryStorage implements StorageProvider {
 
   /** Creates an empty storage. */
   public NonDurableMemoryStorage() {}
+
+  @Override
+  public Path location() {
+    return null;
+  }
+
+  @Override
+  public StorageProvider withApplicationLevel(int level) {
+    return this;
+  }
 
   @Override
   public synchronized boolean exists() {

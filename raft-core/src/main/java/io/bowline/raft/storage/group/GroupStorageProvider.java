@@ -82,6 +82,11 @@ public final class GroupStorageProvider implements StorageProvider {
   }
 
   @Override
+  public Path location() {
+    return directory;
+  }
+
+  @Override
   public boolean exists() throws StorageException {
     try {
       return disk.exists(directory.resolve(IdentityFile.NAME));

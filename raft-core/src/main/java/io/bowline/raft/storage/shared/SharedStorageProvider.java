@@ -18,8 +18,10 @@ import io.bowline.raft.storage.shared.format.MetadataCodec;
 import io.bowline.raft.storage.shared.format.RecordKind;
 import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** Creates or opens one group's storage in a host directory. */
 record SharedStorageProvider(SharedLog directory, GroupId group, int applicationLevel)
@@ -32,6 +34,11 @@ record SharedStorageProvider(SharedLog directory, GroupId group, int application
   @Override
   public StorageProvider withApplicationLevel(int level) {
     return new SharedStorageProvider(directory, group, level);
+  }
+
+  @Override
+  public @Nullable Path location() {
+    return null;
   }
 
   @Override

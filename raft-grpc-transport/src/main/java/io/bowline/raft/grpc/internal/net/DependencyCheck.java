@@ -1,5 +1,6 @@
 package io.bowline.raft.grpc.internal.net;
 
+import com.google.common.util.concurrent.SettableFuture;
 import io.bowline.raft.grpc.proto.MemberAddresses;
 import io.grpc.LoadBalancerRegistry;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,8 @@ public final class DependencyCheck {
       requireMergedServices(LoadBalancerRegistry.getDefaultRegistry());
       // An older protobuf than the stated minimum may work, so try it instead of its version.
       byte[] unused = MemberAddresses.getDefaultInstance().toByteArray();
+      // Guava's futures are in a jar of their own, which gRPC first needs for a connection.
+      Object unusedFuture = SettableFuture.create();
     } catch (LinkageError | UnsupportedOperationException e) {
       throw new IllegalStateException(describeIncompatibility(e), e);
     }
@@ -38,6 +41,7 @@ public final class DependencyCheck {
         + ". Bowline needs grpc-java 1."
         + MIN_GRPC_MINOR_VERSION
         + " or newer, with all io.grpc artifacts at one version, and protobuf-java 3.25.5 or newer."
+        + " A class path that is made by hand also needs their dependencies."
         + " Set those versions where the build declares them, because a parent POM overrides an"
         + " imported grpc-bom. Or keep them, and replace raft-grpc-transport with"
         + " raft-grpc-transport-shaded; see docs/operations/dependencies.md#the-shaded-transport";

@@ -19,6 +19,7 @@ import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.testkit.MinimalStorage;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -43,6 +44,16 @@ class ForwardingStorage extends MinimalStorage {
 
     RaftStorage wrap(RaftStorage storage) {
       return storage;
+    }
+
+    @Override
+    public Path location() {
+      return delegate.location();
+    }
+
+    @Override
+    public StorageProvider withApplicationLevel(int level) {
+      return this;
     }
 
     @Override

@@ -54,6 +54,16 @@ class SharedLogConformanceTest extends StorageConformance {
     }
 
     @Override
+    public Path location() {
+      return null;
+    }
+
+    @Override
+    public StorageProvider withApplicationLevel(int level) {
+      return this;
+    }
+
+    @Override
     public boolean exists() throws StorageException {
       try {
         if (!disk.exists(DIRECTORY.resolve("identity"))) {

@@ -48,6 +48,16 @@ public final class SqliteStorageProvider implements StorageProvider {
   }
 
   @Override
+  public Path location() {
+    return directory;
+  }
+
+  @Override
+  public StorageProvider withApplicationLevel(int level) {
+    return this;
+  }
+
+  @Override
   public boolean exists() throws StorageException {
     return findIdentity() != null;
   }
