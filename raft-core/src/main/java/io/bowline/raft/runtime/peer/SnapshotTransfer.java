@@ -361,7 +361,7 @@ public final class SnapshotTransfer {
     if (environment.nanoTime() - storedAt < SnapshotSender.IDLE_TIMEOUT_NANOS) {
       active = true;
     } else if (files != null) {
-      files.rest();
+      files.suspendReceiving();
     }
     synchronized (this) {
       cleanupScheduled = false;

@@ -602,7 +602,7 @@ public final class SnapshotFiles {
    * Releases the buffer and file handle used to receive a snapshot, when the leader has stopped
    * sending it. The received data stays on disk, so the transfer can resume.
    */
-  public void rest() {
+  public void suspendReceiving() {
     receiver.suspend();
   }
 

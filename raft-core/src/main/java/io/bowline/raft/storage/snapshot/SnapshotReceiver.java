@@ -216,8 +216,8 @@ final class SnapshotReceiver {
   }
 
   /**
-   * Closes the file of an idle snapshot transfer, for {@link SnapshotFiles#rest}. A fully received
-   * file that is being finalized stays open, because it must still be fsynced.
+   * Closes the file of an idle snapshot transfer, for {@link SnapshotFiles#suspendReceiving}. A
+   * fully received file that is being finalized stays open, because it must still be fsynced.
    */
   synchronized void suspend() {
     if (!publishing) {

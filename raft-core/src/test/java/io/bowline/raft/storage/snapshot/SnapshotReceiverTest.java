@@ -111,7 +111,7 @@ class SnapshotReceiverTest {
     SnapshotFiles files = Snapshots.on(counted);
     long at = sendFrom(files, 0, 2);
 
-    files.rest();
+    files.suspendReceiving();
     assertThat(counted.open()).isZero();
     List<Integer> reread = new ArrayList<>();
     assertThat(files.store(chunk(0), reread::add)).isEqualTo(at);

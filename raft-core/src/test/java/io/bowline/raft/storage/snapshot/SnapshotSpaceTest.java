@@ -55,7 +55,7 @@ class SnapshotSpaceTest {
           new Message.SnapshotChunk(
               NodeId.of("n1"), 3, 1, sent.meta().id(), LAST, sent.bytes(), 0, sent.chunk(0));
       long stored = files.store(first, FREE);
-      files.rest();
+      files.suspendReceiving();
 
       usable = RESERVE + sent.bytes() - stored - 1;
       assertThatThrownBy(() -> files.store(first, FREE)).hasMessageContaining("kept for the log");
