@@ -416,7 +416,7 @@ class StorageGuardsTest {
   private Process startHolder(Layout layout, String action) throws IOException {
     createAndClose(layout);
     List<String> classPath =
-        Stream.of(FileDisk.class, Holder.class, org.slf4j.Logger.class)
+        Stream.of(FileDisk.class, NodeId.class, Holder.class, org.slf4j.Logger.class)
             .map(type -> type.getProtectionDomain().getCodeSource().getLocation().getPath())
             .toList();
     Process holder =

@@ -65,7 +65,7 @@ class DirectorySafetyTest {
 
   private Process startHolder() throws IOException {
     String classPath =
-        Stream.of(FileDisk.class, DirectoryHolder.class, org.slf4j.Logger.class)
+        Stream.of(FileDisk.class, NodeId.class, DirectoryHolder.class, org.slf4j.Logger.class)
             .map(
                 type ->
                     new File(type.getProtectionDomain().getCodeSource().getLocation().getPath()))
