@@ -85,7 +85,8 @@ final class ReadQueue {
    * for a heartbeat. Repeating an answer with a higher index is safe (protocol.md rule 33).
    */
   void announceCommit() {
-    lastAnswered.keySet().removeIf(state.members::isRemoved);
+    // A dropped learner that still heard from this leader would never ask to be added again.
+    lastAnswered.keySet().removeIf(peer -> !state.members.effective().names(peer));
     lastAnswered.forEach(
         (member, request) -> sendReadIndexReply(member, request, state.commitIndex()));
   }
