@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
@@ -69,10 +70,12 @@ public sealed interface DiskLayout permits GroupDirectoryFiles, HostDirectoryFil
    * Examines the bytes {@code [from, to)} that were just written, during a storage call that saves
    * either the term and vote or entries.
    *
+   * @param ballot the term and vote that the call saves, or null if it saves entries
    * @return where the bytes of that call end, or {@code from} if the write is unrelated to it. A
    *     block can end after {@code to}, if it ends with zeros or is written in pieces
    */
-  long endOfOwnWrite(SimulatedFile file, long from, long to, Incarnation owner, boolean isBallot);
+  long endOfOwnWrite(
+      SimulatedFile file, long from, long to, Incarnation owner, @Nullable Ballot ballot);
 
   /**
    * Checks that an idle log records that its entries were fsynced (durability.md rule D-c).

@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.disk;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.Renewal;
@@ -74,9 +75,9 @@ final class GroupDirectoryFiles implements DiskLayout {
 
   @Override
   public long endOfOwnWrite(
-      SimulatedFile file, long from, long to, Incarnation owner, boolean isBallot) {
+      SimulatedFile file, long from, long to, Incarnation owner, @Nullable Ballot ballot) {
     long end = from;
-    while (!isBallot && end < to) {
+    while (ballot == null && end < to) {
       long at = end + Math.floorMod(-end, SimulatedFile.SECTOR);
       ByteBuffer header = file.bytes(at, HEADER_BYTES);
       if (at >= to || header.limit() < HEADER_BYTES) {

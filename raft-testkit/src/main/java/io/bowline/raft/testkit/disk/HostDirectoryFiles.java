@@ -4,6 +4,7 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.HostRecovery;
@@ -79,13 +80,13 @@ final class HostDirectoryFiles implements DiskLayout {
 
   @Override
   public long endOfOwnWrite(
-      SimulatedFile file, long from, long to, Incarnation owner, boolean isBallot) {
+      SimulatedFile file, long from, long to, Incarnation owner, @Nullable Ballot ballot) {
     ByteBuffer header = file.bytes(from, BLOCK_HEADER_BYTES);
     if (header.limit() < BLOCK_HEADER_BYTES || header.getInt(0) != MAGIC) {
       return from;
     }
     ByteBuffer block = file.bytes(from, BLOCK_HEADER_BYTES + header.getInt(LENGTH));
-    return hasRecord(block, 0, isBallot ? BALLOT : APPEND, owner) ? from + block.limit() : from;
+    return hasRecord(block, 0, owner, ballot) ? from + block.limit() : from;
   }
 
   @Override
@@ -97,7 +98,8 @@ final class HostDirectoryFiles implements DiskLayout {
     for (int at = SimulatedFile.PAGE; at < file.limit(); at += SimulatedFile.PAGE) {
       if (file.getInt(at) == MAGIC && file.getLong(at + EPOCH) == file.getLong(SEGMENT_EPOCH)) {
         proven = Math.max(proven, file.getLong(at + DURABLE_BLOCK));
-        appended = hasRecord(file, at, APPEND, owner) ? file.getLong(at + NUMBER) : appended;
+        appended =
+            hasRecord(file, at, owner, /* ballot= */ null) ? file.getLong(at + NUMBER) : appended;
       }
     }
     return appended <= proven
@@ -105,16 +107,29 @@ final class HostDirectoryFiles implements DiskLayout {
         : "no header records that block " + appended + ", with its last entries, is fsynced";
   }
 
-  private static boolean hasRecord(ByteBuffer bytes, int block, int kind, Incarnation owner) {
+  /** Returns whether the owner saves this term and vote in a block, or appends entries if null. */
+  private static boolean hasRecord(
+      ByteBuffer bytes, int block, Incarnation owner, @Nullable Ballot ballot) {
     int first = block + BLOCK_HEADER_BYTES;
     int end = Math.min(bytes.limit(), first + bytes.getInt(block + LENGTH));
     for (int at = first; at < end; at += RECORD_HEADER_BYTES + bytes.getInt(at + 4)) {
-      if (bytes.getInt(at) == kind
+      if ((ballot == null ? bytes.getInt(at) == APPEND : isRecordOf(ballot, bytes, at))
           && bytes.getLong(at + 8) == owner.high()
           && bytes.getLong(at + 16) == owner.low()) {
         return true;
       }
     }
     return false;
+  }
+
+  /**
+   * Compares the content too, because the cleaner's copy of the previous term and vote has the same
+   * kind, and can be written while the next one waits. A term has at most one vote.
+   */
+  private static boolean isRecordOf(Ballot ballot, ByteBuffer bytes, int record) {
+    boolean hasVote = bytes.getInt(record + 4) > Long.BYTES;
+    return bytes.getInt(record) == BALLOT
+        && bytes.getLong(record + RECORD_HEADER_BYTES) == ballot.term()
+        && hasVote == (ballot.votedFor() != null);
   }
 }
