@@ -49,12 +49,7 @@ class DoctorDivergenceTest {
   private final List<State> states = new ArrayList<>();
   private final List<RaftNode<String, String>> nodes = new ArrayList<>();
 
-  private static class State implements StateMachine<String, String>, ComparableState {
-    volatile int value;
-    volatile int version = 1;
-    volatile boolean isUnreadable;
-    volatile Runnable onHash = () -> {};
-
+  private static class PlainState implements StateMachine<String, String> {
     @Override
     public void apply(CommittedBatch<String, String> batch) {
       if (batch.next()) {
@@ -66,6 +61,13 @@ class DoctorDivergenceTest {
     public String query(String query) {
       return "";
     }
+  }
+
+  private static class State extends PlainState implements ComparableState {
+    volatile int value;
+    volatile int version = 1;
+    volatile boolean isUnreadable;
+    volatile Runnable onHash = () -> {};
 
     @Override
     public StateSnapshot canonicalForm() {
@@ -149,7 +151,7 @@ class DoctorDivergenceTest {
     }
   }
 
-  private GroupBuilder<String, String> group(RaftHost host, State state) {
+  private GroupBuilder<String, String> group(RaftHost host, StateMachine<String, String> state) {
     return host.group(GroupId.of("g"), state)
         .commands(Codec.utf8())
         .replies(Codec.utf8())
@@ -229,12 +231,10 @@ class DoctorDivergenceTest {
 
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              nodes.stream().filter(RaftNode::isLeader).forEach(node -> node.propose("x").join());
-              assertThat(run("status").out())
-                  .containsPattern("g +n\\d +halted .*the node has halted");
-            });
+        .untilAsserted(() -> {
+          nodes.stream().filter(RaftNode::isLeader).forEach(node -> node.propose("x").join());
+          assertThat(run("status").out()).containsPattern("g +n\\d +halted .*the node has halted");
+        });
   }
 
   @Test
@@ -355,6 +355,25 @@ class DoctorDivergenceTest {
 
     assertThat(refused.out()).contains("refused DIVERGED");
     assertThat(refused.err()).contains("n3: it hashed version 2");
+  }
+
+  @Test
+  void raiseNeedsNoComparisonOnceNoReplicaIsComparable() throws Exception {
+    startAndUpgrade();
+    resumeNotComparable(0);
+    resumeNotComparable(1);
+    assertThat(run("admin", "raise-application-level", "2").out()).contains("refused NOT_COMPARED");
+
+    resumeNotComparable(2);
+    CommandOutput raised = run("admin", "raise-application-level", "2");
+
+    assertThat(raised.exit()).as(raised.out()).isZero();
+    await().atMost(PATIENCE).until(() -> nodes.get(0).applicationLevel() == 2);
+  }
+
+  private void resumeNotComparable(int member) throws RaftException {
+    nodes.get(member).close();
+    nodes.set(member, group(hosts.get(member), new PlainState()).applicationLevel(2).resume());
   }
 
   @Test

@@ -75,7 +75,11 @@ final class StateComparison {
       leader.thread.start();
       awaitWithProgress(leader, calls);
       for (HashCall follower : followers) {
-        if (!leader.isHashed() && follower.replies == 1) {
+        if (StatusCodes.isNotComparable(leader.outcome)) {
+          // The follower probably refuses too, but its refusal comes after its first reply.
+          TimeUnit.SECONDS.timedJoin(follower.thread, ACCEPT_SECONDS);
+        }
+        if (!leader.isHashed() && follower.replies == 1 && follower.thread.isAlive()) {
           follower.abandon("the leader did not start the comparison");
         }
         awaitWithProgress(follower, calls);
