@@ -41,6 +41,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("long")
 class OfflineCrashPairTest {
+  /** The entry that a recovery appends, which skips a million terms. */
+  private static final EntryId RECOVERED_END = new EntryId(1_000_003, 4);
+
   private final HostFixture hosts = new HostFixture();
 
   /** The last index of the latest recovery that has returned. */
@@ -162,7 +165,7 @@ class OfflineCrashPairTest {
         disk -> hosts.recover(disk, DIRECTORY, options(List.of())),
         this::startHost,
         disk -> {
-          Identity identity = assertComplete(disk, DIRECTORY, new EntryId(3, 4));
+          Identity identity = assertComplete(disk, DIRECTORY, RECOVERED_END);
           assertThat(disk.exists(Recovery.auditFile(DIRECTORY, identity))).isTrue();
         });
   }
@@ -181,7 +184,7 @@ class OfflineCrashPairTest {
     CrashDisk initial = hostDirectory(1);
     HostFixture.flip(initial, StorageFixture.segment(1), 20);
     Path target = Path.of("/data/new");
-    Step check = disk -> assertComplete(disk, target, new EntryId(3, 4));
+    Step check = disk -> assertComplete(disk, target, RECOVERED_END);
     sweep(
         initial,
         disk -> {

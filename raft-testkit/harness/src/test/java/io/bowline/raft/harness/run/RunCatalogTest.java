@@ -28,6 +28,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RunCatalogTest {
+  /** Few seeds reach this, because most leaders apply entries without waiting for their disks. */
+  private static final long SLOW_LEADER_GIVES_WAY = 9564;
+
   static LongStream seedsOf(String name) {
     return LongStream.range(1, 1_000_000).filter(seed -> RunCatalog.nameOf(seed).equals(name));
   }
@@ -54,7 +57,8 @@ class RunCatalogTest {
   @Test
   @Tag("long")
   void groupServesDuringEachLastingFault() {
-    Set<String> seen = new TreeSet<>();
+    RunReport rare = new CampaignRun(RunPlan.of(SLOW_LEADER_GIVES_WAY), RunObserver.NONE).run();
+    Set<String> seen = new TreeSet<>(rare.requirePassed().marks().keySet());
     for (String name : RunCatalog.names()) {
       for (long seed : seedsOf(name).limit(name.startsWith("tight_") ? 1 : 4).toArray()) {
         FaultSchedule faults = CampaignRun.resolve(RunPlan.of(seed)).schedule();
@@ -133,8 +137,7 @@ class RunCatalogTest {
   @Test
   @Tag("slow")
   void slowDiskCaseMakesTheLeaderGiveWay() {
-    // Few seeds reach this, because most leaders apply entries without waiting for their disks.
-    long seed = 9564;
+    long seed = SLOW_LEADER_GIVES_WAY;
     assertThat(RunCatalog.nameOf(seed)).isEqualTo("slow_disk");
 
     RunReport report = new CampaignRun(RunPlan.of(seed), RunObserver.NONE).run().requirePassed();
@@ -152,9 +155,8 @@ class RunCatalogTest {
             .mapToObj(seed -> new CampaignRun(RunPlan.of(seed), RunObserver.NONE).run());
 
     assertThat(reports.map(RunReport::requirePassed))
-        .filteredOn(
-            report ->
-                report.marks().containsKey(ReplicationCoverage.COMMITTED_BY_OLD_LEADER.text()))
+        .filteredOn(report ->
+            report.marks().containsKey(ReplicationCoverage.COMMITTED_BY_OLD_LEADER.text()))
         .hasSizeGreaterThanOrEqualTo(2);
   }
 
@@ -180,15 +182,14 @@ class RunCatalogTest {
   @Tag("long")
   void recordedPlanRepeatsTheRunEventForEvent() {
     LongStream.concat(seedsOf(RunCatalog.MAIN).limit(8), seedsOf("joint_changes").limit(1))
-        .forEach(
-            seed -> {
-              CampaignRun first = new CampaignRun(RunPlan.of(seed), RunObserver.NONE);
-              RunReport original = first.run();
-              RunPlan recorded = PlanFile.parse(PlanFile.format(first.recordedPlan()));
+        .forEach(seed -> {
+          CampaignRun first = new CampaignRun(RunPlan.of(seed), RunObserver.NONE);
+          RunReport original = first.run();
+          RunPlan recorded = PlanFile.parse(PlanFile.format(first.recordedPlan()));
 
-              RunReport replay = new CampaignRun(recorded, RunObserver.NONE).run();
+          RunReport replay = new CampaignRun(recorded, RunObserver.NONE).run();
 
-              assertThat(replay.hash()).as("seed %d", seed).isEqualTo(original.hash());
-            });
+          assertThat(replay.hash()).as("seed %d", seed).isEqualTo(original.hash());
+        });
   }
 }
