@@ -108,9 +108,8 @@ final class GroupRegistry implements OpenGroups {
   public Set<NodeId> peerHosts() {
     Set<NodeId> hosts = new TreeSet<>();
     open.values()
-        .forEach(
-            group ->
-                group.runtime().membership().members().forEach(member -> hosts.add(member.id())));
+        .forEach(group ->
+            group.runtime().membership().members().forEach(member -> hosts.add(member.id())));
     hosts.remove(node);
     return hosts;
   }

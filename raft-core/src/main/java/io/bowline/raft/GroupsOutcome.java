@@ -44,12 +44,11 @@ public record GroupsOutcome<K>(Map<K, String> problems) {
         .thenApplyAsync(
             ended -> {
               Map<K, String> problems = new TreeMap<>();
-              all.forEach(
-                  (key, result) -> {
-                    if (!result.join().isDone()) {
-                      problems.put(key, result.join().text());
-                    }
-                  });
+              all.forEach((key, result) -> {
+                if (!result.join().isDone()) {
+                  problems.put(key, result.join().text());
+                }
+              });
               return new GroupsOutcome<>(Collections.unmodifiableMap(problems));
             },
             callbacks);

@@ -748,10 +748,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
 
   void warnUnclosed(Duration timeout) {
     unclosed()
-        .ifPresent(
-            why ->
-                LOG.withContext(host.node(), group)
-                    .warn(null, "the node is not closed after " + timeout + ": " + why));
+        .ifPresent(why ->
+            LOG.withContext(host.node(), group)
+                .warn(null, "the node is not closed after " + timeout + ": " + why));
   }
 
   static boolean await(CompletableFuture<?> done, Duration timeout) {

@@ -85,17 +85,15 @@ class ChangingMembersTest {
     assertThat(three.members()).hasSize(3).noneMatch(m -> m.id().equals(gone));
     long index = members.leader().admin().members().join().index();
     await()
-        .untilAsserted(
-            () ->
-                assertThat(members.node(gone.value()).status().join().removedAt()).hasValue(index));
+        .untilAsserted(() ->
+            assertThat(members.node(gone.value()).status().join().removedAt()).hasValue(index));
     assertThat(outcome(members.leader().admin().add(gone, "local:" + gone.value().substring(1))))
         .extracting("reason")
         .isEqualTo(Reason.REMOVED);
     members.open(gone.value(), GroupBuilder::resume);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(members.node(gone.value()).status().join().removedAt()).hasValue(index));
+        .untilAsserted(() ->
+            assertThat(members.node(gone.value()).status().join().removedAt()).hasValue(index));
     members.close(gone.value());
     assertThat(members.tryCommit("third")).isTrue();
     awaitApplied("n4", "third");
@@ -156,12 +154,11 @@ class ChangingMembersTest {
     assertThat(again).as("repeating a change has no effect").isEqualTo(described);
     assertThat(described.member(N4))
         .isNotNull()
-        .satisfies(
-            n4 -> {
-              assertThat(n4.role()).isEqualTo(Member.Role.LEARNER);
-              assertThat(n4.priority()).isEqualTo(3);
-              assertThat(n4.attributes()).containsExactly("zone-a", "http://n4:80");
-            });
+        .satisfies(n4 -> {
+          assertThat(n4.role()).isEqualTo(Member.Role.LEARNER);
+          assertThat(n4.priority()).isEqualTo(3);
+          assertThat(n4.attributes()).containsExactly("zone-a", "http://n4:80");
+        });
     assertThat(n4After(admin.promote(N4)).role()).isEqualTo(Member.Role.VOTER);
     assertThat(n4After(admin.demote(N4)).role()).isEqualTo(Member.Role.LEARNER);
     assertThat(outcome(admin.move(N4, "local:4"))).extracting("reason").isEqualTo(Reason.UNCHANGED);

@@ -136,14 +136,13 @@ class CitationTest {
     List<String> without = new ArrayList<>();
 
     texts()
-        .forEach(
-            (file, text) -> {
-              for (String rule : cited(text)) {
-                if (!rules.contains(rule)) {
-                  without.add(file + " cites " + rule);
-                }
-              }
-            });
+        .forEach((file, text) -> {
+          for (String rule : cited(text)) {
+            if (!rules.contains(rule)) {
+              without.add(file + " cites " + rule);
+            }
+          }
+        });
 
     assertThat(without).isEmpty();
   }
@@ -157,17 +156,16 @@ class CitationTest {
     List<String> bare = new ArrayList<>();
 
     texts()
-        .forEach(
-            (file, text) -> {
-              if (!file.toString().matches(HAS_OTHER_NUMBERS)) {
-                for (String comment : comments(file, text)) {
-                  Matcher rule = BARE.matcher(CITATION.matcher(comment).replaceAll(""));
-                  if (rule.find()) {
-                    bare.add(file + " cites " + rule.group() + " without a page");
-                  }
-                }
+        .forEach((file, text) -> {
+          if (!file.toString().matches(HAS_OTHER_NUMBERS)) {
+            for (String comment : comments(file, text)) {
+              Matcher rule = BARE.matcher(CITATION.matcher(comment).replaceAll(""));
+              if (rule.find()) {
+                bare.add(file + " cites " + rule.group() + " without a page");
               }
-            });
+            }
+          }
+        });
 
     assertThat(bare).isEmpty();
   }

@@ -170,10 +170,9 @@ class ClientRequestBatchTest {
             client);
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(node.status().get().haltedBecause())
-                    .contains("OutOfMemoryError: a huge one"));
+        .untilAsserted(() ->
+            assertThat(node.status().get().haltedBecause())
+                .contains("OutOfMemoryError: a huge one"));
   }
 
   @Test

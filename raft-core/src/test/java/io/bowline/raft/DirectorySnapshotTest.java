@@ -324,9 +324,8 @@ class DirectorySnapshotTest {
 
   private static void assertRefused(byte[] bytes, String message) {
     assertThatIOException()
-        .isThrownBy(
-            () ->
-                DirectorySnapshot.read(new ByteArrayInputStream(bytes), new CrashDisk(), IN_MEMORY))
+        .isThrownBy(() ->
+            DirectorySnapshot.read(new ByteArrayInputStream(bytes), new CrashDisk(), IN_MEMORY))
         .withMessageContaining(message);
   }
 }

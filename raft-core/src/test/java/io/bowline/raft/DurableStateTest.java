@@ -234,10 +234,9 @@ class DurableStateTest {
     // Proposals must keep failing for longer than a healthy node would need to become leader.
     await()
         .during(Duration.ofSeconds(2))
-        .untilAsserted(
-            () ->
-                assertThat(outcome(again.node().propose("x")))
-                    .isInstanceOf(Outcome.NotCommitted.class));
+        .untilAsserted(() ->
+            assertThat(outcome(again.node().propose("x")))
+                .isInstanceOf(Outcome.NotCommitted.class));
     assertThat(again.machine().applied).isZero();
   }
 

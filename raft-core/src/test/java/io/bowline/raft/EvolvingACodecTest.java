@@ -76,9 +76,8 @@ class EvolvingACodecTest {
 
   private static void awaitServing(RaftNode<Add, Long> node) {
     await()
-        .until(
-            () ->
-                SingleNodeFixture.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
+        .until(() ->
+            SingleNodeFixture.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
   }
 
   /**

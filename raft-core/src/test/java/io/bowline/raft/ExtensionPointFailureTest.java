@@ -340,10 +340,9 @@ class ExtensionPointFailureTest {
   void failureAffectsOnlyThatCallOrHaltsOnlyThatNode(String row, Fault injected) throws Exception {
     NodeEnvironment real = NodeEnvironment.real("n1", null, faulty(Disk.class, new FileDisk()));
     RaftHost faultyHost =
-        groups.host(
-            h ->
-                h.environment(new FaultyEnvironment(real))
-                    .metrics(faulty(RaftMetrics.class, (g, n) -> new NoOpSink())));
+        groups.host(h ->
+            h.environment(new FaultyEnvironment(real))
+                .metrics(faulty(RaftMetrics.class, (g, n) -> new NoOpSink())));
     List<String> halted = new CopyOnWriteArrayList<>();
     RaftListener listener =
         new RaftListener() {

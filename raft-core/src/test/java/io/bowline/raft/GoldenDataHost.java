@@ -167,14 +167,13 @@ final class GoldenDataHost implements AutoCloseable {
           vote == null ? null : vote.id() + " " + vote.incarnation());
       storage.remembered().entrySet().stream()
           .sorted(Comparator.comparing(peer -> peer.getKey().toString()))
-          .forEach(
-              peer ->
-                  add(
-                      lines,
-                      "peer",
-                      peer.getKey(),
-                      peer.getValue().counter(),
-                      peer.getValue().nonce()));
+          .forEach(peer ->
+              add(
+                  lines,
+                  "peer",
+                  peer.getKey(),
+                  peer.getValue().counter(),
+                  peer.getValue().nonce()));
       SnapshotMeta snapshot = requireNonNull(storage.snapshots()).newest();
       if (snapshot != null) {
         add(

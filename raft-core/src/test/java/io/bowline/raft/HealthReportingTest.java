@@ -179,10 +179,9 @@ class HealthReportingTest {
 
       awaitUnhealthy(id, 0);
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(three.events(id))
-                      .anyMatch(e -> e.matches("halted: .*IllegalStateException.*")));
+          .untilAsserted(() ->
+              assertThat(three.events(id))
+                  .anyMatch(e -> e.matches("halted: .*IllegalStateException.*")));
     }
   }
 

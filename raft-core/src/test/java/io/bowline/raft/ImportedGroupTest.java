@@ -140,9 +140,8 @@ class ImportedGroupTest {
     importText(root.resolve("n1"));
     RaftHost n1 = open(1);
 
-    assertThatThrownBy(
-            () ->
-                n1.directory(root.resolve("n1"), StorageOptions.defaults(), (on, id) -> notes(on)))
+    assertThatThrownBy(() ->
+            n1.directory(root.resolve("n1"), StorageOptions.defaults(), (on, id) -> notes(on)))
         .isInstanceOf(RaftException.class)
         .hasMessageContaining("belongs to the directory of one group")
         .hasMessageNotContaining("damaged-log.md");

@@ -48,11 +48,10 @@ class LogIndexLimiterTest {
       }
 
       await()
-          .until(
-              () -> {
-                write.run();
-                return host.indexLimiter.indexBytes() <= LIMIT;
-              });
+          .until(() -> {
+            write.run();
+            return host.indexLimiter.indexBytes() <= LIMIT;
+          });
       assertThat(nodes.get(0).runtime().snapshots().newest()).isNull();
 
       // One snapshot frees nothing. A group that stays idle after it must still be able to shrink.
@@ -63,11 +62,10 @@ class LogIndexLimiterTest {
       }
       host.indexLimiter.setLimit(LIMIT);
       await()
-          .until(
-              () -> {
-                write.run();
-                return host.indexLimiter.indexBytes() <= LIMIT;
-              });
+          .until(() -> {
+            write.run();
+            return host.indexLimiter.indexBytes() <= LIMIT;
+          });
     }
   }
 }

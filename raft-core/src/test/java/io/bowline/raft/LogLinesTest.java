@@ -87,11 +87,10 @@ class LogLinesTest {
     assertThat(log.events)
         .filteredOn(event -> event.getFormattedMessage().contains("role changed"))
         .isNotEmpty()
-        .allSatisfy(
-            event ->
-                assertThat(event.getKeyValuePairs())
-                    .extracting(pair -> pair.key)
-                    .contains("node", "group", "term", "role"));
+        .allSatisfy(event ->
+            assertThat(event.getKeyValuePairs())
+                .extracting(pair -> pair.key)
+                .contains("node", "group", "term", "role"));
   }
 
   @Test
@@ -103,15 +102,13 @@ class LogLinesTest {
 
     List<String> lines = log.lines("node " + id + ", group g, term ");
     assertThat(lines)
-        .anyMatch(
-            line ->
-                line.contains(
-                    "term 0: started (members=[n1 VOTER local:1, n2 VOTER local:2, n3 VOTER local:3], log=empty after 0"));
+        .anyMatch(line ->
+            line.contains(
+                "term 0: started (members=[n1 VOTER local:1, n2 VOTER local:2, n3 VOTER local:3], log=empty after 0"));
     assertThat(lines).anyMatch(line -> line.matches(".*: stopped \\(applied=[1-9]\\d*\\)"));
     assertThat(lines)
-        .anyMatch(
-            line ->
-                line.matches(".*term [1-9]\\d*: resumed .*log=1 to [1-9].*segmentsRead=[1-9].*"));
+        .anyMatch(line ->
+            line.matches(".*term [1-9]\\d*: resumed .*log=1 to [1-9].*segmentsRead=[1-9].*"));
   }
 
   @Test
@@ -125,11 +122,10 @@ class LogLinesTest {
     // The warning repeats, and an early one can precede the handshake with the new n3.
     String mismatch = "; n3 does not count as a member: it has incarnation";
     await()
-        .until(
-            () -> {
-              hosts.clock(NodeId.of("n1")).advance(StableLeader.ELECTION_TIMEOUT);
-              return !log.lines(mismatch).isEmpty() && !log.lines("if its disk was lost").isEmpty();
-            });
+        .until(() -> {
+          hosts.clock(NodeId.of("n1")).advance(StableLeader.ELECTION_TIMEOUT);
+          return !log.lines(mismatch).isEmpty() && !log.lines("if its disk was lost").isEmpty();
+        });
 
     assertThat(log.awaitLine(mismatch))
         .startsWith("WARN node n1, group g, term ")

@@ -117,12 +117,11 @@ final class LoopbackLink implements GroupLink {
       return false;
     }
     Peer from = new Peer(localEndpoint.node(), sender);
-    remoteEndpoint.deliver(
-        () -> {
-          if (remoteEnd().admitted != null) {
-            remoteEndpoint.handler().received(group, from, message);
-          }
-        });
+    remoteEndpoint.deliver(() -> {
+      if (remoteEnd().admitted != null) {
+        remoteEndpoint.handler().received(group, from, message);
+      }
+    });
     return true;
   }
 }

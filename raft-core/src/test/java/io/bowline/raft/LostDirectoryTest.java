@@ -159,11 +159,10 @@ class LostDirectoryTest {
     // Only a peer that has met this start can detect the copy. Following it proves that.
     await()
         .atMost(Duration.ofSeconds(20))
-        .until(
-            () -> {
-              members.leader().admin().transfer(NodeId.of(copied)).join();
-              return NodeId.of(copied).equals(members.node(away).leader());
-            });
+        .until(() -> {
+          members.leader().admin().transfer(NodeId.of(copied)).join();
+          return NodeId.of(copied).equals(members.node(away).leader());
+        });
     members.close(away);
     committed(members.leader().propose("precious"));
     // Stop all nodes, to check that restarted peers still detect a node that runs on an old copy

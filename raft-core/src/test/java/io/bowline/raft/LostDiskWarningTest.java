@@ -35,12 +35,11 @@ class LostDiskWarningTest {
     RaftNode<String, Long> node = cluster.open(id.value(), "empty" + number, GroupBuilder::join);
     beforeReplacing.run();
     await()
-        .until(
-            () -> {
-              cluster.leader().admin().replace(id, id, "local:" + number).join();
-              NodeStatus status = node.status().join();
-              return status.membership().members().size() == 3
-                  && status.membership().names(new Peer(id, status.incarnation()));
-            });
+        .until(() -> {
+          cluster.leader().admin().replace(id, id, "local:" + number).join();
+          NodeStatus status = node.status().join();
+          return status.membership().members().size() == 3
+              && status.membership().names(new Peer(id, status.incarnation()));
+        });
   }
 }

@@ -33,12 +33,11 @@ final class ManualGroup implements AutoCloseable {
             .environment(environment)
             .open();
     previous =
-        GuardedLogger.divert(
-            (level, text) -> {
-              if (level.equals("WARN")) {
-                warnings.add(text.get());
-              }
-            });
+        GuardedLogger.divert((level, text) -> {
+          if (level.equals("WARN")) {
+            warnings.add(text.get());
+          }
+        });
   }
 
   GroupBuilder<String, Long> builder(StateMachine<String, Long> machine) {

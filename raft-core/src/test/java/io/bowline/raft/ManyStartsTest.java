@@ -121,10 +121,9 @@ class ManyStartsTest {
     members.open("n3", RESUME);
 
     await()
-        .until(
-            () ->
-                members.leader().status().join().members().stream()
-                    .anyMatch(one -> one.trouble().orElse("").contains("bowline confirm")));
+        .until(() ->
+            members.leader().status().join().members().stream()
+                .anyMatch(one -> one.trouble().orElse("").contains("bowline confirm")));
     assertThat(members.halted).isEmpty();
     assertThatThrownBy(() -> Confirmation.confirm(new FileDisk(), directory))
         .isInstanceOf(DirectoryRefusedException.class);

@@ -131,11 +131,10 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
 
   private void advanceUntilClosed(NodeId id, CompletableFuture<Boolean> closed, Duration step) {
     await()
-        .until(
-            () -> {
-              hosts.clock(id).advance(step);
-              return closed.isDone();
-            });
+        .until(() -> {
+          hosts.clock(id).advance(step);
+          return closed.isDone();
+        });
     assertThat(closed).isCompletedWithValue(true);
   }
 }

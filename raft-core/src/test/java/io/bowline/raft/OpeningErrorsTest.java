@@ -172,9 +172,8 @@ class OpeningErrorsTest {
   @SuppressWarnings("NullAway") // passes null on purpose
   void errorNamesTheNullArgument() {
     assertThatThrownBy(() -> ClusterId.of(null)).hasMessage("cluster id is null: give it a name");
-    assertThatThrownBy(
-            () ->
-                host.group(GroupId.of("sums"), (StateMachine<?, ?>) null).bootstrap(SINGLE_MEMBER))
+    assertThatThrownBy(() ->
+            host.group(GroupId.of("sums"), (StateMachine<?, ?>) null).bootstrap(SINGLE_MEMBER))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("stateMachine=null is not set");
   }
@@ -194,11 +193,9 @@ class OpeningErrorsTest {
 
   @Test
   void rejectsDuplicateMemberId() {
-    assertThatThrownBy(
-            () ->
-                Membership.of(
-                    Member.voter(NodeId.of("n1"), "local:1"),
-                    Member.voter(NodeId.of("n1"), "local:2")))
+    assertThatThrownBy(() ->
+            Membership.of(
+                Member.voter(NodeId.of("n1"), "local:1"), Member.voter(NodeId.of("n1"), "local:2")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("member 'n1' is named twice");
   }

@@ -84,10 +84,9 @@ class OverloadTest {
       List<CompletableFuture<Outcome<Long>>> over = calls.subList(99, 1_000);
 
       assertThat(over)
-          .allSatisfy(
-              call ->
-                  assertThat(refused(call))
-                      .isEqualTo(new Refusal.Overloaded("maxPendingProposals", 100, 100)));
+          .allSatisfy(call ->
+              assertThat(refused(call))
+                  .isEqualTo(new Refusal.Overloaded("maxPendingProposals", 100, 100)));
       release.countDown();
       assertThat(committed(stuck)).isEqualTo(2);
       calls.subList(0, 99).forEach(SingleNodeFixture::committed);
@@ -154,10 +153,9 @@ class OverloadTest {
       List<CompletableFuture<Outcome<Long>>> calls = times(2_000, () -> one.node.read("q"));
 
       assertThat(calls.subList(100, 2_000))
-          .allSatisfy(
-              call ->
-                  assertThat(refused(call))
-                      .isEqualTo(new Refusal.Overloaded("maxWaitingReads", 100, 100)));
+          .allSatisfy(call ->
+              assertThat(refused(call))
+                  .isEqualTo(new Refusal.Overloaded("maxWaitingReads", 100, 100)));
       release.countDown();
       calls.subList(0, 100).forEach(SingleNodeFixture::committed);
       assertThat(committed(one.node.read("q"))).isEqualTo(2);
@@ -248,15 +246,13 @@ class OverloadTest {
       }
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(times(500, () -> one.node.propose("x")))
-                      .map(SingleNodeFixture::outcome)
-                      .anyMatch(
-                          outcome ->
-                              outcome instanceof Outcome.NotCommitted<Long> no
-                                  && no.refusal() instanceof Refusal.Overloaded over
-                                  && over.limit().equals("applyBacklogMillis")));
+          .untilAsserted(() ->
+              assertThat(times(500, () -> one.node.propose("x")))
+                  .map(SingleNodeFixture::outcome)
+                  .anyMatch(outcome ->
+                      outcome instanceof Outcome.NotCommitted<Long> no
+                          && no.refusal() instanceof Refusal.Overloaded over
+                          && over.limit().equals("applyBacklogMillis")));
 
       one.machine.removeHook("StateMachine.apply");
       OneNodeGroups.commit(() -> one.node, "z");

@@ -229,16 +229,15 @@ class RaftSettingsTest {
 
   @Test
   void reportsAllProblemsTogether() {
-    assertThatThrownBy(
-            () ->
-                parse(
-                    "bowline.scrub.pause=10",
-                    "bowline.pre-vote=ture",
-                    "bowline.max-command-bytes=4GiB",
-                    "bowline.snapshot.compression=zip",
-                    "bowline.storage.block-alignment=100",
-                    "bowline.cache-bytes=1",
-                    "bowline.cacheBytes=2"))
+    assertThatThrownBy(() ->
+            parse(
+                "bowline.scrub.pause=10",
+                "bowline.pre-vote=ture",
+                "bowline.max-command-bytes=4GiB",
+                "bowline.snapshot.compression=zip",
+                "bowline.storage.block-alignment=100",
+                "bowline.cache-bytes=1",
+                "bowline.cacheBytes=2"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContainingAll(
             "bowline.scrub.pause: '10' is not a valid duration",

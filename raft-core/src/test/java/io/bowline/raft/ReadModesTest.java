@@ -30,13 +30,12 @@ class ReadModesTest extends ThreeHostsTestBase {
   /** Advances the clock of an isolated follower until the call is refused. */
   private Refusal refusalInTime(NodeId follower, CompletableFuture<Outcome<Long>> call) {
     await()
-        .until(
-            () -> {
-              // The status is answered only after the node has handled the previous step.
-              awaitResult(hosts.node(follower).status());
-              hosts.clock(follower).advance(StableLeader.ELECTION_TIMEOUT.dividedBy(2));
-              return call.isDone();
-            });
+        .until(() -> {
+          // The status is answered only after the node has handled the previous step.
+          awaitResult(hosts.node(follower).status());
+          hosts.clock(follower).advance(StableLeader.ELECTION_TIMEOUT.dividedBy(2));
+          return call.isDone();
+        });
     return refusal(call);
   }
 

@@ -110,10 +110,9 @@ class RecoveredGroupTest {
     commit("so that the leader knows what is committed");
     long read = leader().admin().members().join().index();
     await()
-        .untilAsserted(
-            () ->
-                assertThat(request.apply(leader().admin().at(read)).join())
-                    .isInstanceOf(MembershipOutcome.Done.class));
+        .untilAsserted(() ->
+            assertThat(request.apply(leader().admin().at(read)).join())
+                .isInstanceOf(MembershipOutcome.Done.class));
   }
 
   /** Waits until all open nodes have the same state, and returns its checksum. */

@@ -104,11 +104,10 @@ class ReusedStateMachineTest {
     WeakReference<Object> recorded = recordNewObject();
 
     await()
-        .until(
-            () -> {
-              System.gc();
-              return recorded.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return recorded.refersTo(null);
+        });
   }
 
   private WeakReference<Object> recordNewObject() throws RaftException {

@@ -51,19 +51,18 @@ class SlowUserCodeTest {
       }
       AtomicInteger outstanding = new AtomicInteger();
       await()
-          .until(
-              () -> {
-                NodeId slow = three.leader();
-                for (int i = outstanding.get(); i < 100; i++) {
-                  outstanding.incrementAndGet();
-                  var unused =
-                      three
-                          .node(slow)
-                          .read("slow", ReadMode.linearizable())
-                          .whenComplete((outcome, failure) -> outstanding.decrementAndGet());
-                }
-                return !log.lines("state machine is not keeping up").isEmpty();
-              });
+          .until(() -> {
+            NodeId slow = three.leader();
+            for (int i = outstanding.get(); i < 100; i++) {
+              outstanding.incrementAndGet();
+              var unused =
+                  three
+                      .node(slow)
+                      .read("slow", ReadMode.linearizable())
+                      .whenComplete((outcome, failure) -> outstanding.decrementAndGet());
+            }
+            return !log.lines("state machine is not keeping up").isEmpty();
+          });
       ThreeNodeFixture.IDS.forEach(id -> three.machine(id).removeHook("query slow"));
     }
   }

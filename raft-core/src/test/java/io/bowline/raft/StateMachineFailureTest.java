@@ -173,12 +173,10 @@ class StateMachineFailureTest {
 
   private static Stream<Arguments> rows() {
     return TABLE.entrySet().stream()
-        .flatMap(
-            row ->
-                row.getValue().entrySet().stream()
-                    .map(
-                        expected ->
-                            Arguments.of(row.getKey(), expected.getKey(), expected.getValue())));
+        .flatMap(row ->
+            row.getValue().entrySet().stream()
+                .map(expected ->
+                    Arguments.of(row.getKey(), expected.getKey(), expected.getValue())));
   }
 
   @ParameterizedTest(name = "{0} {1}: {2}")
@@ -248,11 +246,10 @@ class StateMachineFailureTest {
     CompletableFuture<?> unused =
         one.node
             .propose("x")
-            .thenAccept(
-                outcome -> {
-                  result.complete(outcome);
-                  hook.run();
-                });
+            .thenAccept(outcome -> {
+              result.complete(outcome);
+              hook.run();
+            });
     chained.complete(null);
     return result;
   }
@@ -281,11 +278,10 @@ class StateMachineFailureTest {
     one.machine.setHook(point, hook);
     return session
         .propose(sequence, "x")
-        .thenCompose(
-            first ->
-                first instanceof Outcome.Committed
-                    ? session.propose(sequence, "x")
-                    : CompletableFuture.completedFuture(first));
+        .thenCompose(first ->
+            first instanceof Outcome.Committed
+                ? session.propose(sequence, "x")
+                : CompletableFuture.completedFuture(first));
   }
 
   private void inject(Fault fault) {
@@ -355,10 +351,9 @@ class StateMachineFailureTest {
       assertThat(outcome(calls.get(0))).isInstanceOf(Outcome.Unknown.class);
       await().until(() -> !one.halted().isEmpty());
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(log.exceptionMessages())
-                      .anyMatch(text -> text.contains("a second reply to the command at index")));
+          .untilAsserted(() ->
+              assertThat(log.exceptionMessages())
+                  .anyMatch(text -> text.contains("a second reply to the command at index")));
     }
   }
 

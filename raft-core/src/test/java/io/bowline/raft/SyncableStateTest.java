@@ -181,13 +181,11 @@ class SyncableStateTest {
     outOfSpace = true;
 
     await()
-        .until(
-            () ->
-                nodes.stream()
-                    .anyMatch(
-                        node ->
-                            outcome(node.propose("x")) instanceof Outcome.NotCommitted<Long> refused
-                                && refused.refusal() instanceof Refusal.DiskFull));
+        .until(() ->
+            nodes.stream()
+                .anyMatch(node ->
+                    outcome(node.propose("x")) instanceof Outcome.NotCommitted<Long> refused
+                        && refused.refusal() instanceof Refusal.DiskFull));
     await().until(() -> nodes.stream().anyMatch(node -> outcome(node.read("x")).hasReply()));
 
     outOfSpace = false;
@@ -214,13 +212,12 @@ class SyncableStateTest {
     RaftNode<String, Long> node = start(3);
 
     await()
-        .untilAsserted(
-            () -> {
-              node.read("bad block", ReadMode.anyMember()).join();
-              assertThat(node.status().join().service().failures())
-                  .map(ServiceStatus.Failure::work)
-                  .containsExactly("database_read");
-            });
+        .untilAsserted(() -> {
+          node.read("bad block", ReadMode.anyMember()).join();
+          assertThat(node.status().join().service().failures())
+              .map(ServiceStatus.Failure::work)
+              .containsExactly("database_read");
+        });
   }
 
   @Test
@@ -310,10 +307,9 @@ class SyncableStateTest {
       start(level).snapshot().join();
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(log.lines("raise-feature-level 3"))
-                      .hasSize(level == 2 ? nodes.size() : 0));
+          .untilAsserted(() ->
+              assertThat(log.lines("raise-feature-level 3"))
+                  .hasSize(level == 2 ? nodes.size() : 0));
     }
   }
 }

@@ -281,14 +281,13 @@ class TransportFailureTest {
     members.openAll(BOOTSTRAP);
     await()
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              // On a busy machine, another node can win despite its longer timeout.
-              if (!members.isLedBy("n1")) {
-                members.leader().admin().transfer(NodeId.of("n1")).join();
-              }
-              return members.isLedBy("n1") && members.tryCommit("first");
-            });
+        .until(() -> {
+          // On a busy machine, another node can win despite its longer timeout.
+          if (!members.isLedBy("n1")) {
+            members.leader().admin().transfer(NodeId.of("n1")).join();
+          }
+          return members.isLedBy("n1") && members.tryCommit("first");
+        });
   }
 
   private void awaitInjection() {

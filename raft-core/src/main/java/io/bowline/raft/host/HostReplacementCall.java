@@ -37,11 +37,10 @@ public final class HostReplacementCall {
         peers.keySet().stream().anyMatch(peer -> !peer.equals(self)),
         "peers=%s: give the address of at least one other host",
         peers);
-    peers.forEach(
-        (peer, address) -> {
-          String problem = AddressParser.problem(address);
-          problems.unless(problem == null, "peers[%s]=%s: %s", peer, address, problem);
-        });
+    peers.forEach((peer, address) -> {
+      String problem = AddressParser.problem(address);
+      problems.unless(problem == null, "peers[%s]=%s: %s", peer, address, problem);
+    });
     problems.given("selection", selection, "pass a predicate that selects the groups");
     problems.within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(365));
     problems.given("progress", progress, "pass a listener, which may do nothing");

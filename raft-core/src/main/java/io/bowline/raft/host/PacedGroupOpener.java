@@ -151,10 +151,9 @@ public final class PacedGroupOpener {
    * stop.
    */
   public synchronized void stop() {
-    waiting.forEach(
-        group ->
-            Objects.requireNonNull(results.get(group))
-                .complete(HostResult.failed("the host was closed")));
+    waiting.forEach(group ->
+        Objects.requireNonNull(results.get(group))
+            .complete(HostResult.failed("the host was closed")));
     waiting.clear();
   }
 }

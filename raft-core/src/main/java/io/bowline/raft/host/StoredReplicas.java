@@ -72,11 +72,10 @@ public record StoredReplicas(
   @Override
   public Set<GroupId> closedGroups() {
     Set<GroupId> closed = groups();
-    closed.removeIf(
-        group -> {
-          Replica node = open.replica(group);
-          return node != null && !node.runtime().lifecycle().isStopping();
-        });
+    closed.removeIf(group -> {
+      Replica node = open.replica(group);
+      return node != null && !node.runtime().lifecycle().isStopping();
+    });
     return closed;
   }
 

@@ -148,11 +148,10 @@ public final class BackupJob {
     try {
       environment
           .spareCallbackExecutor()
-          .execute(
-              () -> {
-                BackupOutcome written = write(minIndex);
-                node.callbacks().execute(() -> complete(written));
-              });
+          .execute(() -> {
+            BackupOutcome written = write(minIndex);
+            node.callbacks().execute(() -> complete(written));
+          });
     } catch (RuntimeException | Error e) {
       complete(
           new NotWritten(Reason.SINK_FAILED, "no thread is available to write the backup: " + e));

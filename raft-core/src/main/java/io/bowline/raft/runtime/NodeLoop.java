@@ -107,14 +107,13 @@ final class NodeLoop extends Actor {
 
   /** Passes the core's status to the task on this stage, once the core runs. Thread-safe. */
   void withCoreStatus(Consumer<CoreStatus> task) {
-    mailbox.execute(
-        () -> {
-          if (core == null) {
-            early.add(() -> task.accept(status()));
-          } else {
-            task.accept(status());
-          }
-        });
+    mailbox.execute(() -> {
+      if (core == null) {
+        early.add(() -> task.accept(status()));
+      } else {
+        task.accept(status());
+      }
+    });
   }
 
   /**

@@ -91,9 +91,8 @@ final class QuiescenceHandler {
     return current == null
         ? List.of()
         : peers.stream()
-            .map(
-                member ->
-                    new Input.CoalescedHeartbeat(member.id(), current.lastContactNanos(member)))
+            .map(member ->
+                new Input.CoalescedHeartbeat(member.id(), current.lastContactNanos(member)))
             .toList();
   }
 }

@@ -189,9 +189,8 @@ public final class TickScheduler implements LeaderServices.Service {
       outcome = CompletableFuture.failedFuture(e);
     }
     CompletableFuture<?> unused =
-        outcome.whenComplete(
-            (result, failure) ->
-                runtime.mailbox().execute(() -> onTickEnded(tickDeadline, result, failure)));
+        outcome.whenComplete((result, failure) ->
+            runtime.mailbox().execute(() -> onTickEnded(tickDeadline, result, failure)));
   }
 
   /** A committed tick's effect is already known, because outcomes follow their batch's report. */

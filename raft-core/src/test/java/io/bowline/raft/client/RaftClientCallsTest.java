@@ -172,10 +172,9 @@ class RaftClientCallsTest extends RaftClientTestBase {
   void deliversOutcomeWhenCallbackExecutorRejects() {
     RaftClient<String, String> refusing =
         builder()
-            .callbackExecutor(
-                task -> {
-                  throw new java.util.concurrent.RejectedExecutionException("shut down");
-                })
+            .callbackExecutor(task -> {
+              throw new java.util.concurrent.RejectedExecutionException("shut down");
+            })
             .open();
 
     CompletableFuture<Outcome<String>> outcome = refusing.query("x");
@@ -228,14 +227,13 @@ class RaftClientCallsTest extends RaftClientTestBase {
     CompletableFuture<Outcome<String>> outcome =
         client
             .submit("x")
-            .thenApply(
-                done -> {
-                  try {
-                    return client.submitAndWait("y");
-                  } catch (InterruptedException e) {
-                    throw new AssertionError(e);
-                  }
-                });
+            .thenApply(done -> {
+              try {
+                return client.submitAndWait("y");
+              } catch (InterruptedException e) {
+                throw new AssertionError(e);
+              }
+            });
 
     connection.done(connection.lastRequest(), 9, "");
     time.settle();

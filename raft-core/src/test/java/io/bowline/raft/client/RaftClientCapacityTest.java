@@ -120,12 +120,11 @@ class RaftClientCapacityTest extends RaftClientTestBase {
     CompletableFuture<Void> callback =
         waiting
             .query("first")
-            .thenRun(
-                () -> {
-                  for (int i = 0; i < 5; i++) {
-                    outcomes.add(waiting.query("q" + i));
-                  }
-                });
+            .thenRun(() -> {
+              for (int i = 0; i < 5; i++) {
+                outcomes.add(waiting.query("q" + i));
+              }
+            });
     ScriptedConnection connection = nodes.last().open();
     connection.done(connection.lastRequest(), 8, "");
     time.settle();

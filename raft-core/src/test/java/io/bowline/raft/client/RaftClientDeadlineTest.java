@@ -57,13 +57,12 @@ class RaftClientDeadlineTest {
     var unused =
         client
             .submit("x")
-            .thenRun(
-                () -> {
-                  started.complete(true);
-                  if (Thread.currentThread() != caller) {
-                    released.join();
-                  }
-                });
+            .thenRun(() -> {
+              started.complete(true);
+              if (Thread.currentThread() != caller) {
+                released.join();
+              }
+            });
     return started;
   }
 
@@ -96,12 +95,11 @@ class RaftClientDeadlineTest {
   @Test
   void twelveBlockedCallbacksDoNotHoldALaterCallUntilItsDeadline() {
     RaftClient<String, String> client =
-        open(
-            builder ->
-                builder
-                    .transport(node)
-                    .timeout(Duration.ofHours(1))
-                    .attemptTimeout(Duration.ofHours(1)));
+        open(builder ->
+            builder
+                .transport(node)
+                .timeout(Duration.ofHours(1))
+                .attemptTimeout(Duration.ofHours(1)));
     AtomicInteger blocked = new AtomicInteger();
     Thread caller = Thread.currentThread();
     while (blocked.get() < 12) {
@@ -109,16 +107,15 @@ class RaftClientDeadlineTest {
       var unused =
           client
               .submit("x")
-              .thenRun(
-                  () -> {
-                    if (Thread.currentThread() == caller) {
-                      started.complete(false);
-                    } else {
-                      blocked.incrementAndGet();
-                      started.complete(true);
-                      released.join();
-                    }
-                  });
+              .thenRun(() -> {
+                if (Thread.currentThread() == caller) {
+                  started.complete(false);
+                } else {
+                  blocked.incrementAndGet();
+                  started.complete(true);
+                  released.join();
+                }
+              });
       assertThat(started).succeedsWithin(PATIENCE);
     }
 
@@ -158,13 +155,12 @@ class RaftClientDeadlineTest {
       // A client logs one stack a minute, which on a busy machine may be that of a paused thread.
       await()
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                RaftClient<String, String> client = open(builder -> builder);
-                submitAndBlock(client).join();
-                submitAndBlock(client).join();
-                return log.hasStackThrough("submitAndBlock");
-              });
+          .until(() -> {
+            RaftClient<String, String> client = open(builder -> builder);
+            submitAndBlock(client).join();
+            submitAndBlock(client).join();
+            return log.hasStackThrough("submitAndBlock");
+          });
     }
   }
 

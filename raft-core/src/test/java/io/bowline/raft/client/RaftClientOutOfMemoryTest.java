@@ -53,10 +53,9 @@ class RaftClientOutOfMemoryTest extends RaftClientTestBase {
 
   private static void whileLoggingFails(Runnable action) {
     GuardedLogger.Diversion previous =
-        GuardedLogger.divert(
-            (level, text) -> {
-              throw new OutOfMemoryError("injected");
-            });
+        GuardedLogger.divert((level, text) -> {
+          throw new OutOfMemoryError("injected");
+        });
     try {
       action.run();
     } catch (OutOfMemoryError e) {

@@ -85,11 +85,10 @@ class RaftClientOverloadTest extends RaftClientTestBase {
     assertThat(nodes.last()).isNotSameAs(leader);
 
     List<ClientRequest> sent =
-        receivedDuring(
-            () -> {
-              leader.done(waiting.get(0), 9, "");
-              outcomes.add(client.submit("new"));
-            });
+        receivedDuring(() -> {
+          leader.done(waiting.get(0), 9, "");
+          outcomes.add(client.submit("new"));
+        });
     waiting.subList(1, 4).forEach(request -> leader.done(request, 10, ""));
     time.settle();
 

@@ -46,13 +46,12 @@ class RaftClientThreadsTest {
       for (int caller = 0; caller < THREADS; caller++) {
         String name = "caller" + caller + "-";
         done.add(
-            callers.submit(
-                () -> {
-                  for (int i = 0; i < CALLS; i++) {
-                    assertThat(reply(client.submitAndWait(name + i))).isEqualTo(name + i);
-                  }
-                  return null;
-                }));
+            callers.submit(() -> {
+              for (int i = 0; i < CALLS; i++) {
+                assertThat(reply(client.submitAndWait(name + i))).isEqualTo(name + i);
+              }
+              return null;
+            }));
       }
       for (Future<?> each : done) {
         each.get();
@@ -94,11 +93,10 @@ class RaftClientThreadsTest {
       CompletableFuture<Boolean> blocked =
           client
               .submit("1")
-              .thenApply(
-                  outcome -> {
-                    CompletableFuture<?> unused = client.submit("2").thenRun(released::countDown);
-                    return isReleased(released);
-                  });
+              .thenApply(outcome -> {
+                CompletableFuture<?> unused = client.submit("2").thenRun(released::countDown);
+                return isReleased(released);
+              });
       Outcome<String> beside = client.submit("3").get(60, TimeUnit.SECONDS);
 
       assertThat(reply(beside)).isEqualTo("3");
@@ -184,14 +182,13 @@ class RaftClientThreadsTest {
     }
     client
         .submit("x")
-        .whenComplete(
-            (outcome, thrown) -> {
-              if (outcome instanceof Outcome.Committed<String>) {
-                next(client, left, end);
-              } else {
-                end.completeExceptionally(new AssertionError(outcome));
-              }
-            });
+        .whenComplete((outcome, thrown) -> {
+          if (outcome instanceof Outcome.Committed<String>) {
+            next(client, left, end);
+          } else {
+            end.completeExceptionally(new AssertionError(outcome));
+          }
+        });
   }
 
   private static String reply(Outcome<String> outcome) {

@@ -341,14 +341,13 @@ public final class CrashDisk implements Disk {
   private synchronized void apply(Change change, Map<Path, Inode> to) {
     change
         .names()
-        .forEach(
-            (path, inode) -> {
-              if (inode == null) {
-                to.remove(path);
-              } else {
-                to.put(path, inode);
-              }
-            });
+        .forEach((path, inode) -> {
+          if (inode == null) {
+            to.remove(path);
+          } else {
+            to.put(path, inode);
+          }
+        });
   }
 
   private static Path parent(Path file) {

@@ -244,14 +244,13 @@ class FileDiskTest {
     SegmentedStorage storage =
         new SegmentedStorage(disk, file.resolve("n1"), StorageOptions.defaults(), Runnable::run);
 
-    assertThatThrownBy(
-            () ->
-                storage.bootstrap(
-                    StorageFixture.CLUSTER,
-                    StorageFixture.GROUP,
-                    StorageFixture.NODE,
-                    StorageFixture.INITIAL,
-                    new SplittableRandom(1)))
+    assertThatThrownBy(() ->
+            storage.bootstrap(
+                StorageFixture.CLUSTER,
+                StorageFixture.GROUP,
+                StorageFixture.NODE,
+                StorageFixture.INITIAL,
+                new SplittableRandom(1)))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("cannot be created or written: choose another directory");
   }

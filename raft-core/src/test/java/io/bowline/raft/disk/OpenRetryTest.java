@@ -11,13 +11,12 @@ class OpenRetryTest {
   private int attempts;
 
   private String openAfter(int failures, IOException error) throws IOException {
-    return OpenRetry.open(
-        () -> {
-          if (attempts++ < failures) {
-            throw error;
-          }
-          return "opened";
-        });
+    return OpenRetry.open(() -> {
+      if (attempts++ < failures) {
+        throw error;
+      }
+      return "opened";
+    });
   }
 
   @Test

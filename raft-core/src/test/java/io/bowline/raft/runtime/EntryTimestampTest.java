@@ -16,11 +16,10 @@ class EntryTimestampTest {
 
     node.runtime
         .mailbox()
-        .execute(
-            () -> {
-              environment.pause(3 * SECOND);
-              node.offer(1);
-            });
+        .execute(() -> {
+          environment.pause(3 * SECOND);
+          node.offer(1);
+        });
     environment.run();
 
     assertThat(timeAt(node, 3) - timeAt(node, 2)).isEqualTo(3 * SECOND);

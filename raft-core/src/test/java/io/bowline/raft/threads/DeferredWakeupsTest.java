@@ -30,14 +30,11 @@ class DeferredWakeupsTest {
 
   @Test
   void wakeupsRunOnceAfterOutermostBatch() {
-    DeferredWakeups.run(
-        () -> {
-          DeferredWakeups.run(
-              () ->
-                  assertThat(Stream.of(log, apply, log).map(DeferredWakeups::tryDefer))
-                      .containsOnly(true));
-          assertThat(woken).isEmpty();
-        });
+    DeferredWakeups.run(() -> {
+      DeferredWakeups.run(() ->
+          assertThat(Stream.of(log, apply, log).map(DeferredWakeups::tryDefer)).containsOnly(true));
+      assertThat(woken).isEmpty();
+    });
 
     assertThat(woken).containsExactly("log", "apply");
     assertThat(DeferredWakeups.tryDefer(log)).isFalse();
@@ -47,24 +44,20 @@ class DeferredWakeupsTest {
   void batchOnOneThreadDoesNotDeferWakeupsOfOtherThreads() {
     Executor another = task -> new Thread(task).start();
 
-    DeferredWakeups.run(
-        () ->
-            assertThat(
-                    CompletableFuture.supplyAsync(() -> DeferredWakeups.tryDefer(log), another)
-                        .join())
-                .isFalse());
+    DeferredWakeups.run(() ->
+        assertThat(
+                CompletableFuture.supplyAsync(() -> DeferredWakeups.tryDefer(log), another).join())
+            .isFalse());
   }
 
   @Test
   void exceptionDoesNotSkipRemainingWakeups() {
-    assertThatThrownBy(
-            () ->
-                DeferredWakeups.run(
-                    () -> {
-                      DeferredWakeups.tryDefer(DeferredWakeupsTest::refuse);
-                      DeferredWakeups.tryDefer(log);
-                      refuse();
-                    }))
+    assertThatThrownBy(() ->
+            DeferredWakeups.run(() -> {
+              DeferredWakeups.tryDefer(DeferredWakeupsTest::refuse);
+              DeferredWakeups.tryDefer(log);
+              refuse();
+            }))
         .hasMessage("refused");
 
     assertThat(woken).containsExactly("log");

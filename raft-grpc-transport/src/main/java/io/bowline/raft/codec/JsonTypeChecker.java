@@ -143,12 +143,10 @@ final class JsonTypeChecker {
 
   private static boolean isApplyingCommand() {
     return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    frame ->
-                        frame.getMethodName().equals("apply")
-                            && StateMachine.class.isAssignableFrom(frame.getDeclaringClass())));
+        .walk(frames ->
+            frames.anyMatch(frame ->
+                frame.getMethodName().equals("apply")
+                    && StateMachine.class.isAssignableFrom(frame.getDeclaringClass())));
   }
 
   @SuppressWarnings("AnnotateFormatMethod") // The annotation is not among the dependencies.
@@ -390,12 +388,11 @@ final class JsonTypeChecker {
       }
       writer
           .properties()
-          .forEachRemaining(
-              it -> {
-                if (typeInfo == null || !typeInfo.property().equals(it.getName())) {
-                  checkSettable(type, (BeanPropertyWriter) it);
-                }
-              });
+          .forEachRemaining(it -> {
+            if (typeInfo == null || !typeInfo.property().equals(it.getName())) {
+              checkSettable(type, (BeanPropertyWriter) it);
+            }
+          });
     }
   }
 

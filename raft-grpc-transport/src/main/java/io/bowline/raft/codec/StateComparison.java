@@ -295,16 +295,15 @@ final class StateComparison {
     Optional<Set<String>> included =
         Optional.ofNullable(config.getDefaultPropertyInclusions(type, bean.getClassInfo()))
             .map(JsonIncludeProperties.Value::getIncluded);
-    fields.removeIf(
-        field -> {
-          String name = jsonNames.getOrDefault(field.getName(), field.getName());
-          // Jackson does not list an ignored field that it could not have seen anyway.
-          JsonIgnore marker = field.getAnnotation(JsonIgnore.class);
-          return ignored.contains(field.getName())
-              || (marker != null && marker.value())
-              || (included.isPresent() && !included.get().contains(name))
-              || isIgnoredType(config, field.getType());
-        });
+    fields.removeIf(field -> {
+      String name = jsonNames.getOrDefault(field.getName(), field.getName());
+      // Jackson does not list an ignored field that it could not have seen anyway.
+      JsonIgnore marker = field.getAnnotation(JsonIgnore.class);
+      return ignored.contains(field.getName())
+          || (marker != null && marker.value())
+          || (included.isPresent() && !included.get().contains(name))
+          || isIgnoredType(config, field.getType());
+    });
   }
 
   private static boolean isIgnoredType(DeserializationConfig config, Class<?> type) {

@@ -178,9 +178,8 @@ final class GrpcListener {
   /** Returns whether the server listens only on loopback addresses. */
   boolean isLoopback() {
     return server.getListenSockets().stream()
-        .allMatch(
-            socket ->
-                socket instanceof InetSocketAddress at && at.getAddress().isLoopbackAddress());
+        .allMatch(socket ->
+            socket instanceof InetSocketAddress at && at.getAddress().isLoopbackAddress());
   }
 
   int port() {

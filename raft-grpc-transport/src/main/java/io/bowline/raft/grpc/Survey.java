@@ -180,10 +180,9 @@ public record Survey(List<Answer> answers) {
     try {
       List<CompletableFuture<Answer>> asked =
           addresses.stream()
-              .map(
-                  address ->
-                      CompletableFuture.supplyAsync(
-                          () -> queryNode(admin, address, group, timeout), threads))
+              .map(address ->
+                  CompletableFuture.supplyAsync(
+                      () -> queryNode(admin, address, group, timeout), threads))
               .toList();
       return new Survey(asked.stream().map(CompletableFuture::join).toList());
     } finally {
@@ -222,11 +221,10 @@ public record Survey(List<Answer> answers) {
       HostView host = answer.host();
       if (host != null) {
         host.getGroupsList()
-            .forEach(
-                view ->
-                    groups
-                        .computeIfAbsent(view.getGroup(), any -> new ArrayList<>())
-                        .add(new Seen(answer.address(), host, view)));
+            .forEach(view ->
+                groups
+                    .computeIfAbsent(view.getGroup(), any -> new ArrayList<>())
+                    .add(new Seen(answer.address(), host, view)));
       }
     }
     groups.values().forEach(Survey::sortByAuthority);

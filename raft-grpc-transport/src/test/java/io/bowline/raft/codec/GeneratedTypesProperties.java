@@ -182,11 +182,8 @@ class GeneratedTypesProperties {
       String name = (templates.get(0).contains("sealed") ? "Sealed" : "T") + names++;
       List<String> parts =
           templates.stream()
-              .map(
-                  it ->
-                      it.replace("$N", name)
-                          .replace("$T", inner.type())
-                          .replace("$V", inner.value()))
+              .map(it ->
+                  it.replace("$N", name).replace("$T", inner.type()).replace("$V", inner.value()))
               .toList();
       declarations.append(parts.get(0)).append('\n');
       return new Sample(parts.get(1), parts.get(2));

@@ -416,12 +416,11 @@ class JsonTypeCheckerTest {
                 () -> CommandType.of("take", Codec.bool(), codec.withLenientReplies()),
                 () -> QueryType.of("has", codec, Codec.bool()),
                 () -> QueryType.of("get", Codec.bool(), Codec.optional(codec))))
-        .allSatisfy(
-            use ->
-                assertThat(problems(use))
-                    .singleElement()
-                    .asString()
-                    .contains("Queue.waiting", "sorted"));
+        .allSatisfy(use ->
+            assertThat(problems(use))
+                .singleElement()
+                .asString()
+                .contains("Queue.waiting", "sorted"));
     assertThat(problems(JacksonCodec.stable(new TypeReference<TimerMap<String>>() {})::checkType))
         .singleElement()
         .asString()

@@ -53,12 +53,11 @@ class LenientRepliesTest {
         .hasMessageContaining("note");
     assertThatThrownBy(() -> transfer(SENT, NEW, Codec.withStorageFallback(OLD)))
         .hasMessageContaining("note");
-    assertThatThrownBy(
-            () ->
-                transfer(
-                    Optional.of(SENT),
-                    Codec.optional(NEW),
-                    Codec.withStorageFallback(Codec.optional(OLD))))
+    assertThatThrownBy(() ->
+            transfer(
+                Optional.of(SENT),
+                Codec.optional(NEW),
+                Codec.withStorageFallback(Codec.optional(OLD))))
         .hasMessageContaining("note");
   }
 

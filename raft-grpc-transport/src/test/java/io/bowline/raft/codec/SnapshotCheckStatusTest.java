@@ -82,11 +82,10 @@ class SnapshotCheckStatusTest {
       assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.NotTaken.class);
       assertThat(node.status().join().service().failures())
           .singleElement()
-          .satisfies(
-              failure -> {
-                assertThat(failure.work()).isEqualTo("snapshot");
-                assertThat(failure.lastError()).contains("state[0] is a java.lang.Long");
-              });
+          .satisfies(failure -> {
+            assertThat(failure.work()).isEqualTo("snapshot");
+            assertThat(failure.lastError()).contains("state[0] is a java.lang.Long");
+          });
 
       client.submitAndWait(Long.MAX_VALUE).orElseThrow();
       assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);

@@ -155,21 +155,20 @@ class SnapshotRoundTripProperties {
   @Provide
   Arbitrary<Object> untyped() {
     return Combinators.combine(numbers(), texts())
-        .flatAs(
-            (numbers, texts) ->
-                Arbitraries.<Object>of(
-                    numbers.whole(),
-                    (int) numbers.whole(),
-                    (short) numbers.whole(),
-                    numbers.real(),
-                    numbers.single(),
-                    numbers.big(),
-                    numbers.decimal(),
-                    numbers,
-                    texts.toString(),
-                    new ArrayList<>(texts),
-                    new TreeSet<>(texts),
-                    Map.of(numbers.whole(), texts)));
+        .flatAs((numbers, texts) ->
+            Arbitraries.<Object>of(
+                numbers.whole(),
+                (int) numbers.whole(),
+                (short) numbers.whole(),
+                numbers.real(),
+                numbers.single(),
+                numbers.big(),
+                numbers.decimal(),
+                numbers,
+                texts.toString(),
+                new ArrayList<>(texts),
+                new TreeSet<>(texts),
+                Map.of(numbers.whole(), texts)));
   }
 
   static InputStream write(StateSnapshot snapshot) throws Exception {

@@ -63,7 +63,8 @@ class StableJsonTest {
       "byWide":{"2.0E23":1.2345679E8},"count":-7,"day":"MONDAY","exact":1.50,"flag":{},\
       "id":"00000000-0000-0001-0000-000000000002","narrow":1.2345679E8,"raw":"AP8=",\
       "special":["NaN",-0.0,null],"tags":["z","a"],"text":"é\\n\\"/\\uD83C\\uDF81\\uD83C",\
-      "wide":2.0E23}""";
+      "wide":2.0E23}\
+      """;
 
   @Test
   void writesAndReadsTheGoldenBytes() {

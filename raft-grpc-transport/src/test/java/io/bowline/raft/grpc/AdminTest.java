@@ -191,20 +191,18 @@ class AdminTest {
     RaftNode<String, Long> leads = group.nodes.get(group.leader());
     Future<?> unused =
         ForkJoinPool.commonPool()
-            .submit(
-                () ->
-                    admin.ask(
-                        leader,
-                        request().setEvents(true).build(),
-                        TIMEOUT,
-                        reply -> events.add(reply.getEvent())));
+            .submit(() ->
+                admin.ask(
+                    leader,
+                    request().setEvents(true).build(),
+                    TIMEOUT,
+                    reply -> events.add(reply.getEvent())));
     client("shop").submitAndWait("word");
     await()
-        .until(
-            () -> {
-              leads.watch(-1, Reach.MAJORITY).join();
-              return !events.isEmpty();
-            });
+        .until(() -> {
+          leads.watch(-1, Reach.MAJORITY).join();
+          return !events.isEmpty();
+        });
 
     // The status omits the free space if its query takes over a second.
     HostView host =
@@ -225,11 +223,10 @@ class AdminTest {
     assertThat(seen.getRefusedList())
         .anyMatch(sum -> sum.getReason().equals("invalid") && sum.getLast().contains("index=-1"));
     await()
-        .untilAsserted(
-            () ->
-                assertThat(events)
-                    .extracting(AdminEvent::getKind)
-                    .containsSubsequence("REFUSAL", "LEADERSHIP"));
+        .untilAsserted(() ->
+            assertThat(events)
+                .extracting(AdminEvent::getKind)
+                .containsSubsequence("REFUSAL", "LEADERSHIP"));
   }
 
   @Test
@@ -270,21 +267,19 @@ class AdminTest {
                 .getOutcome()
                 .getKind())
         .isEqualTo(AdminOutcome.Kind.DONE);
-    assertThatThrownBy(
-            () ->
-                admin.restore(
-                    leader,
-                    restoreRequest.build(),
-                    TIMEOUT,
-                    new SequenceInputStream(new ByteArrayInputStream(large), closed)))
+    assertThatThrownBy(() ->
+            admin.restore(
+                leader,
+                restoreRequest.build(),
+                TIMEOUT,
+                new SequenceInputStream(new ByteArrayInputStream(large), closed)))
         .hasMessageContaining("closed");
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(got)
-                    .containsExactly(
-                        Arrays.hashCode(large), "the upload ended before the backup was complete"));
+        .untilAsserted(() ->
+            assertThat(got)
+                .containsExactly(
+                    Arrays.hashCode(large), "the upload ended before the backup was complete"));
   }
 
   @Test
@@ -316,17 +311,14 @@ class AdminTest {
         List.of(new ClientRequest.Greet(1, ThreeNodeCluster.GROUP, TIMEOUT.toNanos(), null)));
     flood.send(
         LongStream.range(2, 102)
-            .<ClientRequest>mapToObj(
-                id ->
-                    new ClientRequest.OpenSession(
-                        id, ThreeNodeCluster.GROUP, TIMEOUT.toNanos(), new SessionKey(id, id)))
+            .<ClientRequest>mapToObj(id ->
+                new ClientRequest.OpenSession(
+                    id, ThreeNodeCluster.GROUP, TIMEOUT.toNanos(), new SessionKey(id, id)))
             .toList());
 
     await()
-        .until(
-            () ->
-                listener.replies.stream().filter(ClientReply.Done.class::isInstance).count()
-                    == 100);
+        .until(() ->
+            listener.replies.stream().filter(ClientReply.Done.class::isInstance).count() == 100);
     assertThat(shop.submitAndWait("word")).extracting("reply").isEqualTo(2L);
     assertThat(admin.status().join().service().refused())
         .noneMatch(sum -> sum.reason().equals("session_expired"));

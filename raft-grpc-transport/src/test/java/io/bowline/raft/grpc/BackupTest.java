@@ -219,10 +219,9 @@ class BackupTest {
     assertThat(
             node.admin()
                 .backup(
-                    sink(
-                        () -> {
-                          throw new AssertionError("no such bucket");
-                        }))
+                    sink(() -> {
+                      throw new AssertionError("no such bucket");
+                    }))
                 .join())
         .asString()
         .contains("SINK_FAILED", "no such bucket");
@@ -243,11 +242,10 @@ class BackupTest {
       assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
     }
     await()
-        .untilAsserted(
-            () ->
-                assertThat(directory.resolve("old/snapshots").toFile().list())
-                    .as("the stalled backup does not pin a snapshot")
-                    .hasSize(2));
+        .untilAsserted(() ->
+            assertThat(directory.resolve("old/snapshots").toFile().list())
+                .as("the stalled backup does not pin a snapshot")
+                .hasSize(2));
     never.complete("");
   }
 

@@ -69,12 +69,11 @@ class CaRotationTest {
       CompletableFuture<Long> written = CompletableFuture.supplyAsync(() -> write(client, stopped));
       try {
         change(() -> trust(old, next));
-        change(
-            () -> {
-              for (String holder : files.keySet()) {
-                next.issue(directory.resolve("tls-" + holder), "EC", -1, 90, uri(holder));
-              }
-            });
+        change(() -> {
+          for (String holder : files.keySet()) {
+            next.issue(directory.resolve("tls-" + holder), "EC", -1, 90, uri(holder));
+          }
+        });
         change(() -> trust(next));
       } finally {
         stopped.set(true);

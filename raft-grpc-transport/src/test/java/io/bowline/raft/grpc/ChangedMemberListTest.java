@@ -205,21 +205,18 @@ class ChangedMemberListTest {
       }
     }
     await()
-        .untilAsserted(
-            () ->
-                assertThat(nodes)
-                    .anySatisfy(
-                        node ->
-                            assertThat(node.admin().forced().change(moves.subList(0, 1)).join())
-                                .asString()
-                                .contains("members.md#change-an-address")));
+        .untilAsserted(() ->
+            assertThat(nodes)
+                .anySatisfy(node ->
+                    assertThat(node.admin().forced().change(moves.subList(0, 1)).join())
+                        .asString()
+                        .contains("members.md#change-an-address")));
     await()
-        .untilAsserted(
-            () -> {
-              nodes.forEach(node -> node.admin().forced().change(moves).join());
-              Membership stored = nodes.get(0).status().join().membership();
-              assertThat(hosts)
-                  .allMatch(host -> stored.member(host.node()).address().equals(host.address()));
-            });
+        .untilAsserted(() -> {
+          nodes.forEach(node -> node.admin().forced().change(moves).join());
+          Membership stored = nodes.get(0).status().join().membership();
+          assertThat(hosts)
+              .allMatch(host -> stored.member(host.node()).address().equals(host.address()));
+        });
   }
 }

@@ -184,14 +184,13 @@ class ClientConnectionTest {
 
       // Retry through the backoff. The next real attempt gets twice the time.
       await()
-          .until(
-              () -> {
-                String reason = listener.closed.poll();
-                if (reason != null) {
-                  clients.connect("127.0.0.1:" + silent.getLocalPort(), listener);
-                }
-                return reason != null && reason.contains("no hello within 4 s");
-              });
+          .until(() -> {
+            String reason = listener.closed.poll();
+            if (reason != null) {
+              clients.connect("127.0.0.1:" + silent.getLocalPort(), listener);
+            }
+            return reason != null && reason.contains("no hello within 4 s");
+          });
     }
   }
 
@@ -243,13 +242,12 @@ class ClientConnectionTest {
     assertThat(listener.replies)
         .filteredOn(r -> r instanceof ClientReply.Refused)
         .singleElement()
-        .satisfies(
-            r -> {
-              ClientReply.Refused refused = (ClientReply.Refused) r;
-              assertThat(refused.id()).isEqualTo(2);
-              assertThat(((Refusal.Invalid) refused.refusal()).detail())
-                  .contains("over the limit of 67108864");
-            });
+        .satisfies(r -> {
+          ClientReply.Refused refused = (ClientReply.Refused) r;
+          assertThat(refused.id()).isEqualTo(2);
+          assertThat(((Refusal.Invalid) refused.refusal()).detail())
+              .contains("over the limit of 67108864");
+        });
   }
 
   @Test
@@ -278,11 +276,10 @@ class ClientConnectionTest {
     assertThat(listener.replies)
         .filteredOn(r -> r instanceof ClientReply.Unknown)
         .singleElement()
-        .satisfies(
-            r ->
-                assertThat(((ClientReply.Unknown) r).reason())
-                    .contains("completed at index 7")
-                    .contains("limit of 1000"));
+        .satisfies(r ->
+            assertThat(((ClientReply.Unknown) r).reason())
+                .contains("completed at index 7")
+                .contains("limit of 1000"));
   }
 
   @Test

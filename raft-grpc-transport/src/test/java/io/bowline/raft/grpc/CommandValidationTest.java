@@ -103,10 +103,9 @@ class CommandValidationTest {
       cluster.restart(old);
       // The leader refuses until the restarted node has reported its level.
       await()
-          .until(
-              () ->
-                  cluster.node(cluster.leader()).admin().raiseApplicationLevel(2).join()
-                      instanceof MembershipOutcome.Done);
+          .until(() ->
+              cluster.node(cluster.leader()).admin().raiseApplicationLevel(2).join()
+                  instanceof MembershipOutcome.Done);
       assertThat(reply(client.submitAndWait(new Add("PEAR", 5L)))).isEqualTo(5);
       // Skip the last leader's transfer, which could wait a whole election timeout for a stopped
       // node.
@@ -144,14 +143,12 @@ class CommandValidationTest {
 
   @Test
   void secondLegacyCodecOfALevelIsRefused() {
-    assertThatThrownBy(
-            () ->
-                LocalCluster.start(
-                        1,
-                        node ->
-                            Stock.configure(node.group(new Stock()))
-                                .legacyCommands(1, Codec.utf8()))
-                    .close())
+    assertThatThrownBy(() ->
+            LocalCluster.start(
+                    1,
+                    node ->
+                        Stock.configure(node.group(new Stock())).legacyCommands(1, Codec.utf8()))
+                .close())
         .hasStackTraceContaining("legacyCommands is already set for level 1");
   }
 
@@ -250,10 +247,9 @@ class CommandValidationTest {
 
   @Test
   void legacyCodecMustBelongToALowerLevel() {
-    assertThatThrownBy(
-            () ->
-                LocalCluster.start(
-                    1, node -> withCodecs(node.group(new Gate())).legacyCommands(1, Codec.utf8())))
+    assertThatThrownBy(() ->
+            LocalCluster.start(
+                1, node -> withCodecs(node.group(new Gate())).legacyCommands(1, Codec.utf8())))
         .hasMessageContaining("legacyCommands(1) with applicationLevel=1");
   }
 
@@ -264,9 +260,8 @@ class CommandValidationTest {
             1,
             node ->
                 withCodecs(node.group(new Gate()))
-                    .admit(
-                        (submitter, command) ->
-                            submitter.isMember() || command.charAt(1) == 'k'))) {
+                    .admit((submitter, command) ->
+                        submitter.isMember() || command.charAt(1) == 'k'))) {
       reply(cluster.client().submitAndWait("ok"));
       assertInvalid(cluster.client().submitAndWait("no"), "from an anonymous caller");
       assertInvalid(cluster.client().submitAndWait(""), "admission check threw");

@@ -310,10 +310,9 @@ class FloodTest {
     RawHttp2Connection flood = floodConnection();
     ConnectionResourcePool pool = node.transport.admission().clients;
     CompletableFuture<Void> sent =
-        CompletableFuture.runAsync(
-            () ->
-                IntStream.range(0, 400)
-                    .forEach(i -> sendPartialMessage(flood, flood.openClientStream(), 30)));
+        CompletableFuture.runAsync(() ->
+            IntStream.range(0, 400)
+                .forEach(i -> sendPartialMessage(flood, flood.openClientStream(), 30)));
 
     await().atMost(Duration.ofSeconds(30)).until(() -> pool.receivedBytes() > 65 << 20);
     await()

@@ -98,11 +98,10 @@ class HostDirectoriesTest {
           : new ForwardingDiskFile(file) {
             @Override
             public void force(Completion done) {
-              done.after(
-                  () -> {
-                    beforeBadFsync.run();
-                    file.force();
-                  });
+              done.after(() -> {
+                beforeBadFsync.run();
+                file.force();
+              });
             }
           };
     }
@@ -190,10 +189,9 @@ class HostDirectoriesTest {
       await()
           .atMost(Duration.ofSeconds(20))
           .pollInterval(Duration.ofMillis(2))
-          .until(
-              () ->
-                  leader(group).map(node -> node.propose("x").join()).orElse(null)
-                      instanceof Outcome.Committed);
+          .until(() ->
+              leader(group).map(node -> node.propose("x").join()).orElse(null)
+                  instanceof Outcome.Committed);
     }
   }
 
@@ -216,11 +214,10 @@ class HostDirectoriesTest {
     write(BAD.subList(0, 1));
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(halted)
-                    .containsExactlyInAnyOrderElementsOf(
-                        BAD.stream().map(group -> "n1 " + group).toList()));
+        .untilAsserted(() ->
+            assertThat(halted)
+                .containsExactlyInAnyOrderElementsOf(
+                    BAD.stream().map(group -> "n1 " + group).toList()));
     write(BAD);
     write(GOOD);
   }
@@ -242,10 +239,8 @@ class HostDirectoriesTest {
       BAD.stream()
           .map(this::leader)
           .flatMap(Optional::stream)
-          .map(
-              node ->
-                  node.admin()
-                      .transfer(NodeId.of(NodeId.of("n2").equals(node.leader()) ? "n3" : "n2")))
+          .map(node ->
+              node.admin().transfer(NodeId.of(NodeId.of("n2").equals(node.leader()) ? "n3" : "n2")))
           .toList()
           .forEach(CompletableFuture::join);
       await()
@@ -254,11 +249,10 @@ class HostDirectoriesTest {
       write(GOOD);
 
       await()
-          .until(
-              () ->
-                  GOOD.stream()
-                      .map(first.groups()::get)
-                      .allMatch(node -> node.status().join().durableIndex() >= 3));
+          .until(() ->
+              GOOD.stream()
+                  .map(first.groups()::get)
+                  .allMatch(node -> node.status().join().durableIndex() >= 3));
       assertThat(warnings.containing("are being reset")).isEmpty();
     } finally {
       released.complete("");

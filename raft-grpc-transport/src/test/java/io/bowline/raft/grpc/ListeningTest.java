@@ -73,10 +73,9 @@ class ListeningTest {
 
   @Test
   void unknownHostNameFailsToBind() {
-    assertThatThrownBy(
-            () ->
-                TestHost.start(
-                    "n1", "no-such-host.invalid:0", TestHost.CLUSTER, TestHost.MAX_MESSAGE_BYTES))
+    assertThatThrownBy(() ->
+            TestHost.start(
+                "n1", "no-such-host.invalid:0", TestHost.CLUSTER, TestHost.MAX_MESSAGE_BYTES))
         .isInstanceOf(BindException.class)
         .hasMessageContaining("no-such-host.invalid:0");
   }
@@ -165,9 +164,8 @@ class ListeningTest {
 
     host.close();
 
-    assertThatCode(
-            () ->
-                TestHost.start("n1", address, TestHost.CLUSTER, TestHost.MAX_MESSAGE_BYTES).close())
+    assertThatCode(() ->
+            TestHost.start("n1", address, TestHost.CLUSTER, TestHost.MAX_MESSAGE_BYTES).close())
         .doesNotThrowAnyException();
   }
 

@@ -49,11 +49,10 @@ public final class ManualScheduler implements Scheduler {
   public void advanceUntil(Callable<Boolean> condition) {
     await()
         .pollInterval(Duration.ofMillis(2))
-        .until(
-            () -> {
-              advance(STEP);
-              return condition.call();
-            });
+        .until(() -> {
+          advance(STEP);
+          return condition.call();
+        });
   }
 
   /** Returns the number of pending tasks that are due within the given time. */
@@ -68,13 +67,12 @@ public final class ManualScheduler implements Scheduler {
    */
   void runShortTimersUntil(Duration horizon, Callable<Boolean> condition) {
     await()
-        .until(
-            () -> {
-              if (tasksDueWithin(horizon) > 0) {
-                advance(STEP);
-              }
-              return condition.call();
-            });
+        .until(() -> {
+          if (tasksDueWithin(horizon) > 0) {
+            advance(STEP);
+          }
+          return condition.call();
+        });
   }
 
   public void advanceGradually(Duration duration) {

@@ -141,39 +141,32 @@ class MetricsAndTracingTest {
     follower.propose("word").join();
 
     await()
-        .untilAsserted(
-            () -> {
-              assertThat(registry.get("bowline.leading").gauges())
-                  .filteredOn(gauge -> gauge.value() == 1)
-                  .singleElement()
-                  .matches(gauge -> id.equals(gauge.getId().getTag("node")));
-              assertThat(registry.get("bowline.leader.known").gauges())
-                  .extracting(Gauge::value)
-                  .containsExactly(1.0, 1.0, 1.0);
-              assertThat(registry.get("bowline.serving").gauges())
-                  .extracting(Gauge::value)
-                  .containsExactly(1.0, 1.0, 1.0);
-              assertThat(counterSum("bowline.elections.total", "node", id)).isPositive();
-              assertThat(counterSum("bowline.sessions.verdicts.total", "verdict", "duplicate"))
-                  .isEqualTo(3);
-              assertThat(counterSum("bowline.reads.total", "mode", "linearizable")).isEqualTo(1);
-              assertThat(counterSum("bowline.reads.total", "mode", "any_member")).isEqualTo(1);
-              assertThat(counterSum("bowline.refusals.total", "reason", "not_leader")).isEqualTo(1);
-              for (String timer :
-                  List.of(
-                      "bowline.apply.seconds",
-                      "bowline.log.fsync.seconds",
-                      "bowline.replication.seconds")) {
-                assertThat(registry.get(timer).tag("node", id).timer().count()).isPositive();
-                assertThat(
-                        registry
-                            .get(timer)
-                            .tag("node", id)
-                            .timer()
-                            .takeSnapshot()
-                            .histogramCounts())
-                    .isNotEmpty();
-              }
-            });
+        .untilAsserted(() -> {
+          assertThat(registry.get("bowline.leading").gauges())
+              .filteredOn(gauge -> gauge.value() == 1)
+              .singleElement()
+              .matches(gauge -> id.equals(gauge.getId().getTag("node")));
+          assertThat(registry.get("bowline.leader.known").gauges())
+              .extracting(Gauge::value)
+              .containsExactly(1.0, 1.0, 1.0);
+          assertThat(registry.get("bowline.serving").gauges())
+              .extracting(Gauge::value)
+              .containsExactly(1.0, 1.0, 1.0);
+          assertThat(counterSum("bowline.elections.total", "node", id)).isPositive();
+          assertThat(counterSum("bowline.sessions.verdicts.total", "verdict", "duplicate"))
+              .isEqualTo(3);
+          assertThat(counterSum("bowline.reads.total", "mode", "linearizable")).isEqualTo(1);
+          assertThat(counterSum("bowline.reads.total", "mode", "any_member")).isEqualTo(1);
+          assertThat(counterSum("bowline.refusals.total", "reason", "not_leader")).isEqualTo(1);
+          for (String timer :
+              List.of(
+                  "bowline.apply.seconds",
+                  "bowline.log.fsync.seconds",
+                  "bowline.replication.seconds")) {
+            assertThat(registry.get(timer).tag("node", id).timer().count()).isPositive();
+            assertThat(registry.get(timer).tag("node", id).timer().takeSnapshot().histogramCounts())
+                .isNotEmpty();
+          }
+        });
   }
 }

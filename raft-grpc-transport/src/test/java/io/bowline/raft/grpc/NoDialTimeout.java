@@ -84,9 +84,8 @@ public final class NoDialTimeout implements Scheduler {
   /** The retry of a group's refused handshake has the same delay as the dial timeout. */
   private static boolean isHandshakeRetry() {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(frame -> frame.getMethodName().equals("scheduleHandshakeRetry")));
+        .walk(frames ->
+            frames.anyMatch(frame -> frame.getMethodName().equals("scheduleHandshakeRetry")));
   }
 
   @Override

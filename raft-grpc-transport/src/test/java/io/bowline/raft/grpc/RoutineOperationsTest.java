@@ -160,11 +160,10 @@ class RoutineOperationsTest {
   private void awaitServing() {
     await()
         .atMost(Duration.ofSeconds(60))
-        .until(
-            () ->
-                hosts.values().stream()
-                    .flatMap(host -> host.groups().values().stream())
-                    .allMatch(RoutineOperationsTest::isServing));
+        .until(() ->
+            hosts.values().stream()
+                .flatMap(host -> host.groups().values().stream())
+                .allMatch(RoutineOperationsTest::isServing));
   }
 
   private static boolean isServing(RaftNode<?, ?> node) {

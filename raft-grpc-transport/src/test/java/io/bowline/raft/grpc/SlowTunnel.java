@@ -35,16 +35,15 @@ final class SlowTunnel implements AutoCloseable {
     int port = Integer.parseInt(target.substring(target.lastIndexOf(':') + 1));
     this.listener = new ServerSocket(0, 50, loopback);
     this.bytesPerSecond = bytesPerSecond;
-    start(
-        () -> {
-          while (true) {
-            Socket near = listener.accept();
-            Socket far = new Socket(loopback, port);
-            connections.incrementAndGet();
-            start(() -> forward(near, far));
-            start(() -> forward(far, near));
-          }
-        });
+    start(() -> {
+      while (true) {
+        Socket near = listener.accept();
+        Socket far = new Socket(loopback, port);
+        connections.incrementAndGet();
+        start(() -> forward(near, far));
+        start(() -> forward(far, near));
+      }
+    });
   }
 
   String address() {

@@ -130,11 +130,10 @@ class SnapshotOverGrpcTest {
       segments = files.filter(file -> file.toString().endsWith(".log")).toList();
     }
     await()
-        .until(
-            () -> {
-              write(200);
-              return segments.stream().noneMatch(Files::exists);
-            });
+        .until(() -> {
+          write(200);
+          return segments.stream().noneMatch(Files::exists);
+        });
   }
 
   private long receivedBytes() {

@@ -152,13 +152,12 @@ final class TestCertificateAuthority {
     if (uris.length > 0) {
       GeneralName[] names =
           Stream.of(uris)
-              .map(
-                  uri ->
-                      new GeneralName(
-                          uri.contains(":")
-                              ? GeneralName.uniformResourceIdentifier
-                              : GeneralName.dNSName,
-                          uri))
+              .map(uri ->
+                  new GeneralName(
+                      uri.contains(":")
+                          ? GeneralName.uniformResourceIdentifier
+                          : GeneralName.dNSName,
+                      uri))
               .toArray(GeneralName[]::new);
       certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
     }

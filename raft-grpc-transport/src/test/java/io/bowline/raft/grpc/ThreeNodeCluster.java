@@ -146,11 +146,10 @@ final class ThreeNodeCluster implements AutoCloseable {
         .until(
             () ->
                 IntStream.range(0, nodes.size())
-                    .filter(
-                        i ->
-                            nodes.get(i).isLeader()
-                                && nodes.stream()
-                                    .allMatch(node -> hosts.get(i).node().equals(node.leader())))
+                    .filter(i ->
+                        nodes.get(i).isLeader()
+                            && nodes.stream()
+                                .allMatch(node -> hosts.get(i).node().equals(node.leader())))
                     .findFirst(),
             OptionalInt::isPresent)
         .orElseThrow();

@@ -71,10 +71,8 @@ class TlsFilesTest {
     GrpcTransport.Builder builder =
         GrpcTransport.builder().listen("127.0.0.1:0").tls(ca.issue(directory, N1).tls());
 
-    assertThatThrownBy(
-            () ->
-                TestHost.start(
-                    builder, new LocalNode(TestHost.CLUSTER, NodeId.of("n2"), 1, 1 << 20)))
+    assertThatThrownBy(() ->
+            TestHost.start(builder, new LocalNode(TestHost.CLUSTER, NodeId.of("n2"), 1, 1 << 20)))
         .hasMessageContainingAll(
             "certificate identifies node 'n1'", "use a certificate for bowline://test/node/n2");
   }
@@ -83,12 +81,8 @@ class TlsFilesTest {
   void tokensAndAuthorizerRequireTls() {
     assertThatThrownBy(() -> GrpcClientTransport.builder().token(() -> "secret").build())
         .hasMessageContaining("set tls");
-    assertThatThrownBy(
-            () ->
-                GrpcTransport.builder()
-                    .listen("127.0.0.1:0")
-                    .authorizer(Authorizer.ALL_GROUPS)
-                    .build())
+    assertThatThrownBy(() ->
+            GrpcTransport.builder().listen("127.0.0.1:0").authorizer(Authorizer.ALL_GROUPS).build())
         .hasMessageContaining("set tls");
   }
 

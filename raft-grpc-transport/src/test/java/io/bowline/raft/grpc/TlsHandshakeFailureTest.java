@@ -64,11 +64,9 @@ class TlsHandshakeFailureTest {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       server.setSoTimeout(30_000);
       var error =
-          CompletableFuture.supplyAsync(
-              () ->
-                  TlsProbe.connect(
-                      GrpcClientTransport.builder().tls(tls),
-                      "127.0.0.1:" + server.getLocalPort()));
+          CompletableFuture.supplyAsync(() ->
+              TlsProbe.connect(
+                  GrpcClientTransport.builder().tls(tls), "127.0.0.1:" + server.getLocalPort()));
       server.accept().close();
 
       assertThat(error.get())

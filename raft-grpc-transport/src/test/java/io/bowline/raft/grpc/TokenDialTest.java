@@ -51,11 +51,10 @@ class TokenDialTest {
         NoDialTimeout.clients(
             GrpcClientTransport.builder()
                 .tls(Tls.trusting(TestHost.CLUSTER, files.authorities()))
-                .token(
-                    () -> {
-                      calls.incrementAndGet();
-                      return supplier.get();
-                    }));
+                .token(() -> {
+                  calls.incrementAndGet();
+                  return supplier.get();
+                }));
   }
 
   @AfterEach

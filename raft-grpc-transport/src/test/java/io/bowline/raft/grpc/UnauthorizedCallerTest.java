@@ -175,11 +175,10 @@ class UnauthorizedCallerTest {
     assertThat(refusal(GrpcClientTransport.builder().tls(wary.tls()), node.transport.address()))
         .contains("node 'n1'", "does not chain to a trusted CA");
     await()
-        .until(
-            () ->
-                !transportWarnings
-                    .containing("rejected this side's certificate", "node 'n1'", "valid from 20")
-                    .isEmpty());
+        .until(() ->
+            !transportWarnings
+                .containing("rejected this side's certificate", "node 'n1'", "valid from 20")
+                .isEmpty());
   }
 
   @Test
@@ -287,10 +286,9 @@ class UnauthorizedCallerTest {
                 builder
                     .authenticator(
                         token -> token.equals("secret") ? Optional.of("shop") : Optional.empty())
-                    .authorizer(
-                        (caller, group) ->
-                            caller.equals(new Caller(Caller.Role.CLIENT, "shop"))
-                                && group.equals(TestHost.GROUP)));
+                    .authorizer((caller, group) ->
+                        caller.equals(new Caller(Caller.Role.CLIENT, "shop"))
+                            && group.equals(TestHost.GROUP)));
     Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
     String address = node.transport.address();
 

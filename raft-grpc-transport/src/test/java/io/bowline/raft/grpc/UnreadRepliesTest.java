@@ -107,11 +107,10 @@ class UnreadRepliesTest {
       await()
           .atMost(Duration.ofSeconds(30))
           .pollInterval(Duration.ofMillis(200))
-          .until(
-              () -> {
-                nonReader.send(nonReader.openClientStream(), hundredQueries());
-                return !warnings.containing("reading replies").isEmpty();
-              });
+          .until(() -> {
+            nonReader.send(nonReader.openClientStream(), hundredQueries());
+            return !warnings.containing("reading replies").isEmpty();
+          });
       await().until(() -> transport.admission().clients.unsentBytes() == 0);
     }
   }

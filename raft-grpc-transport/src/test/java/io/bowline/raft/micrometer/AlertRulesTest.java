@@ -49,11 +49,10 @@ class AlertRulesTest {
           .withFailMessage("no case expects %s to fire", alert)
           .anyMatch(text -> text.startsWith(alert + " fires") && text.contains(expectation))
           .withFailMessage("no case expects %s to stay silent", alert)
-          .anyMatch(
-              text ->
-                  text.startsWith(alert + " stays silent")
-                      && text.contains("*fired")
-                      && !text.contains(expectation));
+          .anyMatch(text ->
+              text.startsWith(alert + " stays silent")
+                  && text.contains("*fired")
+                  && !text.contains(expectation));
     }
   }
 

@@ -72,10 +72,9 @@ class MetricsPageTest {
     assertThat(intervals).hasSize(1);
     assertThat(findMatches("\\[(\\d+[smh])]", OPERATIONS.resolve(file)))
         .isNotEmpty()
-        .allSatisfy(
-            range ->
-                assertThat(Duration.parse("PT" + range))
-                    .isGreaterThanOrEqualTo(intervals.get(0).multipliedBy(2)));
+        .allSatisfy(range ->
+            assertThat(Duration.parse("PT" + range))
+                .isGreaterThanOrEqualTo(intervals.get(0).multipliedBy(2)));
   }
 
   @Test
@@ -85,10 +84,8 @@ class MetricsPageTest {
             .toList();
 
     assertThat(rows).hasSameSizeAs(MetricDescriptions.BY_NAME.keySet());
-    MetricDescriptions.BY_NAME.forEach(
-        (name, text) ->
-            assertThat(rows)
-                .anyMatch(row -> row.startsWith("`" + name + "`") && row.endsWith(text)));
+    MetricDescriptions.BY_NAME.forEach((name, text) ->
+        assertThat(rows).anyMatch(row -> row.startsWith("`" + name + "`") && row.endsWith(text)));
   }
 
   @ParameterizedTest

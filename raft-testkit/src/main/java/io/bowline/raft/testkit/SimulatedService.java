@@ -210,22 +210,20 @@ public final class SimulatedService<C, R> {
     CompletableFuture<Outcome<R>> result = new CompletableFuture<>();
     service
         .simulation()
-        .run(
-            () -> {
-              long serial = history.calls().size() + 1L;
-              RecordedCall<C> call = history.invoked(endpoint.slot, request, serial, mode);
-              call.setTimeout(endpoint.timeoutNanos);
-              CompletableFuture<Outcome<R>> future = call.send(endpoint.commands, endpoint.queries);
-              history.sent(call);
-              var unused =
-                  future.whenComplete(
-                      (outcome, thrown) -> {
-                        if (!endpoint.life.isDead()) {
-                          history.returned(call, outcome, thrown);
-                          result.complete(outcome);
-                        }
-                      });
-            });
+        .run(() -> {
+          long serial = history.calls().size() + 1L;
+          RecordedCall<C> call = history.invoked(endpoint.slot, request, serial, mode);
+          call.setTimeout(endpoint.timeoutNanos);
+          CompletableFuture<Outcome<R>> future = call.send(endpoint.commands, endpoint.queries);
+          history.sent(call);
+          var unused =
+              future.whenComplete((outcome, thrown) -> {
+                if (!endpoint.life.isDead()) {
+                  history.returned(call, outcome, thrown);
+                  result.complete(outcome);
+                }
+              });
+        });
     return result;
   }
 

@@ -110,11 +110,10 @@ class GeneratorModelTest {
     var old =
         unmodelled(Long::equals)
             .asking(
-                withModel(
-                    (RandomGenerator random, String text) -> {
-                      ofOld.add(text);
-                      return Long.valueOf(text);
-                    }))
+                withModel((RandomGenerator random, String text) -> {
+                  ofOld.add(text);
+                  return Long.valueOf(text);
+                }))
             // The replies are wrong, because a model need not know the other version's.
             .explainedBy(
                 "0",

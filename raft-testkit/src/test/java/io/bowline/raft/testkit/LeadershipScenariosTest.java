@@ -128,13 +128,12 @@ class LeadershipScenariosTest {
     List<Integer> killed = new ArrayList<>();
     Simulation simulation = cluster.cluster().simulation();
     network()
-        .observe(
-            (from, to, message) -> {
-              if (message instanceof Message.TimeoutNow && killed.isEmpty()) {
-                killed.add(to);
-                simulation.world(simulation.now(), to, "dies", () -> cluster.cluster().crash(to));
-              }
-            });
+        .observe((from, to, message) -> {
+          if (message instanceof Message.TimeoutNow && killed.isEmpty()) {
+            killed.add(to);
+            simulation.world(simulation.now(), to, "dies", () -> cluster.cluster().crash(to));
+          }
+        });
 
     cluster.strike(new OperatorFault.Stop(leader));
 

@@ -40,17 +40,16 @@ class MemberFaultTest {
     cluster
         .cluster()
         .network()
-        .observe(
-            (from, to, message) -> {
-              Membership own = cluster.cluster().protocol().node(from).effectiveMembership();
-              if (from == leader
-                  && message instanceof Message.RequestVote
-                  && own != null
-                  && ReferenceQuorum.incoming(own).size() == 1
-                  && !own.isJoint()) {
-                terms.add(message.term());
-              }
-            });
+        .observe((from, to, message) -> {
+          Membership own = cluster.cluster().protocol().node(from).effectiveMembership();
+          if (from == leader
+              && message instanceof Message.RequestVote
+              && own != null
+              && ReferenceQuorum.incoming(own).size() == 1
+              && !own.isJoint()) {
+            terms.add(message.term());
+          }
+        });
 
     assertThat(coverageAfter(new MemberFault.LastOfTwo()))
         .contains(MembershipCoverage.PROMOTED.text());

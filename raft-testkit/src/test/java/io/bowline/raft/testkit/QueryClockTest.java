@@ -60,11 +60,10 @@ class QueryClockTest {
           NOW.handledBy(none -> clock.getAsLong()),
           NOW_ON_VIEW.<Closeable>handledOnView(
               () -> () -> {}, (view, none, cancelled) -> clock.getAsLong()),
-          UNCHECKED.handledBy(
-              none -> {
-                estimates.addAndGet(clock.getAsLong() > lastTime ? 1 : 0);
-                return 0L;
-              }));
+          UNCHECKED.handledBy(none -> {
+            estimates.addAndGet(clock.getAsLong() > lastTime ? 1 : 0);
+            return 0L;
+          }));
     }
   }
 

@@ -123,11 +123,10 @@ class SimTestSummaryTest {
               .asking(
                   List.of(
                       put.command(1L), put.command(1L), put.command(0L), TYPES.get(1).command(0L)))
-              .endingWith(
-                  end ->
-                      end.calls().stream()
-                          .filter(ClientCall::isAcknowledgedCommand)
-                          .forEach(call -> SENT.add(call.request().value().toString()))));
+              .endingWith(end ->
+                  end.calls().stream()
+                      .filter(ClientCall::isAcknowledgedCommand)
+                      .forEach(call -> SENT.add(call.request().value().toString()))));
     }
   }
 

@@ -153,12 +153,11 @@ class TimersSimTest {
   private static void report(Leadership<String, Long> lead) {
     var unused =
         lead.propose("report")
-            .thenAccept(
-                outcome -> {
-                  if (outcome instanceof Outcome.Committed) {
-                    report(lead);
-                  }
-                });
+            .thenAccept(outcome -> {
+              if (outcome instanceof Outcome.Committed) {
+                report(lead);
+              }
+            });
   }
 
   @Tag("slow")
@@ -166,11 +165,10 @@ class TimersSimTest {
   void serviceWithTimersAndATaskSurvivesFaults(SimCluster cluster) {
     cluster.run(
         service(Leases::new)
-            .whileLeader(
-                lead -> {
-                  report(lead);
-                  return () -> {};
-                })
+            .whileLeader(lead -> {
+              report(lead);
+              return () -> {};
+            })
             .endingWith(end -> assertThat(end.replicas()).allMatch(TimersSimTest::holdsNoLease)));
   }
 
@@ -376,11 +374,10 @@ class TimersSimTest {
     SimulatedCluster cluster = SimulatedCluster.of(3).withLayout(layout);
     cluster.serve(
         service(Leases::new)
-            .whileLeader(
-                lead -> {
-                  started.add(lead.fencingToken());
-                  return () -> closed.add(lead.fencingToken());
-                }));
+            .whileLeader(lead -> {
+              started.add(lead.fencingToken());
+              return () -> closed.add(lead.fencingToken());
+            }));
     NodeId first = cluster.leader();
     cluster.letPass(Duration.ofSeconds(5));
 

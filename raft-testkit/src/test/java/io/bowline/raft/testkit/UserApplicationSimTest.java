@@ -105,14 +105,13 @@ class UserApplicationSimTest {
   void detectsInvariantViolation() {
     RunReport report =
         run(
-            service(
-                () ->
-                    new Bank() {
-                      @Override
-                      long credit(long amount) {
-                        return amount > 50 ? amount + 1 : amount;
-                      }
-                    }));
+            service(() ->
+                new Bank() {
+                  @Override
+                  long credit(long amount) {
+                    return amount > 50 ? amount + 1 : amount;
+                  }
+                }));
 
     assertThat(report.failure())
         .isNotNull()
@@ -125,17 +124,16 @@ class UserApplicationSimTest {
     AtomicInteger machines = new AtomicInteger();
     RunReport report =
         run(
-            withoutInvariant(
-                () -> {
-                  int which = machines.incrementAndGet();
-                  return new Bank() {
-                    @Override
-                    long credit(long amount) {
-                      // Deliberately return a different reply on each replica.
-                      return amount + which;
-                    }
-                  };
-                }));
+            withoutInvariant(() -> {
+              int which = machines.incrementAndGet();
+              return new Bank() {
+                @Override
+                long credit(long amount) {
+                  // Deliberately return a different reply on each replica.
+                  return amount + which;
+                }
+              };
+            }));
 
     assertThat(report.failure())
         .isNotNull()

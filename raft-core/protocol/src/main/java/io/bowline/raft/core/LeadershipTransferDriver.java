@@ -225,11 +225,10 @@ final class LeadershipTransferDriver {
   void onPeerSnapshotFailed() {
     boolean isAwaited =
         replicator.bySlot().stream()
-            .anyMatch(
-                peer ->
-                    peer != null
-                        && !peer.snapshot().isServed()
-                        && serving.problem(peer.peer()) == ServingProblem.NEEDS_SNAPSHOT);
+            .anyMatch(peer ->
+                peer != null
+                    && !peer.snapshot().isServed()
+                    && serving.problem(peer.peer()) == ServingProblem.NEEDS_SNAPSHOT);
     if (isAwaited && mayGiveWay()) {
       declineIfReplaced();
       giveWay("the leader cannot write a snapshot for a member");

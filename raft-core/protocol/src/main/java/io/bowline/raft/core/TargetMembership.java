@@ -287,18 +287,17 @@ final class TargetMembership {
     Stream.concat(earlier.stream(), members.stream())
         .filter(member -> member.address().equals(address) && !member.id().equals(id))
         .findFirst()
-        .ifPresent(
-            member ->
-                refuse(
-                    Reason.ADDRESS_TAKEN,
-                    "the address is already in use, because member '"
-                        + member.id()
-                        + "' is at "
-                        + address
-                        + ": give '"
-                        + id
-                        + "' an address of its own. If members have swapped addresses, move them "
-                        + "in one change; see docs/operations/members.md#change-an-address"));
+        .ifPresent(member ->
+            refuse(
+                Reason.ADDRESS_TAKEN,
+                "the address is already in use, because member '"
+                    + member.id()
+                    + "' is at "
+                    + address
+                    + ": give '"
+                    + id
+                    + "' an address of its own. If members have swapped addresses, move them "
+                    + "in one change; see docs/operations/members.md#change-an-address"));
   }
 
   private void replace(MemberChange.Replace replace) {

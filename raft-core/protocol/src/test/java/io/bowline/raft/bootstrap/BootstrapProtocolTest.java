@@ -355,10 +355,9 @@ class BootstrapProtocolTest extends BootstrapTestBase {
 
   @Test
   void initialListThatDiffersFromStoredHashIsRejected() {
-    assertThatThrownBy(
-            () ->
-                new BootstrapProtocol(
-                    id(1), state(1, 0, Founding.FRESH, list(4)), INITIAL_LIST, false, 0, 1))
+    assertThatThrownBy(() ->
+            new BootstrapProtocol(
+                id(1), state(1, 0, Founding.FRESH, list(4)), INITIAL_LIST, false, 0, 1))
         .isInstanceOf(IllegalArgumentException.class);
   }
 }

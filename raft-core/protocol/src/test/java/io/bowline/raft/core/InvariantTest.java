@@ -36,10 +36,9 @@ class InvariantTest {
     Map<Invariant, ThrowingCallable> violations = violations();
     assertThat(violations.keySet()).isEqualTo(EnumSet.allOf(Invariant.class));
     return violations.entrySet().stream()
-        .map(
-            e ->
-                DynamicTest.dynamicTest(
-                    e.getKey().name(), () -> assertReported(e.getKey(), e.getValue())));
+        .map(e ->
+            DynamicTest.dynamicTest(
+                e.getKey().name(), () -> assertReported(e.getKey(), e.getValue())));
   }
 
   private static void assertReported(Invariant invariant, ThrowingCallable breaking) {

@@ -48,15 +48,14 @@ class QuorumProperties {
     Arbitrary<List<Member.Role>> roles =
         Arbitraries.oneOf(single, joint)
             .filter(all -> all.stream().anyMatch(Member.Role::votesIncoming));
-    return roles.flatMap(
-        all ->
-            Combinators.combine(
-                    Arbitraries.longs().between(0, 12).array(long[].class).ofSize(all.size()),
-                    Arbitraries.bytes()
-                        .between((byte) 0, (byte) 2)
-                        .array(byte[].class)
-                        .ofSize(all.size()))
-                .as((values, votes) -> new Case(membership(all), values, votes)));
+    return roles.flatMap(all ->
+        Combinators.combine(
+                Arbitraries.longs().between(0, 12).array(long[].class).ofSize(all.size()),
+                Arbitraries.bytes()
+                    .between((byte) 0, (byte) 2)
+                    .array(byte[].class)
+                    .ofSize(all.size()))
+            .as((values, votes) -> new Case(membership(all), values, votes)));
   }
 
   private static Membership membership(List<Member.Role> roles) {

@@ -38,11 +38,10 @@ final class RandomCluster {
   final SnapshotSimulator snapshots;
   private final RandomGenerator random;
   private final PriorityQueue<Event> events =
-      new PriorityQueue<>(
-          (a, b) ->
-              a.time() != b.time()
-                  ? Long.compare(a.time(), b.time())
-                  : Long.compare(a.order(), b.order()));
+      new PriorityQueue<>((a, b) ->
+          a.time() != b.time()
+              ? Long.compare(a.time(), b.time())
+              : Long.compare(a.order(), b.order()));
   private final Set<String> blockedLinks = new HashSet<>();
   private final Map<String, Long> reads = new LinkedHashMap<>();
   private final double lossRate;

@@ -85,10 +85,8 @@ class ReconfigurationPlannerProperties {
     Membership now =
         Membership.of(
                 IntStream.rangeClosed(1, 3)
-                    .mapToObj(
-                        i ->
-                            Member.voter(id(i), id(i) + ":0")
-                                .withIncarnation(newIncarnation(id(i))))
+                    .mapToObj(i ->
+                        Member.voter(id(i), id(i) + ":0").withIncarnation(newIncarnation(id(i))))
                     .toArray(Member[]::new))
             .withFeatureLevel(1);
     for (int round = 0; round < ROUNDS; round++) {
@@ -160,8 +158,7 @@ class ReconfigurationPlannerProperties {
   private static boolean isTargeted(List<MemberChange> changes, Member member, String... kinds) {
     return changes.stream()
         .map(Object::toString)
-        .anyMatch(
-            text ->
-                text.contains("=" + member.id()) && Stream.of(kinds).anyMatch(text::startsWith));
+        .anyMatch(text ->
+            text.contains("=" + member.id()) && Stream.of(kinds).anyMatch(text::startsWith));
   }
 }

@@ -80,11 +80,10 @@ class ReconfigurationPlannerTest {
     members = steps.get(steps.size() - 1);
     return steps.stream()
         .skip(1)
-        .map(
-            step ->
-                RecordText.write(new Effect.MembershipChanged(0, step))
-                    .replaceFirst(".*?membership=", "")
-                    .replaceAll("/n\\d+:1", ""))
+        .map(step ->
+            RecordText.write(new Effect.MembershipChanged(0, step))
+                .replaceFirst(".*?membership=", "")
+                .replaceAll("/n\\d+:1", ""))
         .toList();
   }
 
@@ -214,11 +213,10 @@ class ReconfigurationPlannerTest {
             new Replace(id(9), N2, "n2:1"),
             Reason.UNKNOWN_MEMBER);
 
-    redundant.forEach(
-        (change, reason) -> {
-          assertThat(plan(change).isSatisfied()).isTrue();
-          assertThat(reason(plan(change).redundancyRefusal())).isEqualTo(reason);
-        });
+    redundant.forEach((change, reason) -> {
+      assertThat(plan(change).isSatisfied()).isTrue();
+      assertThat(reason(plan(change).redundancyRefusal())).isEqualTo(reason);
+    });
     assertThat(plan(new Promote(N2)).redundancyRefusal()).isNull();
     assertThat(refusal(new Replace(id(9), N3, "n3:1")))
         .as("n3 is not a voter")
@@ -272,9 +270,8 @@ class ReconfigurationPlannerTest {
   @Test
   void compatibilityLevelRisesOnlyIfAllMembersSupportItAndNeverDecreases() {
     change(new AddLearner(N3, "n3:1"));
-    connected.replaceAll(
-        (id, was) ->
-            id.equals(N3) || id.equals(id(4)) ? was : new ReplicaInfo(was.incarnation(), 2, 3));
+    connected.replaceAll((id, was) ->
+        id.equals(N3) || id.equals(id(4)) ? was : new ReplicaInfo(was.incarnation(), 2, 3));
     assertThat(refusal(new RaiseFeatureLevel(2)))
         .as("a learner does not support the level")
         .isEqualTo(Reason.TOO_OLD);

@@ -105,11 +105,8 @@ final class ScenarioSetup {
     Membership membership = ((Effect.MembershipChanged) read).membership();
     List<Member> named =
         membership.members().stream()
-            .map(
-                m ->
-                    m.peer() != null
-                        ? m
-                        : m.withIncarnation(ScenarioCoreHarness.incarnationOf(m.id())))
+            .map(m ->
+                m.peer() != null ? m : m.withIncarnation(ScenarioCoreHarness.incarnationOf(m.id())))
             .toList();
     return new Membership(named, membership.settings());
   }

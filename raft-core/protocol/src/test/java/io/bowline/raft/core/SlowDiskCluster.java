@@ -73,9 +73,8 @@ final class SlowDiskCluster {
 
   private final Map<NodeId, Machine> machines = new LinkedHashMap<>();
   private final PriorityQueue<Event> events =
-      new PriorityQueue<>(
-          (a, b) ->
-              a.at() != b.at() ? Long.compare(a.at(), b.at()) : Long.compare(a.order(), b.order()));
+      new PriorityQueue<>((a, b) ->
+          a.at() != b.at() ? Long.compare(a.at(), b.at()) : Long.compare(a.order(), b.order()));
   private final long fsyncNanos;
   private long now;
   private long order;

@@ -46,11 +46,10 @@ class PayloadTest {
   void writeToDoesNotCopy() {
     List<byte[]> arrays = new ArrayList<>();
     List<byte[]> parts = new ArrayList<>();
-    PART.writeTo(
-        (bytes, offset, length) -> {
-          arrays.add(bytes);
-          parts.add(Arrays.copyOfRange(bytes, offset, offset + length));
-        });
+    PART.writeTo((bytes, offset, length) -> {
+      arrays.add(bytes);
+      parts.add(Arrays.copyOfRange(bytes, offset, offset + length));
+    });
 
     assertThat(arrays).singleElement().isSameAs(LETTERS);
     assertThat(parts).containsExactly(new byte[] {'b', 'c', 'd'});

@@ -66,10 +66,9 @@ class StorageCodecTest {
     return Stream.of(
         proxyThatForwardsOtherMethods(),
         new Generated(() -> null),
-        new Generated(
-            () -> {
-              throw new UnsupportedOperationException();
-            }));
+        new Generated(() -> {
+          throw new UnsupportedOperationException();
+        }));
   }
 
   @ParameterizedTest(name = "{index}")

@@ -35,7 +35,8 @@ final class DatabaseTool {
       Usage: DatabaseTool DATABASE [BACKUP [FEATURE_LEVEL APPLICATION_LEVEL]]
              DatabaseTool --tables SOURCE
              DatabaseTool --rows TABLE [--hex] SOURCE
-      SOURCE is a backup file or a stopped database, and is not changed.""";
+      SOURCE is a backup file or a stopped database, and is not changed.\
+      """;
   private static final String LEVELS =
       """
       Give the levels with which the group was bootstrapped:
@@ -43,7 +44,8 @@ final class DatabaseTool {
                            earlier release bootstrapped the group without autopilot
         APPLICATION_LEVEL  the highest level that the version which formed the group named in
                            applicationLevel, since, before or a limit; 1 if it named none
-      A wrong application level silently changes how the restored group applies commands.""";
+      A wrong application level silently changes how the restored group applies commands.\
+      """;
 
   private DatabaseTool() {}
 

@@ -96,11 +96,10 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
     timerFailure = null;
     index++;
     var unused =
-        unchecked(
-            () -> {
-              machine.apply(this);
-              return reply;
-            });
+        unchecked(() -> {
+          machine.apply(this);
+          return reply;
+        });
     if (timerFailure != null) {
       throw timerFailure;
     }

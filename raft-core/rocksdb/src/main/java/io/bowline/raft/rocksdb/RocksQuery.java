@@ -63,10 +63,8 @@ public final class RocksQuery<Q, A> {
             engine::openView,
             (view, request, cancelled) ->
                 answer(new RocksView(view, cancelled, clock), tables, request))
-        : type.handledBy(
-            request ->
-                answer(
-                    new RocksView(engine.latestForQueries(), () -> false, clock), tables, request));
+        : type.handledBy(request ->
+            answer(new RocksView(engine.latestForQueries(), () -> false, clock), tables, request));
   }
 
   private A answer(RocksView view, TableChecker tables, Q request) throws Exception {

@@ -152,22 +152,20 @@ public sealed class RocksView permits RocksTransaction {
   public final <K, V> Stream<Map.Entry<K, V>> scan(Table.Range<K, V> range) {
     requireUsable(range.table);
     return entries(range.span)
-        .map(
-            entry -> {
-              countReturnedRow(entry.getKey().length, entry.getValue().length);
-              return decode(range.table, range.table::decode, entry);
-            });
+        .map(entry -> {
+          countReturnedRow(entry.getKey().length, entry.getValue().length);
+          return decode(range.table, range.table::decode, entry);
+        });
   }
 
   /** Like {@link #scan(Table.Range)}, but returns only the keys, and decodes no values. */
   public final <K> Stream<K> keys(Table.Range<K, ?> range) {
     requireUsable(range.table);
     return entries(range.span)
-        .map(
-            entry -> {
-              countReturnedRow(entry.getKey().length, 0);
-              return decode(range.table, range.table::decodeKey, entry.getKey());
-            });
+        .map(entry -> {
+          countReturnedRow(entry.getKey().length, 0);
+          return decode(range.table, range.table::decodeKey, entry.getKey());
+        });
   }
 
   /**

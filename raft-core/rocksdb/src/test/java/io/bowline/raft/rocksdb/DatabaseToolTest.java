@@ -165,10 +165,8 @@ class DatabaseToolTest {
     Files.createFile(root.resolve("old/raft/restoring"));
 
     try (var state = RocksStateMachine.open(database, ADDER)) {
-      assertThatThrownBy(
-              () ->
-                  DurableState.backUp(
-                      state, root.resolve("old"), SETTINGS, backup, SnapshotPace.FREE))
+      assertThatThrownBy(() ->
+              DurableState.backUp(state, root.resolve("old"), SETTINGS, backup, SnapshotPace.FREE))
           .hasMessageContaining("incomplete restore");
     }
   }

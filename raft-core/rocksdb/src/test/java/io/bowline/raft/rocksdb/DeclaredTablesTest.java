@@ -123,11 +123,10 @@ class DeclaredTablesTest {
   @ParameterizedTest
   @ValueSource(strings = {"short", "more than eight bytes"})
   void reportsRetypedKeysWithoutRefusing(String key) throws Exception {
-    store(
-        tx -> {
-          tx.put(texts("jobs"), key, "");
-          HOLDS.put(tx, key, 5);
-        });
+    store(tx -> {
+      tx.put(texts("jobs"), key, "");
+      HOLDS.put(tx, key, 5);
+    });
 
     try (var machine =
         service
@@ -143,12 +142,11 @@ class DeclaredTablesTest {
   @Test
   void comparisonReportsABadValueInTheMiddleUntilItIsDeleted() throws Exception {
     Table<Long, Long> numbers = Table.of("jobs", KeyCodec.int64(), Codec.int64());
-    store(
-        tx -> {
-          LongStream.range(0, 100).forEach(i -> tx.put(numbers, i, i));
-          tx.put(JOBS, 50L, "x");
-          HOLDS.put(tx, "seat", 5);
-        });
+    store(tx -> {
+      LongStream.range(0, 100).forEach(i -> tx.put(numbers, i, i));
+      tx.put(JOBS, 50L, "x");
+      HOLDS.put(tx, "seat", 5);
+    });
 
     try (var machine = service.tables(numbers).timerTables(HOLDS).open(directory)) {
       assertThat(machine.checkStoredTables()).isEmpty();
@@ -167,11 +165,10 @@ class DeclaredTablesTest {
   @ValueSource(longs = {0, 99})
   void reportsABadValueAtEitherEndUntilItIsDeleted(long key) throws Exception {
     Table<Long, Long> numbers = Table.of("jobs", KeyCodec.int64(), Codec.int64());
-    store(
-        tx -> {
-          LongStream.range(0, 100).forEach(i -> tx.put(numbers, i, i));
-          tx.put(JOBS, key, "x");
-        });
+    store(tx -> {
+      LongStream.range(0, 100).forEach(i -> tx.put(numbers, i, i));
+      tx.put(JOBS, key, "x");
+    });
 
     try (var machine = service.tables(numbers).open(directory)) {
       assertThat(machine.checkStoredTables()).isEmpty();

@@ -268,12 +268,11 @@ class FullDiskTest {
           return 0L;
         };
     FutureTask<Boolean> write =
-        new FutureTask<>(
-            () -> {
-              Scripts.apply(state, tx -> tx.put(NAMES, 1L, "x".repeat(33 << 20)));
-              Scripts.apply(state, tx -> tx.put(NAMES, 2L, "waits"));
-              return true;
-            });
+        new FutureTask<>(() -> {
+          Scripts.apply(state, tx -> tx.put(NAMES, 1L, "x".repeat(33 << 20)));
+          Scripts.apply(state, tx -> tx.put(NAMES, 2L, "waits"));
+          return true;
+        });
     new Thread(write).start();
     retried.await();
 

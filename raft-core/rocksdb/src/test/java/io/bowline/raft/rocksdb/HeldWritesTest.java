@@ -78,12 +78,11 @@ class HeldWritesTest {
   void queriesSeeHeldWritesAndTheirTimerFiresInAnIdleGroup() {
     var service =
         cluster.serve(
-            ServiceUnderTest.of(
-                () -> {
-                  var machine = loans.inMemory();
-                  replicas.add(machine);
-                  return machine;
-                }));
+            ServiceUnderTest.of(() -> {
+              var machine = loans.inMemory();
+              replicas.add(machine);
+              return machine;
+            }));
     NodeId leader = cluster.leader();
     cluster.letPass(Duration.ofSeconds(5));
     cluster.strike(new DiskFault.DiskStall(leader, Duration.ofMillis(1_200).toNanos()));
@@ -289,11 +288,10 @@ class HeldWritesTest {
     var machine = RocksStateMachine.create(interleaved, Scripts.APPLICATION);
     machine.holdWritesAfter(0);
     Scripts.applyAt(machine, 1, put(1, 1));
-    beforeView.add(
-        () -> {
-          Scripts.applyAt(machine, 2, tx -> tx.put(ROWS, 2L, tx.remove(ROWS, 1L).orElseThrow()));
-          return machine.holdWritesAfter(2);
-        });
+    beforeView.add(() -> {
+      Scripts.applyAt(machine, 2, tx -> tx.put(ROWS, 2L, tx.remove(ROWS, 1L).orElseThrow()));
+      return machine.holdWritesAfter(2);
+    });
 
     assertThat(keys(machine)).containsExactly(2L);
   }

@@ -128,11 +128,10 @@ class RejectionTest {
     List<Reply> replies = new ArrayList<>();
 
     List<String> log =
-        Scripts.logOf(
-            () -> {
-              replies.addAll(run(machine, 0, throwing(new Rejection("no")), bug, bug));
-              return run(machine, MINUTE, bug);
-            });
+        Scripts.logOf(() -> {
+          replies.addAll(run(machine, 0, throwing(new Rejection("no")), bug, bug));
+          return run(machine, MINUTE, bug);
+        });
 
     assertThat(replies).containsExactly(RUN.rejection("no"), UNEXPECTED, UNEXPECTED);
     assertThat(machine.databaseMetrics()).containsEntry("handler.exceptions", 3L);
@@ -199,10 +198,9 @@ class RejectionTest {
     RocksTransaction tx = new RocksTransaction(failing, null, Map.of());
     assertThatThrownBy(() -> tx.get(NOTES, "a")).isSameAs(error);
 
-    assertThatThrownBy(
-            () ->
-                new RejectionPolicy(RejectionPolicy.Rules.NONE)
-                    .rejectOrThrow(new Rejection("no"), "", "", tx))
+    assertThatThrownBy(() ->
+            new RejectionPolicy(RejectionPolicy.Rules.NONE)
+                .rejectOrThrow(new Rejection("no"), "", "", tx))
         .isSameAs(error);
   }
 

@@ -73,11 +73,10 @@ class RepeatingTimersTest {
   @Test
   void warnsIfTheWriteLimitEndsTheLoop() {
     RocksService service =
-        service(
-            (key, tx) -> {
-              tx.put(ROWS, key, new byte[6_000]);
-              TIMERS.schedule(tx, key, Duration.ZERO);
-            });
+        service((key, tx) -> {
+          tx.put(ROWS, key, new byte[6_000]);
+          TIMERS.schedule(tx, key, Duration.ZERO);
+        });
 
     run(service.maxWriteBytes(10_000), 1);
 
@@ -96,11 +95,10 @@ class RepeatingTimersTest {
   @Test
   void staysSilentIfTheHandlersRollBack() {
     run(
-        service(
-            (key, tx) -> {
-              TIMERS.schedule(tx, key, Duration.ZERO);
-              tx.rollback();
-            }),
+        service((key, tx) -> {
+          TIMERS.schedule(tx, key, Duration.ZERO);
+          tx.rollback();
+        }),
         1_500);
 
     assertThat(fired).hasValue(1_500);

@@ -230,11 +230,10 @@ class RocksServiceTest {
     var machine = service.timers(A, (key, tx) -> {}).inMemory();
 
     List<String> log =
-        Scripts.logOf(
-            () -> {
-              run(machine, 0, tx -> A.put(tx, 1L, 5), tx -> B.put(tx, 1L, 5));
-              return run(machine, 0, tx -> B.put(tx, 2L, 5));
-            });
+        Scripts.logOf(() -> {
+          run(machine, 0, tx -> A.put(tx, 1L, 5), tx -> B.put(tx, 1L, 5));
+          return run(machine, 0, tx -> B.put(tx, 2L, 5));
+        });
 
     assertThat(log).singleElement().asString().contains("WARN", "timer table 'b' has no handler");
   }

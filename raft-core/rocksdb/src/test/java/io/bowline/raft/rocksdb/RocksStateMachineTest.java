@@ -65,10 +65,8 @@ class RocksStateMachineTest {
     try (var state = Scripts.open(directory)) {
       Scripts.apply(state, tx -> tx.put(NAMES, 1L, "kept"));
 
-      assertThatThrownBy(
-              () ->
-                  Scripts.apply(
-                      state, tx -> tx.put(NAMES, 2L, "lost"), tx -> tx.put(NAMES, 3L, null)))
+      assertThatThrownBy(() ->
+              Scripts.apply(state, tx -> tx.put(NAMES, 2L, "lost"), tx -> tx.put(NAMES, 3L, null)))
           .isInstanceOf(NullPointerException.class);
       assertThat(names(state)).containsExactly("kept");
     }
@@ -90,10 +88,9 @@ class RocksStateMachineTest {
       for (String value : List.of("first", tooLargeToCache, "last")) {
         Scripts.apply(state, read, tx -> tx.put(NAMES, 0L, value));
       }
-      assertThatThrownBy(
-              () ->
-                  Scripts.apply(
-                      state, read, tx -> tx.put(NAMES, 0L, "lost"), tx -> tx.put(NAMES, 1L, null)))
+      assertThatThrownBy(() ->
+              Scripts.apply(
+                  state, read, tx -> tx.put(NAMES, 0L, "lost"), tx -> tx.put(NAMES, 1L, null)))
           .isInstanceOf(NullPointerException.class);
       Scripts.apply(state, read, tx -> tx.delete(NAMES, 0L));
       Scripts.apply(state, read);
@@ -199,15 +196,13 @@ class RocksStateMachineTest {
       StateSnapshot unread = state.snapshot();
       CountDownLatch reading = new CountDownLatch(1);
       CompletableFuture<Long> reader =
-          CompletableFuture.supplyAsync(
-              () ->
-                  state.inspect(
-                      view -> {
-                        while (view.scan(NAMES).count() == 2000) {
-                          reading.countDown();
-                        }
-                        return -1L;
-                      }));
+          CompletableFuture.supplyAsync(() ->
+              state.inspect(view -> {
+                while (view.scan(NAMES).count() == 2000) {
+                  reading.countDown();
+                }
+                return -1L;
+              }));
       reading.await();
 
       if (closing) {

@@ -325,14 +325,13 @@ class ScrubTest {
     List<File> listed = files(".*\\.sst");
     byte[] current = state.inspect(view -> view.get(VALUES, 0L).orElseThrow());
 
-    scrub(
-        () -> {
-          for (int i = 0; i < 100 && (isStored(value) || isStored(current)); i++) {
-            overwriteAndFlush();
-          }
-          assertThat(isStored(value) || isStored(current)).isFalse();
-          return assertThat(listed).filteredOn(file -> !file.exists()).hasSizeGreaterThan(1);
-        });
+    scrub(() -> {
+      for (int i = 0; i < 100 && (isStored(value) || isStored(current)); i++) {
+        overwriteAndFlush();
+      }
+      assertThat(isStored(value) || isStored(current)).isFalse();
+      return assertThat(listed).filteredOn(file -> !file.exists()).hasSizeGreaterThan(1);
+    });
   }
 
   /** Whether a table file contains the value, which is random and therefore not compressed. */

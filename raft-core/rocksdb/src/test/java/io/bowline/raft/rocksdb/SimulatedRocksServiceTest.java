@@ -71,11 +71,10 @@ class SimulatedRocksServiceTest {
     AtomicInteger recoveries = new AtomicInteger();
     var counting =
         ServiceUnderTest.of(SERVICE)
-            .recoveredBy(
-                machine -> {
-                  recoveries.incrementAndGet();
-                  return machine.afterCrash();
-                });
+            .recoveredBy(machine -> {
+              recoveries.incrementAndGet();
+              return machine.afterCrash();
+            });
 
     assertThat(ServiceUnderTest.of(SERVICE).replica().recoverAfterCrash()).isNotNull();
     assertThat(ServiceUnderTest.of(SERVICE::inMemory).replica().recoverAfterCrash()).isNull();
@@ -117,12 +116,9 @@ class SimulatedRocksServiceTest {
   void invariantSeesTheTimeOfTheLastCommand() {
     var service =
         touching(ServiceUnderTest.of(SERVICE))
-            .holding(
-                machine ->
-                    machine.inspect(
-                        view ->
-                            assertThat(view.get(TOUCHED, "key").orElse(0L))
-                                .isEqualTo(view.timeNanos())));
+            .holding(machine ->
+                machine.inspect(view ->
+                    assertThat(view.get(TOUCHED, "key").orElse(0L)).isEqualTo(view.timeNanos())));
 
     assertThat(run(PLAN, service).requirePassed().stateCalls().roundTrips()).isPositive();
   }
@@ -147,12 +143,9 @@ class SimulatedRocksServiceTest {
             .recoveredBy(RocksStateMachine::afterCrash)
             .asking(random -> "key")
             .querying(random -> "key")
-            .holding(
-                machine ->
-                    machine.inspect(
-                        view ->
-                            assertThat(view.get(TOUCHED, "key").orElse(0L))
-                                .isEqualTo(view.timeNanos())));
+            .holding(machine ->
+                machine.inspect(view ->
+                    assertThat(view.get(TOUCHED, "key").orElse(0L)).isEqualTo(view.timeNanos())));
 
     assertThat(run(PLAN.withMaxOperations(2_000), service).failure()).isNull();
   }

@@ -125,15 +125,14 @@ class TableScanTest {
     Scripts.Script scan =
         tx ->
             tx.scan(table)
-                .forEach(
-                    entry -> {
-                      seen.add(entry.getKey());
-                      if (entry.getKey() == 20) {
-                        tx.put(table, 15L, 0L);
-                        tx.put(table, 25L, 0L);
-                        tx.delete(table, 30L);
-                      }
-                    });
+                .forEach(entry -> {
+                  seen.add(entry.getKey());
+                  if (entry.getKey() == 20) {
+                    tx.put(table, 15L, 0L);
+                    tx.put(table, 25L, 0L);
+                    tx.delete(table, 30L);
+                  }
+                });
 
     try (var state = open(false)) {
       if (committed) {

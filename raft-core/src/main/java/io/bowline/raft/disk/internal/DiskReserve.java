@@ -165,11 +165,10 @@ public final class DiskReserve {
 
   /** Runs the action. If it fails for lack of space, releases the reserve and runs it again. */
   public void run(Completion.Action action) throws IOException {
-    call(
-        () -> {
-          action.run();
-          return true;
-        });
+    call(() -> {
+      action.run();
+      return true;
+    });
   }
 
   /** Like {@link #run}, for an operation with a result. */

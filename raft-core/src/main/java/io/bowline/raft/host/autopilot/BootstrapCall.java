@@ -50,11 +50,10 @@ public final class BootstrapCall {
     FoundingStatus status = runtime.bootstrapStatus();
     String stopped = status.stopped();
     if (runtime.bootstrapId() != null) {
-      runtime.statusOnRaftStage(
-          core ->
-              result.complete(
-                  new MembershipOutcome.Done(
-                      core.committed().id().index(), core.committed().membership())));
+      runtime.statusOnRaftStage(core ->
+          result.complete(
+              new MembershipOutcome.Done(
+                  core.committed().id().index(), core.committed().membership())));
     } else if (stopped != null && !stopped.equals(BootstrapProtocol.AWAITS_PERMISSION)) {
       result.complete(new Refused(Reason.NOT_SERVED, stopped));
     } else if (environment.nanoTime() - deadlineNanos >= 0) {

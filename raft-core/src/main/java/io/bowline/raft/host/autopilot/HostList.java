@@ -92,10 +92,9 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
         .map(Host::zone)
         .filter(other -> !other.equals(zone) && looseForm(other).equals(looseForm(zone)))
         .findFirst()
-        .ifPresent(
-            other ->
-                warnings.accept(
-                    "'" + zone + "' and '" + other + "' are different zones: spell them alike"));
+        .ifPresent(other ->
+            warnings.accept(
+                "'" + zone + "' and '" + other + "' are different zones: spell them alike"));
     hosts.put(id, new Host(address, zone));
   }
 

@@ -105,12 +105,11 @@ final class MissingReplicaTracker {
       }
     }
     missing.values().removeIf(this::isResolved);
-    attempts.forEach(
-        (group, attempt) -> {
-          if (host.isPaused() || !missing.containsKey(group)) {
-            attempt.stop();
-          }
-        });
+    attempts.forEach((group, attempt) -> {
+      if (host.isPaused() || !missing.containsKey(group)) {
+        attempt.stop();
+      }
+    });
     startAttempts();
   }
 
@@ -155,9 +154,8 @@ final class MissingReplicaTracker {
         .sorted(
             Comparator.comparing((MissingReplica replica) -> !isNamed(replica))
                 .thenComparingLong(replica -> replica.queuedNanos - now))
-        .filter(
-            replica ->
-                !attempts.containsKey(replica.group) && isLost(replica) && !mayBeDestroyed(replica))
+        .filter(replica ->
+            !attempts.containsKey(replica.group) && isLost(replica) && !mayBeDestroyed(replica))
         .limit(ReplicaReplacer.MAX_CONCURRENT - attempts.size())
         .toList()
         .forEach(this::startAttempt);
@@ -233,13 +231,12 @@ final class MissingReplicaTracker {
   @Nullable String describe() {
     return missing.values().stream()
         .min(Comparator.comparing(replica -> !attempts.containsKey(replica.group)))
-        .map(
-            replica ->
-                "group "
-                    + replica.group
-                    + (missing.size() > 1 ? " (1 of " + missing.size() + ")" : "")
-                    + " misses this host's replica: "
-                    + reason(replica))
+        .map(replica ->
+            "group "
+                + replica.group
+                + (missing.size() > 1 ? " (1 of " + missing.size() + ")" : "")
+                + " misses this host's replica: "
+                + reason(replica))
         .orElse(null);
   }
 

@@ -76,13 +76,9 @@ public final class LeaderBalancePlanner {
     List<Option> options = options(shares, groups, mayMove);
     return byCount(options)
         .or(() -> byLoad(options, shares))
-        .map(
-            best ->
-                new HostMessage.StartTransfer(
-                    best.report().group(),
-                    best.report().term(),
-                    best.report().leader(),
-                    best.to()));
+        .map(best ->
+            new HostMessage.StartTransfer(
+                best.report().group(), best.report().term(), best.report().leader(), best.to()));
   }
 
   private static List<Option> options(
@@ -112,23 +108,20 @@ public final class LeaderBalancePlanner {
    */
   private static Optional<Option> byLoad(List<Option> options, Map<NodeId, HostLoad> shares) {
     Map<Direction, Integer> lightest = new LinkedHashMap<>();
-    options.forEach(
-        option ->
-            lightest.merge(
-                new Direction(option.report().leader(), option.to()),
-                option.report().load(),
-                Math::min));
+    options.forEach(option ->
+        lightest.merge(
+            new Direction(option.report().leader(), option.to()),
+            option.report().load(),
+            Math::min));
     return options.stream()
-        .filter(
-            option ->
-                option.loadGap()
-                    >= Math.max(
-                        MIN_LOAD_GAP,
-                        Objects.requireNonNull(shares.get(option.report().leader())).load / 4))
-        .filter(
-            option ->
-                narrowsLoadGap(
-                    option, lightest.get(new Direction(option.to(), option.report().leader()))))
+        .filter(option ->
+            option.loadGap()
+                >= Math.max(
+                    MIN_LOAD_GAP,
+                    Objects.requireNonNull(shares.get(option.report().leader())).load / 4))
+        .filter(option ->
+            narrowsLoadGap(
+                option, lightest.get(new Direction(option.to(), option.report().leader()))))
         .max(Comparator.comparingDouble(Option::gain));
   }
 

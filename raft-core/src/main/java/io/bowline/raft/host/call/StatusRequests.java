@@ -34,11 +34,10 @@ public final class StatusRequests<T> {
       outstanding++;
       newest = result;
     }
-    runtime.status(
-        core -> {
-          onAnswered();
-          result.complete(view.apply(core));
-        });
+    runtime.status(core -> {
+      onAnswered();
+      result.complete(view.apply(core));
+    });
     return result;
   }
 

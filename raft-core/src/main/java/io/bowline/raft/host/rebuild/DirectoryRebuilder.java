@@ -307,17 +307,16 @@ public final class DirectoryRebuilder {
     var unused =
         replacer
             .result()
-            .thenAccept(
-                result -> {
-                  Placement placement = service.placement();
-                  if (placement != null && result.isDone()) {
-                    placement.onRebuilt(rebuild.groups());
-                  }
-                  if (rebuilds.remove(target.path(), rebuild) && result.isDone()) {
-                    finishRebuild(target, journal);
-                    log(target).info("rebuilt from peers", "directory", target.path());
-                  }
-                });
+            .thenAccept(result -> {
+              Placement placement = service.placement();
+              if (placement != null && result.isDone()) {
+                placement.onRebuilt(rebuild.groups());
+              }
+              if (rebuilds.remove(target.path(), rebuild) && result.isDone()) {
+                finishRebuild(target, journal);
+                log(target).info("rebuilt from peers", "directory", target.path());
+              }
+            });
   }
 
   private void finishRebuild(Target target, RebuildJournal journal) {

@@ -232,10 +232,9 @@ public final class MembershipPoll {
             .thenComparing(GroupReport::hasQuorum);
     long now = environment.nanoTime();
     Map<GroupId, GroupReport> reports = new TreeMap<>();
-    histories.forEach(
-        (group, all) ->
-            reports.put(
-                group, all.stream().map(one -> summarize(one, now)).max(preference).orElseThrow()));
+    histories.forEach((group, all) ->
+        reports.put(
+            group, all.stream().map(one -> summarize(one, now)).max(preference).orElseThrow()));
     return reports;
   }
 

@@ -139,25 +139,24 @@ final class ReplacementResponder {
     ReplacementService.Placement placed = placement;
     replica
         .runtime()
-        .statusOnRaftStage(
-            core -> {
-              long index = core.committed().id().index();
-              boolean isStable = core.membershipIndex() == index && !core.effective().isJoint();
-              sender.send(
-                  to,
-                  new MembershipReport(
-                      nonce,
-                      replica.group(),
-                      groupCount,
-                      leads(replica),
-                      hasQuorum && isStable,
-                      problem.substring(0, Math.min(problem.length(), MAX_PROBLEM_LENGTH)),
-                      index,
-                      core.committed().membership(),
-                      bootstrapId,
-                      placed != null && placed.isPlaced(replica.group()),
-                      hasQuorum && hasServingQuorum(replica, core, to) ? core.commitIndex() : 0));
-            });
+        .statusOnRaftStage(core -> {
+          long index = core.committed().id().index();
+          boolean isStable = core.membershipIndex() == index && !core.effective().isJoint();
+          sender.send(
+              to,
+              new MembershipReport(
+                  nonce,
+                  replica.group(),
+                  groupCount,
+                  leads(replica),
+                  hasQuorum && isStable,
+                  problem.substring(0, Math.min(problem.length(), MAX_PROBLEM_LENGTH)),
+                  index,
+                  core.committed().membership(),
+                  bootstrapId,
+                  placed != null && placed.isPlaced(replica.group()),
+                  hasQuorum && hasServingQuorum(replica, core, to) ? core.commitIndex() : 0));
+        });
   }
 
   /** A leader cannot tell a damaged follower from a drained one, so neither counts. */

@@ -142,12 +142,11 @@ public final class ReplicaReplacer {
     attempts.keySet().retainAll(pending.keySet());
     active.retainAll(pending.keySet());
     Map<GroupId, String> problems = new TreeMap<>();
-    pending.forEach(
-        (group, lost) -> {
-          Attempt attempt = attempts.computeIfAbsent(group, any -> new Attempt(now));
-          advance(lost, attempt, reports.get(group), now);
-          problems.put(group, attempt.problem);
-        });
+    pending.forEach((group, lost) -> {
+      Attempt attempt = attempts.computeIfAbsent(group, any -> new Attempt(now));
+      advance(lost, attempt, reports.get(group), now);
+      problems.put(group, attempt.problem);
+    });
     int total = (int) candidates.stream().map(LostReplica::group).distinct().count();
     HostReplacement before = status;
     status =
@@ -162,14 +161,13 @@ public final class ReplicaReplacer {
 
   private List<LostReplica> ownMembers(Map<GroupId, GroupReport> reports) {
     List<LostReplica> members = new ArrayList<>();
-    reports.forEach(
-        (group, report) -> {
-          for (Member member : report.membership().members()) {
-            if (member.id().equals(self) && member.incarnation() != null && selection.test(group)) {
-              members.add(new LostReplica(group, member.incarnation()));
-            }
-          }
-        });
+    reports.forEach((group, report) -> {
+      for (Member member : report.membership().members()) {
+        if (member.id().equals(self) && member.incarnation() != null && selection.test(group)) {
+          members.add(new LostReplica(group, member.incarnation()));
+        }
+      }
+    });
     return members;
   }
 

@@ -188,16 +188,15 @@ public final class FailureTracker {
   public static String describe(Throwable thrown) {
     StringBuilder text = new StringBuilder();
     Throwable unused =
-        UserCodeGuard.attempt(
-            () -> {
-              text.append(thrown);
-              List<Throwable> causes = CauseChain.of(thrown.getCause());
-              for (Throwable cause : causes.subList(0, Math.min(causes.size(), MAX_CAUSES))) {
-                if (text.indexOf(String.valueOf(cause.getMessage())) < 0) {
-                  text.append("; caused by ").append(cause);
-                }
-              }
-            });
+        UserCodeGuard.attempt(() -> {
+          text.append(thrown);
+          List<Throwable> causes = CauseChain.of(thrown.getCause());
+          for (Throwable cause : causes.subList(0, Math.min(causes.size(), MAX_CAUSES))) {
+            if (text.indexOf(String.valueOf(cause.getMessage())) < 0) {
+              text.append("; caused by ").append(cause);
+            }
+          }
+        });
     return text.isEmpty() ? thrown.getClass().getName() : text.toString();
   }
 }

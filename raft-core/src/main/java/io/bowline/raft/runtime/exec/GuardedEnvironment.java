@@ -86,14 +86,13 @@ public final class GuardedEnvironment implements NodeEnvironment {
       background.incrementAndGet();
       boolean accepted = false;
       try {
-        delegate.execute(
-            () -> {
-              try {
-                guard.call("background work", task);
-              } finally {
-                background.decrementAndGet();
-              }
-            });
+        delegate.execute(() -> {
+          try {
+            guard.call("background work", task);
+          } finally {
+            background.decrementAndGet();
+          }
+        });
         accepted = true;
       } finally {
         if (!accepted) {

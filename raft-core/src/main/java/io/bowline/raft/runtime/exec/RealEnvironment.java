@@ -99,14 +99,11 @@ public final class RealEnvironment implements NodeEnvironment {
             new SynchronousQueue<>(),
             new DaemonThreadFactory(name + "-spare-callback"));
     timers = new BatchingTimerExecutor(new DaemonThreadFactory(name + "-timer"));
-    executors.forEach(
-        (stage, executor) -> {
-          long delay =
-              stage == Stage.STATE || stage == Stage.RESTORE
-                  ? LONG_STATE_TASK_NANOS
-                  : LONG_TASK_NANOS;
-          executor.detachLongTasks(check -> schedule(nanoTime() + delay, check));
-        });
+    executors.forEach((stage, executor) -> {
+      long delay =
+          stage == Stage.STATE || stage == Stage.RESTORE ? LONG_STATE_TASK_NANOS : LONG_TASK_NANOS;
+      executor.detachLongTasks(check -> schedule(nanoTime() + delay, check));
+    });
   }
 
   private void scheduleScaleUp(Runnable task) {

@@ -441,11 +441,10 @@ final class HandshakeProtocol {
     return !answered.founding().isComplete()
         && links.values().stream()
             .map(state -> state.remote)
-            .anyMatch(
-                known ->
-                    known != null
-                        && known.incarnation().equals(answered.incarnation())
-                        && bootstrap.allowsMessagesWith(known));
+            .anyMatch(known ->
+                known != null
+                    && known.incarnation().equals(answered.incarnation())
+                    && bootstrap.allowsMessagesWith(known));
   }
 
   private void onConfirmed(LinkState state) {

@@ -166,16 +166,15 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   // ---- any thread
 
   public void start() {
-    post(
-        () -> {
-          if (log.isQuietStart() && !bootstrap.isComplete()) {
-            scheduleProgressLog(QUIET_PROGRESS_LOG_NANOS);
-          } else {
-            logBootstrapProgress();
-          }
-          protocol.perform(bootstrap.start());
-          publishStatus();
-        });
+    post(() -> {
+      if (log.isQuietStart() && !bootstrap.isComplete()) {
+        scheduleProgressLog(QUIET_PROGRESS_LOG_NANOS);
+      } else {
+        logBootstrapProgress();
+      }
+      protocol.perform(bootstrap.start());
+      publishStatus();
+    });
   }
 
   public void stop() {
@@ -188,17 +187,15 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   /** Permits the creation of a bootstrap record, until the returned action runs, once. */
   public Runnable permitBootstrap() {
-    post(
-        () -> {
-          protocol.perform(bootstrap.onPermissionGranted());
+    post(() -> {
+      protocol.perform(bootstrap.onPermissionGranted());
+      publishStatus();
+    });
+    return () ->
+        post(() -> {
+          bootstrap.onPermissionEnded();
           publishStatus();
         });
-    return () ->
-        post(
-            () -> {
-              bootstrap.onPermissionEnded();
-              publishStatus();
-            });
   }
 
   public FoundingStatus bootstrapStatus() {
@@ -212,11 +209,10 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   @Override
   public void onLinkClosed(GroupLink link) {
-    post(
-        () -> {
-          warnings.onLinkClosed(link);
-          protocol.onClosed(link);
-        });
+    post(() -> {
+      warnings.onLinkClosed(link);
+      protocol.onClosed(link);
+    });
   }
 
   @Override
@@ -238,12 +234,11 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
       return;
     }
     queuedMessages.incrementAndGet();
-    postInline(
-        () -> {
-          queuedMessages.decrementAndGet();
-          protocol.onMessage(link, message);
-          receivedInIteration = true;
-        });
+    postInline(() -> {
+      queuedMessages.decrementAndGet();
+      protocol.onMessage(link, message);
+      receivedInIteration = true;
+    });
   }
 
   public void onMembershipChanged() {

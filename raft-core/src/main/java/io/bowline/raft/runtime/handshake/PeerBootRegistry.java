@@ -98,15 +98,14 @@ final class PeerBootRegistry {
     if (archive == null || archive.add(storage.identity().incarnation(), peer, remembered)) {
       return true;
     }
-    background.execute(
-        () -> {
-          try {
-            archive.save();
-            handshakeStage.accept(retry);
-          } catch (StorageException e) {
-            handshakeStage.accept(() -> onFailure("boots", e, retry));
-          }
-        });
+    background.execute(() -> {
+      try {
+        archive.save();
+        handshakeStage.accept(retry);
+      } catch (StorageException e) {
+        handshakeStage.accept(() -> onFailure("boots", e, retry));
+      }
+    });
     return false;
   }
 
@@ -123,22 +122,21 @@ final class PeerBootRegistry {
         bootId,
         isMember,
         (evicted, failure) ->
-            handshakeStage.accept(
-                () -> {
-                  if (failure != null) {
-                    onFailure(
-                        "peers",
-                        StorageException.of("cannot store a peer's boot ID", failure),
-                        () -> remember(replica, bootId, onDurable));
-                    return;
-                  }
-                  durable.remove(evicted);
-                  if (isStale(replica, bootId)) {
-                    return; // the peer restarted again during the write
-                  }
-                  durable.put(replica, bootId);
-                  onDurable.run();
-                }));
+            handshakeStage.accept(() -> {
+              if (failure != null) {
+                onFailure(
+                    "peers",
+                    StorageException.of("cannot store a peer's boot ID", failure),
+                    () -> remember(replica, bootId, onDurable));
+                return;
+              }
+              durable.remove(evicted);
+              if (isStale(replica, bootId)) {
+                return; // the peer restarted again during the write
+              }
+              durable.put(replica, bootId);
+              onDurable.run();
+            }));
   }
 
   private void onFailure(String file, StorageException failure, Runnable retry) {

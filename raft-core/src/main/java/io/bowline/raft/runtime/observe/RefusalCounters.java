@@ -23,9 +23,8 @@ public final class RefusalCounters {
   /** The metric tag for each refusal type, such as {@code not_leader}. */
   private static final List<String> REASONS =
       KINDS.stream()
-          .map(
-              kind ->
-                  kind.getSimpleName().replaceAll("(?<=.)([A-Z])", "_$1").toLowerCase(Locale.ROOT))
+          .map(kind ->
+              kind.getSimpleName().replaceAll("(?<=.)([A-Z])", "_$1").toLowerCase(Locale.ROOT))
           .toList();
 
   private static final long EVENT_INTERVAL_NANOS = 1_000_000_000L;

@@ -74,14 +74,13 @@ final class DeferredSends {
       return;
     }
     List<Effect.Send> released = new ArrayList<>(held.size());
-    held.removeIf(
-        send -> {
-          if (send.afterWrite() > durableWrite) {
-            return false;
-          }
-          released.add(send);
-          return true;
-        });
+    held.removeIf(send -> {
+      if (send.afterWrite() > durableWrite) {
+        return false;
+      }
+      released.add(send);
+      return true;
+    });
     for (int i = 0; i < released.size(); i++) {
       Effect.Send send = released.get(i);
       if (send.message().term() >= term && !isSuperseded(send, released, i + 1)) {

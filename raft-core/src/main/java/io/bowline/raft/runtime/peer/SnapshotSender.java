@@ -286,17 +286,16 @@ final class SnapshotSender {
   /** Notes which peers still need their transfers. The list is empty unless this node leads. */
   synchronized void onReplicationStatus(List<CoreStatus.Replication> peers) {
     long retained = files.retainedFrom();
-    transfers.replaceAll(
-        (to, open) -> {
-          CoreStatus.Replication peer =
-              peers.stream().filter(one -> one.to().equals(to)).findFirst().orElse(null);
-          long match = peer == null ? 0 : peer.matchIndex();
-          boolean isNeeded = peer != null && (!open.isSent() || match < retained);
-          boolean isCatchingUp = isNeeded && open.isSent() && match > open.matchIndex();
-          long usedAt = isCatchingUp ? environment.nanoTime() : open.usedAt();
-          return new OpenTransfer(
-              open.reader(), open.work(), usedAt, open.offset(), open.isSent(), match, isNeeded);
-        });
+    transfers.replaceAll((to, open) -> {
+      CoreStatus.Replication peer =
+          peers.stream().filter(one -> one.to().equals(to)).findFirst().orElse(null);
+      long match = peer == null ? 0 : peer.matchIndex();
+      boolean isNeeded = peer != null && (!open.isSent() || match < retained);
+      boolean isCatchingUp = isNeeded && open.isSent() && match > open.matchIndex();
+      long usedAt = isCatchingUp ? environment.nanoTime() : open.usedAt();
+      return new OpenTransfer(
+          open.reader(), open.work(), usedAt, open.offset(), open.isSent(), match, isNeeded);
+    });
   }
 
   /** Whether transfers outlive {@link #IDLE_TIMEOUT_NANOS} while their peers need them. */

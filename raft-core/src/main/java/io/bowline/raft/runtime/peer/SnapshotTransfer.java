@@ -346,13 +346,11 @@ public final class SnapshotTransfer {
       closeIdleTransfers();
       return;
     }
-    coreStatus.accept(
-        status ->
-            background.execute(
-                () -> {
-                  from.onReplicationStatus(status.peers());
-                  closeIdleTransfers();
-                }));
+    coreStatus.accept(status ->
+        background.execute(() -> {
+          from.onReplicationStatus(status.peers());
+          closeIdleTransfers();
+        }));
   }
 
   private void closeIdleTransfers() {

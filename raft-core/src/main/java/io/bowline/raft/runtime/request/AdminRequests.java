@@ -221,12 +221,11 @@ public final class AdminRequests {
     GroupSettings now = core.effective().settings();
     return core.role() == NodeRole.LEADER
         && request.changes().stream()
-            .anyMatch(
-                change ->
-                    (change instanceof MemberChange.RaiseFeatureLevel feature
-                            && feature.level() > now.featureLevel())
-                        || (change instanceof MemberChange.RaiseApplicationLevel application
-                            && application.level() > now.applicationLevel()));
+            .anyMatch(change ->
+                (change instanceof MemberChange.RaiseFeatureLevel feature
+                        && feature.level() > now.featureLevel())
+                    || (change instanceof MemberChange.RaiseApplicationLevel application
+                        && application.level() > now.applicationLevel()));
   }
 
   /** Reports a new member's catch-up progress. Reports are dropped if the callback falls behind. */
@@ -235,11 +234,10 @@ public final class AdminRequests {
     if (active != null && active.queuedReports().get() < Membership.MAX_MEMBERS) {
       Consumer<CatchUp> listener = active.change().parameters().progress();
       active.queuedReports().incrementAndGet();
-      callbacks.execute(
-          () -> {
-            active.queuedReports().decrementAndGet();
-            guard.call("the progress listener", () -> listener.accept(progress));
-          });
+      callbacks.execute(() -> {
+        active.queuedReports().decrementAndGet();
+        guard.call("the progress listener", () -> listener.accept(progress));
+      });
     }
   }
 

@@ -188,8 +188,7 @@ final class RepairTracker {
         }
       }
     }
-    counts.forEach(
-        (replica, count) ->
-            replica.report(metrics -> metrics.setCorruptFiles(count, obstacles.get(replica))));
+    counts.forEach((replica, count) ->
+        replica.report(metrics -> metrics.setCorruptFiles(count, obstacles.get(replica))));
   }
 }

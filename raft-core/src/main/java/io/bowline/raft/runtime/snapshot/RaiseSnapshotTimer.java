@@ -62,12 +62,11 @@ final class RaiseSnapshotTimer {
 
   private void requestIfMissing(long retryNanos) {
     if (files.keptFull().stream().noneMatch(last -> last.index() >= raiseIndex)) {
-      requestSnapshot.accept(
-          outcome -> {
-            if (outcome instanceof SnapshotOutcome.NotTaken) {
-              schedule(retryNanos, Math.min(2 * retryNanos, MAX_SPACING_NANOS));
-            }
-          });
+      requestSnapshot.accept(outcome -> {
+        if (outcome instanceof SnapshotOutcome.NotTaken) {
+          schedule(retryNanos, Math.min(2 * retryNanos, MAX_SPACING_NANOS));
+        }
+      });
     }
   }
 

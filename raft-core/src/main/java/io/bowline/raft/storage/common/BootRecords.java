@@ -151,11 +151,10 @@ public final class BootRecords {
     put(out, lastStart);
     out.putLong(inherited == null ? 0 : inherited.counter()).putInt(nonces.size());
     nonces.forEach(out::putLong);
-    links.forEach(
-        (link, boots) -> {
-          out.putLong(link.self()).putLong(link.peer()).putInt(boots.size());
-          boots.forEach(boot -> put(out, boot));
-        });
+    links.forEach((link, boots) -> {
+      out.putLong(link.self()).putLong(link.peer()).putInt(boots.size());
+      boots.forEach(boot -> put(out, boot));
+    });
     out.putInt(FieldCodec.checksum(out, 0, out.position(), new CRC32C()));
     return bytes;
   }

@@ -38,9 +38,8 @@ final class DroppedTail {
     this.first = first;
     this.replicas =
         Stream.concat(Stream.of(self), others.stream())
-            .filter(
-                one ->
-                    Objects.equals(one.identity().founding().id(), self.identity().founding().id()))
+            .filter(one ->
+                Objects.equals(one.identity().founding().id(), self.identity().founding().id()))
             .toList();
   }
 

@@ -45,9 +45,8 @@ final class UnfinishedRebuild {
     this.journal = new RebuildJournal(disk, directory);
     journal
         .replicas()
-        .forEach(
-            one ->
-                lost.computeIfAbsent(one.group(), any -> new ArrayList<>()).add(one.incarnation()));
+        .forEach(one ->
+            lost.computeIfAbsent(one.group(), any -> new ArrayList<>()).add(one.incarnation()));
   }
 
   /**

@@ -13,14 +13,13 @@ final class FrameCursor {
    */
   static int headersCrc(EntryBatch batch, FrameHeaderChecksum run) {
     run.reset();
-    batch.writeTo(
-        (bytes, offset, length) -> {
-          int at = offset;
-          while (at < offset + length) {
-            run.add(bytes, at);
-            at += Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
-          }
-        });
+    batch.writeTo((bytes, offset, length) -> {
+      int at = offset;
+      while (at < offset + length) {
+        run.add(bytes, at);
+        at += Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
+      }
+    });
     return run.value();
   }
 
@@ -35,16 +34,15 @@ final class FrameCursor {
   static void walk(EntryBatch batch, SparseLogIndex.FrameVisitor visitor) {
     int[] before = new int[1];
     int[] sum = new int[1];
-    batch.writeTo(
-        (bytes, offset, length) -> {
-          int at = offset;
-          while (at < offset + length) {
-            visitor.frame(Frame.index(bytes, at), before[0] + at - offset, sum[0]);
-            int next = at + Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
-            sum[0] += Frame.fingerprint(bytes, at, next);
-            at = next;
-          }
-          before[0] += length;
-        });
+    batch.writeTo((bytes, offset, length) -> {
+      int at = offset;
+      while (at < offset + length) {
+        visitor.frame(Frame.index(bytes, at), before[0] + at - offset, sum[0]);
+        int next = at + Frame.HEADER_BYTES + Frame.payloadLength(bytes, at);
+        sum[0] += Frame.fingerprint(bytes, at, next);
+        at = next;
+      }
+      before[0] += length;
+    });
   }
 }

@@ -92,17 +92,16 @@ public final class LegacyLog {
 
   /** Visits the entries from index 1 to {@link #last}. */
   public void forEach(EntryVisitor visitor) throws IOException {
-    scan(
-        (file, blocks) -> {
-          try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-            for (BlockHeader block : blocks) {
-              byte[] frames = new byte[block.byteLength()];
-              in.seek(block.offset() + BlockHeader.HEADER_BYTES);
-              in.readFully(frames);
-              visitFrames(file, block, frames, visitor);
-            }
-          }
-        });
+    scan((file, blocks) -> {
+      try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
+        for (BlockHeader block : blocks) {
+          byte[] frames = new byte[block.byteLength()];
+          in.seek(block.offset() + BlockHeader.HEADER_BYTES);
+          in.readFully(frames);
+          visitFrames(file, block, frames, visitor);
+        }
+      }
+    });
   }
 
   private void visitFrames(Path file, BlockHeader block, byte[] frames, EntryVisitor visitor)

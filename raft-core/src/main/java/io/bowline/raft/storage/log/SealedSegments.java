@@ -131,22 +131,18 @@ final class SealedSegments {
       return;
     }
     try {
-      background.execute(
-          () -> {
-            try {
-              if (removeOne()) {
-                cleanupListener.accept(null);
-                removeInBackground();
-              }
-            } catch (IOException e) {
-              cleanupListener.accept("cannot remove a compacted log file: " + e);
-              LOG.warn(
-                  e,
-                  "cannot remove a compacted log file; will retry",
-                  "directory",
-                  spares.directory());
-            }
-          });
+      background.execute(() -> {
+        try {
+          if (removeOne()) {
+            cleanupListener.accept(null);
+            removeInBackground();
+          }
+        } catch (IOException e) {
+          cleanupListener.accept("cannot remove a compacted log file: " + e);
+          LOG.warn(
+              e, "cannot remove a compacted log file; will retry", "directory", spares.directory());
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.debug("the host is closing; compacted log files will be removed after the next start");
     }

@@ -214,14 +214,13 @@ public final class SegmentedLog {
       if ((end > segmentBytes || mustSealEarly()) && !writer.isEmpty()) {
         writer.preallocator().allocateTo(writer.position() + SegmentFooter.BYTES);
         nextSegment.prepare(nextNumber(), initialPreallocation());
-        seal(
-            failure -> {
-              if (failure == null) {
-                startWrite(bytes, write, done);
-              } else {
-                done.completed(failure);
-              }
-            });
+        seal(failure -> {
+          if (failure == null) {
+            startWrite(bytes, write, done);
+          } else {
+            done.completed(failure);
+          }
+        });
         return;
       }
       // This also reserves space for the segment's footer, so that the file can be completed even
@@ -276,18 +275,17 @@ public final class SegmentedLog {
     isFsyncPending = true;
     writer
         .file()
-        .force(
-            failure -> {
-              isFsyncPending = false;
-              if (failure == null) {
-                writer.markDurable();
-                writer.segment().setDurableBytes(writer.position());
-                prepareAhead();
-                done.completed(null);
-              } else {
-                done.completed(failureLatch.record(failure));
-              }
-            });
+        .force(failure -> {
+          isFsyncPending = false;
+          if (failure == null) {
+            writer.markDurable();
+            writer.segment().setDurableBytes(writer.position());
+            prepareAhead();
+            done.completed(null);
+          } else {
+            done.completed(failureLatch.record(failure));
+          }
+        });
   }
 
   /**
@@ -303,14 +301,13 @@ public final class SegmentedLog {
     }
     writer
         .file()
-        .force(
-            failure -> {
-              if (failure != null) {
-                done.completed(failureLatch.record(failure));
-                return;
-              }
-              runOrWait(this::startNext, done);
-            });
+        .force(failure -> {
+          if (failure != null) {
+            done.completed(failureLatch.record(failure));
+            return;
+          }
+          runOrWait(this::startNext, done);
+        });
   }
 
   private void startNext() throws IOException {
@@ -453,14 +450,13 @@ public final class SegmentedLog {
       long number = nextNumber();
       long zerosOfNext = initialPreallocation();
       try {
-        background.execute(
-            () -> {
-              try {
-                prepare(zerosWanted ? zeros : null, nextWanted ? number : 0, zerosOfNext);
-              } finally {
-                preparing.set(false);
-              }
-            });
+        background.execute(() -> {
+          try {
+            prepare(zerosWanted ? zeros : null, nextWanted ? number : 0, zerosOfNext);
+          } finally {
+            preparing.set(false);
+          }
+        });
       } catch (RejectedExecutionException e) {
         // The executor is shutting down. Each write will allocate its own space.
         preparing.set(false);

@@ -61,15 +61,14 @@ final class SparseLogIndex {
     if (frames != null && block.byteLength() > ANCHOR_BYTES) {
       int framesEnd = block.byteLength();
       long framesAt = block.offset() + BlockHeader.HEADER_BYTES;
-      frames.walk(
-          (index, at, before) -> {
-            if (isFull(framesAt + at)) {
-              end[size - 1] = framesAt + at;
-              fingerprint[size - 1] += before;
-              push(index, in, framesAt + at, framesEnd - at);
-              fingerprint[size - 1] = -before;
-            }
-          });
+      frames.walk((index, at, before) -> {
+        if (isFull(framesAt + at)) {
+          end[size - 1] = framesAt + at;
+          fingerprint[size - 1] += before;
+          push(index, in, framesAt + at, framesEnd - at);
+          fingerprint[size - 1] = -before;
+        }
+      });
     }
     end[size - 1] = blockEnd;
     fingerprint[size - 1] += blockFingerprint;

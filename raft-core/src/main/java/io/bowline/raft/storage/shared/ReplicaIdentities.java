@@ -115,14 +115,13 @@ public final class ReplicaIdentities {
     }
     Consumer<BlockBuilder> records =
         block ->
-            fenced.forEach(
-                (owner, content) -> {
-                  // Skip a replica that was destroyed meanwhile, because a new identity record
-                  // would revive it.
-                  if (metadata.get(owner, RecordKind.IDENTITY) != null) {
-                    metadata.put(block, owner, RecordKind.IDENTITY, content);
-                  }
-                });
+            fenced.forEach((owner, content) -> {
+              // Skip a replica that was destroyed meanwhile, because a new identity record
+              // would revive it.
+              if (metadata.get(owner, RecordKind.IDENTITY) != null) {
+                metadata.put(block, owner, RecordKind.IDENTITY, content);
+              }
+            });
     int bytes =
         fenced.values().stream().mapToInt(one -> RecordKind.HEADER_BYTES + one.length).sum();
     writer.writeBlocking(new PendingWrite(null, bytes, records, true, any -> {}).usingReserve());

@@ -241,10 +241,8 @@ final class SegmentCleaner {
     contents
         .groups()
         .values()
-        .forEach(
-            log ->
-                log.extentsInSegment(oldest)
-                    .forEach(extent -> live.add(new LiveExtent(log, extent))));
+        .forEach(log ->
+            log.extentsInSegment(oldest).forEach(extent -> live.add(new LiveExtent(log, extent))));
     copy(live, true, true);
   }
 

@@ -45,25 +45,21 @@ final class SharedLogReplayer {
       throws CorruptFrameException {
     switch (kind) {
       case APPEND ->
-          content.writeTo(
-              (bytes, from, length) ->
-                  replayerFor(owner)
-                      .appended(EntryBatch.decode(bytes, from, from + length), logPosition));
+          content.writeTo((bytes, from, length) ->
+              replayerFor(owner)
+                  .appended(EntryBatch.decode(bytes, from, from + length), logPosition));
       case MOVED ->
-          content.writeTo(
-              (bytes, from, length) ->
-                  replayerFor(owner)
-                      .moved(EntryBatch.decode(bytes, from, from + length), logPosition));
+          content.writeTo((bytes, from, length) ->
+              replayerFor(owner).moved(EntryBatch.decode(bytes, from, from + length), logPosition));
       case RESET -> groups.remove(owner);
       case DESTROYED -> {
         groups.remove(owner);
         contents.metadata.remove(owner);
       }
       case IDENTITY, BALLOT, BEGIN, MET, PEER ->
-          content.writeTo(
-              (bytes, from, length) ->
-                  contents.metadata.register(
-                      owner, kind, Arrays.copyOfRange(bytes, from, from + length), logPosition));
+          content.writeTo((bytes, from, length) ->
+              contents.metadata.register(
+                  owner, kind, Arrays.copyOfRange(bytes, from, from + length), logPosition));
     }
     if (kind == RecordKind.BEGIN && groups.containsKey(owner)) {
       replayerFor(owner)

@@ -126,24 +126,22 @@ class AutopilotPlannerTest {
       Map<NodeId, HostReport> reports = new TreeMap<>();
       Map<NodeId, HostList.Host> listed = new TreeMap<>();
       target.forEach(id -> listed.put(id, new HostList.Host(id + ":1", "")));
-      hosts.forEach(
-          (id, host) -> {
-            Member member = Member.voter(id, id + ":1");
-            Incarnation second = new Incarnation(IDS.indexOf(id), 2);
-            if (host.role() != null) {
-              members.add(
-                  member.withIncarnation(new Incarnation(IDS.indexOf(id), 1)).as(host.role()));
-            }
-            if (host.isBeingReplaced()) {
-              members.add(member.withIncarnation(second).as(Role.LEARNER));
-            }
-            FoundingId joined = host.condition() == Condition.FORGOTTEN ? BOOTSTRAP : null;
-            List<Applicant> applicants =
-                host.applies() ? List.of(new Applicant(GROUP, second, joined)) : List.of();
-            if (host.condition() != Condition.SILENT && host.condition() != Condition.ABANDONED) {
-              reports.put(id, new HostReport(id + ":1", 0, 0, true, Map.of(), applicants));
-            }
-          });
+      hosts.forEach((id, host) -> {
+        Member member = Member.voter(id, id + ":1");
+        Incarnation second = new Incarnation(IDS.indexOf(id), 2);
+        if (host.role() != null) {
+          members.add(member.withIncarnation(new Incarnation(IDS.indexOf(id), 1)).as(host.role()));
+        }
+        if (host.isBeingReplaced()) {
+          members.add(member.withIncarnation(second).as(Role.LEARNER));
+        }
+        FoundingId joined = host.condition() == Condition.FORGOTTEN ? BOOTSTRAP : null;
+        List<Applicant> applicants =
+            host.applies() ? List.of(new Applicant(GROUP, second, joined)) : List.of();
+        if (host.condition() != Condition.SILENT && host.condition() != Condition.ABANDONED) {
+          reports.put(id, new HostReport(id + ":1", 0, 0, true, Map.of(), applicants));
+        }
+      });
       return AutopilotPlanner.plan(
           new HostList(listed, 0, 0),
           new AutopilotPlanner.View(

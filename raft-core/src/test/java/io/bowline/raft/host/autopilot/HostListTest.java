@@ -168,11 +168,10 @@ class HostListTest {
   @ValueSource(strings = {"aaabbc", "aaaab", "abcde"})
   void votersSpreadOverAsManyZonesAsPossible(String zones) {
     HostList list =
-        read(
-            () ->
-                IntStream.range(0, zones.length())
-                    .mapToObj(i -> "n" + i + "=host" + i + ":7101 zone=" + zones.charAt(i))
-                    .collect(joining(",")));
+        read(() ->
+            IntStream.range(0, zones.length())
+                .mapToObj(i -> "n" + i + "=host" + i + ":7101 zone=" + zones.charAt(i))
+                .collect(joining(",")));
     for (GroupId group : GROUPS) {
       assertThat(list.votersOf(group)).hasSize(3);
       assertThat(list.votersOf(group).stream().map(id -> list.hosts().get(id).zone()).distinct())

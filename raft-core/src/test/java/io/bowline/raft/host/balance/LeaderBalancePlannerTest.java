@@ -52,12 +52,8 @@ class LeaderBalancePlannerTest {
 
   private List<Integer> sums(ToIntFunction<LeaderReport> of) {
     return hosts.stream()
-        .map(
-            host ->
-                groups.values().stream()
-                    .filter(led -> led.leader().equals(host))
-                    .mapToInt(of)
-                    .sum())
+        .map(host ->
+            groups.values().stream().filter(led -> led.leader().equals(host)).mapToInt(of).sum())
         .toList();
   }
 
@@ -119,16 +115,12 @@ class LeaderBalancePlannerTest {
               .collect(Collectors.groupingBy(LeaderReport::leader, Collectors.counting()));
       groups
           .values()
-          .forEach(
-              group ->
-                  group
-                      .successors()
-                      .forEach(
-                          other ->
-                              assertThat(
-                                      led.getOrDefault(group.leader(), 0L)
-                                          - led.getOrDefault(other, 0L))
-                                  .isLessThan(2)));
+          .forEach(group ->
+              group
+                  .successors()
+                  .forEach(other ->
+                      assertThat(led.getOrDefault(group.leader(), 0L) - led.getOrDefault(other, 0L))
+                          .isLessThan(2)));
     }
   }
 }

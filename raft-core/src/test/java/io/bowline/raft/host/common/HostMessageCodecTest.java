@@ -122,10 +122,8 @@ class HostMessageCodecTest {
                 .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
                 .filter(Class::isRecord)
                 .toList());
-    ALL.forEach(
-        message ->
-            assertThat(HostMessageCodec.decode(HostMessageCodec.encode(message)))
-                .isEqualTo(message));
+    ALL.forEach(message ->
+        assertThat(HostMessageCodec.decode(HostMessageCodec.encode(message))).isEqualTo(message));
   }
 
   @Test
@@ -195,15 +193,14 @@ class HostMessageCodecTest {
             "refused: a", HostResult.refused("a"),
             "stale request: b", HostResult.stale("b"),
             "c", HostResult.failed("c"))
-        .forEach(
-            (text, result) -> {
-              HostMessage reply = new HostMessage.Reply(2, result);
-              assertThat(HexFormat.of().formatHex(bytes(reply)))
-                  .isEqualTo(
-                      "08%016x%04x%s",
-                      2, text.length(), HexFormat.of().formatHex(text.getBytes(UTF_8)));
-              assertThat(HostMessageCodec.decode(HostMessageCodec.encode(reply))).isEqualTo(reply);
-            });
+        .forEach((text, result) -> {
+          HostMessage reply = new HostMessage.Reply(2, result);
+          assertThat(HexFormat.of().formatHex(bytes(reply)))
+              .isEqualTo(
+                  "08%016x%04x%s",
+                  2, text.length(), HexFormat.of().formatHex(text.getBytes(UTF_8)));
+          assertThat(HostMessageCodec.decode(HostMessageCodec.encode(reply))).isEqualTo(reply);
+        });
   }
 
   @Test

@@ -58,9 +58,8 @@ class DurableStateRecordsTest {
 
     @Override
     public void store(List<StateRecord> changes) {
-      changes.forEach(
-          change ->
-              values.compute(HexFormat.of().formatHex(change.key()), (key, old) -> change.value()));
+      changes.forEach(change ->
+          values.compute(HexFormat.of().formatHex(change.key()), (key, old) -> change.value()));
     }
   }
 
@@ -180,17 +179,16 @@ class DurableStateRecordsTest {
     store.store(state.recordsFor(Entries.batch(11, 3, 1, 1)));
 
     new TreeMap<>(store.values)
-        .forEach(
-            (key, intact) -> {
-              for (int more : new int[] {-1, 1}) {
-                store.values.put(key, Arrays.copyOf(intact, intact.length + more));
-                assertThatThrownBy(this::open)
-                    .as(key)
-                    .isInstanceOf(StorageException.class)
-                    .hasMessageContaining("may be the only copy");
-              }
-              store.values.put(key, intact);
-            });
+        .forEach((key, intact) -> {
+          for (int more : new int[] {-1, 1}) {
+            store.values.put(key, Arrays.copyOf(intact, intact.length + more));
+            assertThatThrownBy(this::open)
+                .as(key)
+                .isInstanceOf(StorageException.class)
+                .hasMessageContaining("may be the only copy");
+          }
+          store.values.put(key, intact);
+        });
     Objects.requireNonNull(store.values.get("00"))[0]++;
     assertThatThrownBy(this::open).hasMessageContaining("version");
     store.values.remove("00");

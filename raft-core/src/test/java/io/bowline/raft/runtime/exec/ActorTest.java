@@ -125,13 +125,12 @@ class ActorTest {
     List<Runnable> taken = new ArrayList<>();
     boolean[] refuses = {true};
     QueueActor refused =
-        new QueueActor(
-            task -> {
-              if (refuses[0]) {
-                throw new RejectedExecutionException("full");
-              }
-              taken.add(task);
-            });
+        new QueueActor(task -> {
+          if (refuses[0]) {
+            throw new RejectedExecutionException("full");
+          }
+          taken.add(task);
+        });
     refused.waiting.add("a");
     assertThatThrownBy(refused::wake).isInstanceOf(RejectedExecutionException.class);
 

@@ -45,11 +45,10 @@ class CallbackExecutorTest {
 
     for (int i = 0; i < 1_000; i++) {
       int number = i;
-      callbacks.execute(
-          () -> {
-            order.add(number);
-            throw new AssertionError("callback " + number);
-          });
+      callbacks.execute(() -> {
+        order.add(number);
+        throw new AssertionError("callback " + number);
+      });
     }
 
     await().until(() -> order.size() == 1_000);
@@ -96,11 +95,10 @@ class CallbackExecutorTest {
     CompletableFuture<Boolean> released = new CompletableFuture<>();
 
     for (long i = started.getCount(); i > 0; i--) {
-      callbacks.execute(
-          () -> {
-            started.countDown();
-            released.join();
-          });
+      callbacks.execute(() -> {
+        started.countDown();
+        released.join();
+      });
     }
 
     boolean allStarted = started.await(20, SECONDS);

@@ -44,11 +44,10 @@ class FailureTrackerTest {
   @Test
   void countIsCorrectedIfItChangesWhileItIsPublished() {
     List<Integer> counts = new ArrayList<>();
-    tracker.onCountChanged(
-        count -> {
-          tracker.clear(Work.SNAPSHOT);
-          counts.add(count);
-        });
+    tracker.onCountChanged(count -> {
+      tracker.clear(Work.SNAPSHOT);
+      counts.add(count);
+    });
 
     tracker.record(Work.SNAPSHOT, "failed");
 

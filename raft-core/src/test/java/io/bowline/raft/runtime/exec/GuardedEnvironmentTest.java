@@ -39,10 +39,9 @@ class GuardedEnvironmentTest {
   void failedOrRejectedBackgroundTaskIsNotOutstanding() {
     nodeEnvironment
         .executor(Stage.BACKGROUND)
-        .execute(
-            () -> {
-              throw new AssertionError("foreign");
-            });
+        .execute(() -> {
+          throw new AssertionError("foreign");
+        });
     environment.run();
     environment.rejecting.add(Stage.BACKGROUND);
 

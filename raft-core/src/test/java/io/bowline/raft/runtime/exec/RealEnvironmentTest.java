@@ -59,10 +59,9 @@ class RealEnvironmentTest {
       released.complete(true);
     }
     await()
-        .until(
-            () ->
-                Thread.getAllStackTraces().keySet().stream()
-                    .noneMatch(thread -> thread.getName().startsWith("hung-")));
+        .until(() ->
+            Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().startsWith("hung-")));
   }
 
   @Test

@@ -58,15 +58,13 @@ class StageExecutorTest {
   void workerThatDiesWhileLoggingAFailureIsCounted() throws Exception {
     int deathsBefore = ThreadDeaths.count();
     CompletableFuture<Throwable> death = new CompletableFuture<>();
-    executor.execute(
-        () -> {
-          Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> death.complete(e));
-          GuardedLogger.divert(
-              (level, text) -> {
-                throw new OutOfMemoryError("while logging");
-              });
-          throw new OutOfMemoryError("in the task");
-        });
+    executor.execute(() -> {
+      Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> death.complete(e));
+      GuardedLogger.divert((level, text) -> {
+        throw new OutOfMemoryError("while logging");
+      });
+      throw new OutOfMemoryError("in the task");
+    });
 
     assertThat(death.get(20, SECONDS)).hasMessage("while logging");
     assertThat(ThreadDeaths.count()).isGreaterThan(deathsBefore);
@@ -87,13 +85,12 @@ class StageExecutorTest {
     awaitParked(submitProbe().join());
     CountDownLatch last = new CountDownLatch(1);
 
-    DeferredWakeups.run(
-        () -> {
-          executor.execute(this::blockUntilReleased);
-          executor.execute(this::blockUntilReleased);
-          executor.execute(last::countDown);
-          assertThat(executor.threads()).isOne();
-        });
+    DeferredWakeups.run(() -> {
+      executor.execute(this::blockUntilReleased);
+      executor.execute(this::blockUntilReleased);
+      executor.execute(last::countDown);
+      assertThat(executor.threads()).isOne();
+    });
 
     await().until(() -> last.getCount() == 0);
   }
@@ -107,16 +104,14 @@ class StageExecutorTest {
     awaitParked(first.orTimeout(20, SECONDS).join());
     Semaphore begun = new Semaphore(0);
 
-    DeferredWakeups.run(
-        () -> {
-          for (int i = 0; i < 4; i++) {
-            shortTaskPool.execute(
-                () -> {
-                  begun.release();
-                  blockUntilReleased();
-                });
-          }
+    DeferredWakeups.run(() -> {
+      for (int i = 0; i < 4; i++) {
+        shortTaskPool.execute(() -> {
+          begun.release();
+          blockUntilReleased();
         });
+      }
+    });
 
     for (int threads = 1; threads < 4; threads++) {
       assertThat(shortTaskPool.threads()).isEqualTo(threads);
@@ -176,11 +171,10 @@ class StageExecutorTest {
 
   @Test
   void exceptionOrInterruptDoesNotAffectNextTask() {
-    executor.execute(
-        () -> {
-          Thread.currentThread().interrupt();
-          throw new StackOverflowError();
-        });
+    executor.execute(() -> {
+      Thread.currentThread().interrupt();
+      throw new StackOverflowError();
+    });
     CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
     executor.execute(() -> interrupted.complete(Thread.currentThread().isInterrupted()));
 

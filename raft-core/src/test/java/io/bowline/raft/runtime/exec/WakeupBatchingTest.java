@@ -45,14 +45,13 @@ class WakeupBatchingTest {
     Runnable wake = () -> wakeups.add(done.get());
     CompletableFuture<Boolean> allQueued = new CompletableFuture<>();
     for (int i = 0; i < tasks; i++) {
-      executor.execute(
-          () -> {
-            allQueued.join();
-            done.incrementAndGet();
-            if (!DeferredWakeups.tryDefer(wake)) {
-              wake.run();
-            }
-          });
+      executor.execute(() -> {
+        allQueued.join();
+        done.incrementAndGet();
+        if (!DeferredWakeups.tryDefer(wake)) {
+          wake.run();
+        }
+      });
     }
     allQueued.complete(true);
     await().until(() -> wakeups.contains(tasks));

@@ -35,11 +35,10 @@ class EventFeedTest {
   @Test
   void subscriberThatThrowsGetsLaterEventsUntilItUnsubscribes() {
     Runnable cancel =
-        feed.subscribe(
-            event -> {
-              texts.add(event.text());
-              throw new IllegalStateException("broken");
-            });
+        feed.subscribe(event -> {
+          texts.add(event.text());
+          throw new IllegalStateException("broken");
+        });
     for (String text : List.of("a", "b")) {
       feed.publish(RaftEvent.Kind.DISK, text);
       environment.run();

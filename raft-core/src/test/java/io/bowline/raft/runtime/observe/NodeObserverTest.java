@@ -41,12 +41,11 @@ class NodeObserverTest {
   private List<String> warningsOf(Runnable action) {
     List<String> warnings = new ArrayList<>();
     GuardedLogger.Diversion previous =
-        GuardedLogger.divert(
-            (level, text) -> {
-              if (level.equals("WARN") || level.equals("ERROR")) {
-                warnings.add(text.get());
-              }
-            });
+        GuardedLogger.divert((level, text) -> {
+          if (level.equals("WARN") || level.equals("ERROR")) {
+            warnings.add(text.get());
+          }
+        });
     try {
       action.run();
     } finally {

@@ -66,9 +66,8 @@ class DirectorySafetyTest {
   private Process startHolder() throws IOException {
     String classPath =
         Stream.of(FileDisk.class, NodeId.class, DirectoryHolder.class, org.slf4j.Logger.class)
-            .map(
-                type ->
-                    new File(type.getProtectionDomain().getCodeSource().getLocation().getPath()))
+            .map(type ->
+                new File(type.getProtectionDomain().getCodeSource().getLocation().getPath()))
             .map(File::toString)
             .reduce((a, b) -> a + File.pathSeparator + b)
             .orElseThrow();
@@ -260,16 +259,15 @@ class DirectorySafetyTest {
       append(storage, Entries.batch(1, 1, 20, 200_000));
       List<Throwable> failures = new CopyOnWriteArrayList<>();
       Thread reader =
-          new Thread(
-              () -> {
-                try {
-                  for (int i = 0; i < 300; i++) {
-                    assertThat(storage.read(1 + i % 20, 200_000).isEmpty()).isFalse();
-                  }
-                } catch (Throwable e) {
-                  failures.add(e);
-                }
-              });
+          new Thread(() -> {
+            try {
+              for (int i = 0; i < 300; i++) {
+                assertThat(storage.read(1 + i % 20, 200_000).isEmpty()).isFalse();
+              }
+            } catch (Throwable e) {
+              failures.add(e);
+            }
+          });
       reader.start();
       long index = 21;
       while (reader.isAlive()) {

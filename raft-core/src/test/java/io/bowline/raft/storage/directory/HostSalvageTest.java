@@ -311,10 +311,8 @@ class HostSalvageTest {
 
     assertThatThrownBy(() -> plan.writeTo(TARGET, "yes", hosts.random, any -> {}))
         .hasMessageContaining("does not confirm this plan");
-    assertThatThrownBy(
-            () ->
-                plan.writeTo(
-                    HostFixture.directory(2), plan.confirmation(), hosts.random, any -> {}))
+    assertThatThrownBy(() ->
+            plan.writeTo(HostFixture.directory(2), plan.confirmation(), hosts.random, any -> {}))
         .hasMessageContaining("salvage into an empty directory");
     assertThat(disk.operations()).isEqualTo(operations);
   }

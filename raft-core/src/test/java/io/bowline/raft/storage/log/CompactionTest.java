@@ -383,11 +383,10 @@ class CompactionTest {
       assertThat(storage)
           .extracting("log", InstanceOfAssertFactories.type(SegmentedLog.class))
           .extracting(SegmentedLog::shape)
-          .satisfies(
-              shape -> {
-                assertThat(shape.runs()).allMatch(run -> run.first() > base);
-                assertThat(shape.memberships()).hasSize((int) (300 - base) / 10);
-              });
+          .satisfies(shape -> {
+            assertThat(shape.runs()).allMatch(run -> run.first() > base);
+            assertThat(shape.memberships()).hasSize((int) (300 - base) / 10);
+          });
     }
   }
 

@@ -105,18 +105,17 @@ class ExhaustiveIoErrorTest {
           disk.callsLeft = failing;
 
           Throwable thrown =
-              catchThrowable(
-                  () -> {
-                    RaftStorage opened =
-                        StorageFixture.on(disk)
-                            .resume(
-                                StorageFixture.CLUSTER,
-                                StorageFixture.GROUP,
-                                StorageFixture.NODE,
-                                new SplittableRandom(2));
-                    disk.callsLeft = -1;
-                    opened.close();
-                  });
+              catchThrowable(() -> {
+                RaftStorage opened =
+                    StorageFixture.on(disk)
+                        .resume(
+                            StorageFixture.CLUSTER,
+                            StorageFixture.GROUP,
+                            StorageFixture.NODE,
+                            new SplittableRandom(2));
+                disk.callsLeft = -1;
+                opened.close();
+              });
 
           assertThat(thrown instanceof StorageException)
               .as("start failed after an error in call %d", failing)
@@ -133,19 +132,18 @@ class ExhaustiveIoErrorTest {
           disk.callsLeft = failing;
 
           Throwable thrown =
-              catchThrowable(
-                  () -> {
-                    RaftStorage made =
-                        StorageFixture.on(disk)
-                            .bootstrap(
-                                StorageFixture.CLUSTER,
-                                StorageFixture.GROUP,
-                                StorageFixture.NODE,
-                                StorageFixture.INITIAL,
-                                new SplittableRandom(2));
-                    disk.callsLeft = -1;
-                    made.close();
-                  });
+              catchThrowable(() -> {
+                RaftStorage made =
+                    StorageFixture.on(disk)
+                        .bootstrap(
+                            StorageFixture.CLUSTER,
+                            StorageFixture.GROUP,
+                            StorageFixture.NODE,
+                            StorageFixture.INITIAL,
+                            new SplittableRandom(2));
+                disk.callsLeft = -1;
+                made.close();
+              });
 
           assertThat(thrown instanceof StorageException)
               .as("bootstrap failed after an error in call %d", failing)

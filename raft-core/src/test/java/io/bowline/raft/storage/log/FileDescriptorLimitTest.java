@@ -229,18 +229,17 @@ class FileDescriptorLimitTest {
     for (int r = 0; r < 4; r++) {
       SplittableRandom random = new SplittableRandom(r);
       readers.add(
-          new Thread(
-              () -> {
-                try {
-                  for (int i = 0; i < 300; i++) {
-                    long index = 1L + random.nextInt(60);
-                    EntryBatch read = storage.read(index, 100);
-                    assertThat(read.firstIndex()).isEqualTo(index);
-                  }
-                } catch (Throwable e) {
-                  failures.add(e);
-                }
-              }));
+          new Thread(() -> {
+            try {
+              for (int i = 0; i < 300; i++) {
+                long index = 1L + random.nextInt(60);
+                EntryBatch read = storage.read(index, 100);
+                assertThat(read.firstIndex()).isEqualTo(index);
+              }
+            } catch (Throwable e) {
+              failures.add(e);
+            }
+          }));
     }
     readers.forEach(Thread::start);
     for (Thread reader : readers) {

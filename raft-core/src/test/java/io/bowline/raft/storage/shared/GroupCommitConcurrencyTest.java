@@ -68,11 +68,10 @@ class GroupCommitConcurrencyTest extends SharedLogTestBase {
   void interruptingACallerDoesNotReachTheSharedFile() throws Exception {
     holds = true;
     FutureTask<Boolean> opening =
-        new FutureTask<>(
-            () -> {
-              bootstrap(A);
-              return Thread.interrupted();
-            });
+        new FutureTask<>(() -> {
+          bootstrap(A);
+          return Thread.interrupted();
+        });
     Thread caller = new Thread(opening);
     caller.start();
     assertThat(heldThread).succeedsWithin(TIMEOUT).isNotSameAs(caller);

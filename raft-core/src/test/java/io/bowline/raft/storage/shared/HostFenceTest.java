@@ -48,11 +48,10 @@ class HostFenceTest extends SharedLogTestBase {
     List<RaftStorage> running = List.of(createReplica(log, B), createReplica(log, C));
     List<Boolean> allFenced = new ArrayList<>();
     for (RaftStorage storage : running) {
-      storage.onFailure(
-          cause -> {
-            allFenced.add(running.stream().allMatch(one -> one.identity().fenced()));
-            throw new IllegalStateException("broken listener");
-          });
+      storage.onFailure(cause -> {
+        allFenced.add(running.stream().allMatch(one -> one.identity().fenced()));
+        throw new IllegalStateException("broken listener");
+      });
     }
 
     createReplica(log, A).fence("restored copy");

@@ -244,10 +244,9 @@ class SharedLogTest extends SharedLogTestBase {
     }
     holds.set(true);
     AtomicInteger completions = new AtomicInteger();
-    groups.forEach(
-        group ->
-            group.append(
-                List.of(Entries.batch(1, 1, 1, 10)), 0, failure -> completions.incrementAndGet()));
+    groups.forEach(group ->
+        group.append(
+            List.of(Entries.batch(1, 1, 1, 10)), 0, failure -> completions.incrementAndGet()));
 
     pendingFsyncs.remove(0).run();
     assertThat(completions).hasValue(1);

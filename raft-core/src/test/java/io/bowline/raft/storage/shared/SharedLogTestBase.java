@@ -80,9 +80,8 @@ abstract class SharedLogTestBase {
   }
 
   static void append(RaftStorage storage, long first, long term, int count, int bytes) {
-    assertCompletes(
-        completion ->
-            storage.append(List.of(Entries.batch(first, term, count, bytes)), 0, completion));
+    assertCompletes(completion ->
+        storage.append(List.of(Entries.batch(first, term, count, bytes)), 0, completion));
   }
 
   static void assertCompletes(Consumer<Completion> write) {

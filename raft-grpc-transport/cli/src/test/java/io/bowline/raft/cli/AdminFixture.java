@@ -122,26 +122,24 @@ final class AdminFixture implements AutoCloseable {
     await()
         .atMost(TIMEOUT)
         .ignoreExceptions()
-        .until(
-            () -> {
-              Survey.Seen best =
-                  requireNonNull(
-                          Survey.only(admin, nodes.addresses(), group, TIMEOUT).groups().get(group))
-                      .get(0);
-              admin.ask(
-                  best.address(),
-                  AdminRequest.newBuilder().setGroup(group).setTransfer("n1").build(),
-                  TIMEOUT,
-                  none -> {});
-              GroupView view = view(group);
-              return view.hasMayFail()
-                  && view.getTrouble().isEmpty()
-                  && view.getMembersList().stream()
-                      .allMatch(
-                          member ->
-                              member.getReplication().getAlive()
-                                  && member.getReplication().getApplied() > 0);
-            });
+        .until(() -> {
+          Survey.Seen best =
+              requireNonNull(
+                      Survey.only(admin, nodes.addresses(), group, TIMEOUT).groups().get(group))
+                  .get(0);
+          admin.ask(
+              best.address(),
+              AdminRequest.newBuilder().setGroup(group).setTransfer("n1").build(),
+              TIMEOUT,
+              none -> {});
+          GroupView view = view(group);
+          return view.hasMayFail()
+              && view.getTrouble().isEmpty()
+              && view.getMembersList().stream()
+                  .allMatch(member ->
+                      member.getReplication().getAlive()
+                          && member.getReplication().getApplied() > 0);
+        });
   }
 
   /** Returns the group's status on n1. */

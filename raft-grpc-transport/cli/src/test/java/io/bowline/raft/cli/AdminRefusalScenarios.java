@@ -42,9 +42,8 @@ final class AdminRefusalScenarios {
     tour.note("in another terminal, add n9 waits");
     CompletableFuture<CommandOutput> waits = tour.runAsync("admin add n9 " + unusedAddress);
     await()
-        .until(
-            () ->
-                waits.isDone() || tour.runUnrecorded("admin remove n9").out().contains("RUNNING"));
+        .until(() ->
+            waits.isDone() || tour.runUnrecorded("admin remove n9").out().contains("RUNNING"));
     tour.assertRefused("demote n2", "RUNNING");
     tour.assertSucceeds("cancel");
     tour.assertRefused("add n9 " + unusedAddress, waits.join(), "CANCELLED");

@@ -77,10 +77,9 @@ class AdminTourTest {
           .containsAll(refusalKeys("backup", BackupOutcome.Reason.values()));
       assertThat(BowlineMain.commandLine().getSubcommands().get("admin"))
           .isNotNull()
-          .satisfies(
-              admin ->
-                  assertThat(admin.getSubcommands().keySet())
-                      .allMatch(name -> tour.transcript.indexOf("$ bowline admin " + name) > 0));
+          .satisfies(admin ->
+              assertThat(admin.getSubcommands().keySet())
+                  .allMatch(name -> tour.transcript.indexOf("$ bowline admin " + name) > 0));
     }
   }
 
@@ -105,11 +104,10 @@ class AdminTourTest {
     CompletableFuture<CommandOutput> events = tour.runAsync("admin events --watch 20", printed);
     // The command does not say when it has subscribed, so cause events until it prints one.
     await()
-        .until(
-            () -> {
-              tour.runUnrecorded("admin snapshot");
-              return printed.toString(UTF_8).contains("taken at index");
-            });
+        .until(() -> {
+          tour.runUnrecorded("admin snapshot");
+          return printed.toString(UTF_8).contains("taken at index");
+        });
     tour.assertSucceeds("transfer n2", "n2 leads");
     tour.assertSucceeds(
         "hand-over --nodes " + tour.address(2), "leads in term", "n2 leads no group");
@@ -220,12 +218,9 @@ class AdminTourTest {
 
   private static void awaitCounts(RaftNode<String, Long> node, Map<String, Long> counts) {
     await()
-        .untilAsserted(
-            () ->
-                counts.forEach(
-                    (word, count) ->
-                        assertThat(node.read(word).join())
-                            .hasFieldOrPropertyWithValue("reply", count)));
+        .untilAsserted(() ->
+            counts.forEach((word, count) ->
+                assertThat(node.read(word).join()).hasFieldOrPropertyWithValue("reply", count)));
   }
 
   private void writeTranscript(String format, long writes) throws IOException {

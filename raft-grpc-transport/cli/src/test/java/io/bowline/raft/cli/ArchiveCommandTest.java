@@ -136,9 +136,8 @@ class ArchiveCommandTest {
     stopArchiver();
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(run("archive list " + archive() + " --max-age 1", 1)).contains("stale"));
+        .untilAsserted(() ->
+            assertThat(run("archive list " + archive() + " --max-age 1", 1)).contains("stale"));
 
     for (int i = 0; i < 3; i++) {
       write(ROOT, "x".repeat(3 << 20)); // needs several replies
@@ -425,9 +424,8 @@ class ArchiveCommandTest {
             .transport(transport);
     if (!listedHosts.isEmpty()) {
       builder.autopilot(
-          AutopilotConfig.polling(
-              () ->
-                  listedHosts.stream().map(n -> "n" + n + "=" + address(n)).collect(joining(","))));
+          AutopilotConfig.polling(() ->
+              listedHosts.stream().map(n -> "n" + n + "=" + address(n)).collect(joining(","))));
     }
     RaftHost host = builder.open();
     hosts.put(number, host);
@@ -462,22 +460,21 @@ class ArchiveCommandTest {
   }
 
   private void startRunner(Disk disk, List<GroupId> groups, Duration startTimeout) {
-    submit(
-        () -> {
-          try (GrpcAdmin admin = GrpcAdmin.plaintext();
-              ArchiveRunner runner =
-                  new ArchiveRunner(
-                      disk,
-                      archive(),
-                      new ArchivePolicy(Duration.ofDays(1), null),
-                      groups,
-                      admin,
-                      known -> Survey.only(admin, List.of(address(0)), "", TIMEOUT),
-                      progress::write)) {
-            runner.run(startTimeout, true);
-            return 0;
-          }
-        });
+    submit(() -> {
+      try (GrpcAdmin admin = GrpcAdmin.plaintext();
+          ArchiveRunner runner =
+              new ArchiveRunner(
+                  disk,
+                  archive(),
+                  new ArchivePolicy(Duration.ofDays(1), null),
+                  groups,
+                  admin,
+                  known -> Survey.only(admin, List.of(address(0)), "", TIMEOUT),
+                  progress::write)) {
+        runner.run(startTimeout, true);
+        return 0;
+      }
+    });
   }
 
   private void submit(Callable<Integer> task) {
@@ -521,15 +518,14 @@ class ArchiveCommandTest {
     await()
         .atMost(TIMEOUT)
         .ignoreExceptions()
-        .untilAsserted(
-            () -> {
-              List<Archive> folders = folders(group);
-              assertThat(folders.get(folders.size() - 1).ranges())
-                  .as("%s", progress)
-                  .hasSize(rangeCount)
-                  .last()
-                  .matches(range -> range.lastIndex() >= index);
-            });
+        .untilAsserted(() -> {
+          List<Archive> folders = folders(group);
+          assertThat(folders.get(folders.size() - 1).ranges())
+              .as("%s", progress)
+              .hasSize(rangeCount)
+              .last()
+              .matches(range -> range.lastIndex() >= index);
+        });
   }
 
   private void awaitProgress(String text) {

@@ -46,27 +46,24 @@ class CommandLineTest {
   void everyCommandHasAnExampleAndDescribesItsArguments() {
     assertThat(withSubcommands(BowlineMain.commandLine()))
         .filteredOn(command -> !command.getCommandName().equals("generate-completion"))
-        .allSatisfy(
-            command -> {
-              CommandSpec spec = command.getCommandSpec();
-              assertThat(spec.optionsMap()).as(spec.qualifiedName()).containsKey("--help");
-              assertThat(command.getUsageMessage())
-                  .as(spec.qualifiedName())
-                  .containsOnlyOnce("Examples:")
-                  .contains("  " + spec.qualifiedName());
-              assertThat(spec.args())
-                  .as(spec.qualifiedName())
-                  .allMatch(argument -> argument.description().length > 0);
-            });
+        .allSatisfy(command -> {
+          CommandSpec spec = command.getCommandSpec();
+          assertThat(spec.optionsMap()).as(spec.qualifiedName()).containsKey("--help");
+          assertThat(command.getUsageMessage())
+              .as(spec.qualifiedName())
+              .containsOnlyOnce("Examples:")
+              .contains("  " + spec.qualifiedName());
+          assertThat(spec.args())
+              .as(spec.qualifiedName())
+              .allMatch(argument -> argument.description().length > 0);
+        });
   }
 
   @Test
   void everyExampleParses() {
     assertThat(CommandHelp.examples())
-        .allSatisfy(
-            example ->
-                assertThat("bowline " + example)
-                    .startsWith(parse(example.split(" ")).qualifiedName()));
+        .allSatisfy(example ->
+            assertThat("bowline " + example).startsWith(parse(example.split(" ")).qualifiedName()));
   }
 
   @Test
@@ -84,10 +81,9 @@ class CommandLineTest {
 
     assertThat(commands)
         .isNotEmpty()
-        .allSatisfy(
-            command ->
-                assertThat("bowline " + command)
-                    .startsWith(parse(command.split(" +")).qualifiedName()));
+        .allSatisfy(command ->
+            assertThat("bowline " + command)
+                .startsWith(parse(command.split(" +")).qualifiedName()));
   }
 
   /** Gives each shell variable of the runbooks a value of the right type. */

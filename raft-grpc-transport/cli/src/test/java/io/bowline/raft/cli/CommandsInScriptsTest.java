@@ -62,13 +62,10 @@ class CommandsInScriptsTest {
     AdminReply deposed =
         AdminReply.newBuilder().setOutcome(AdminRequestRunner.refused("NOT_LEADER", "")).build();
     try (ScriptedAdminNode node =
-        new ScriptedAdminNode(
-            (request, replies) ->
-                reply(
-                    replies,
-                    request.hasStatus()
-                        ? STATUS
-                        : request.getBackupConfirmed() ? deposed : DONE))) {
+        new ScriptedAdminNode((request, replies) ->
+            reply(
+                replies,
+                request.hasStatus() ? STATUS : request.getBackupConfirmed() ? deposed : DONE))) {
       assertThat(CommandOutput.of(node.arguments(backup("--within", "1s"))).exit()).isEqualTo(1);
       assertThat(CommandOutput.of(node.arguments(backup("--only"))).exit()).isZero();
     }
@@ -104,14 +101,13 @@ class CommandsInScriptsTest {
   void backupLeavesNoFileAfterSigterm() throws Exception {
     CountDownLatch requested = new CountDownLatch(1);
     try (ScriptedAdminNode node =
-        new ScriptedAdminNode(
-            (request, replies) -> {
-              if (request.hasBackup()) {
-                requested.countDown();
-              } else {
-                reply(replies, STATUS);
-              }
-            })) {
+        new ScriptedAdminNode((request, replies) -> {
+          if (request.hasBackup()) {
+            requested.countDown();
+          } else {
+            reply(replies, STATUS);
+          }
+        })) {
       List<String> command = new ArrayList<>();
       command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
       command.addAll(List.of("-cp", System.getProperty("java.class.path")));
@@ -168,13 +164,12 @@ class CommandsInScriptsTest {
     AdminReply refusal =
         AdminReply.newBuilder().setOutcome(AdminRequestRunner.refused(reason, message)).build();
     AtomicInteger attempts = new AtomicInteger();
-    return new ScriptedAdminNode(
-        (request, replies) -> {
-          if (request.hasBackup() || request.hasSnapshot()) {
-            reply(replies, attempts.incrementAndGet() <= 2 ? refusal : DONE);
-          } else {
-            reply(replies, status);
-          }
-        });
+    return new ScriptedAdminNode((request, replies) -> {
+      if (request.hasBackup() || request.hasSnapshot()) {
+        reply(replies, attempts.incrementAndGet() <= 2 ? refusal : DONE);
+      } else {
+        reply(replies, status);
+      }
+    });
   }
 }

@@ -39,10 +39,9 @@ class DoctorTlsTest {
 
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () ->
-                  assertThat(doctor(node))
-                      .contains("n1: TLS reload rejected", "will reject the certificate"));
+          .untilAsserted(() ->
+              assertThat(doctor(node))
+                  .contains("n1: TLS reload rejected", "will reject the certificate"));
     }
   }
 

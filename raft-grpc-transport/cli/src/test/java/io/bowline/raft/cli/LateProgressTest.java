@@ -76,10 +76,9 @@ class LateProgressTest {
       main.join();
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  Thread.getAllStackTraces().keySet().stream()
-                      .noneMatch(one -> !one.isDaemon() && threads.equals(one.getThreadGroup())));
+          .until(() ->
+              Thread.getAllStackTraces().keySet().stream()
+                  .noneMatch(one -> !one.isDaemon() && threads.equals(one.getThreadGroup())));
     } finally {
       System.setOut(before);
       server.close();

@@ -91,16 +91,15 @@ class LoadBalancerTest {
   private static void assertTwentyNewClientsWrite(
       Balancer balancer, GrpcClientTransport transport) {
     List<RaftClient<String, Long>> clients =
-        Stream.generate(
-                () ->
-                    RaftClient.builder()
-                        .cluster(ClusterId.of("shop"))
-                        .group(GROUP)
-                        .commands(Codec.utf8())
-                        .replies(Codec.int64())
-                        .addresses(List.of(balancer.address()))
-                        .transport(transport)
-                        .open())
+        Stream.generate(() ->
+                RaftClient.builder()
+                    .cluster(ClusterId.of("shop"))
+                    .group(GROUP)
+                    .commands(Codec.utf8())
+                    .replies(Codec.int64())
+                    .addresses(List.of(balancer.address()))
+                    .transport(transport)
+                    .open())
             .limit(20)
             .toList();
     try {

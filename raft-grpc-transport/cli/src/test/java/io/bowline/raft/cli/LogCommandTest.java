@@ -213,11 +213,9 @@ class LogCommandTest {
       assertThat(refused.exit()).as(command).isEqualTo(2);
       assertThat(refused.err()).contains(expected).doesNotContain("damaged-log.md");
     }
-    assertThatThrownBy(
-            () ->
-                new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
-                    .resume(
-                        ClusterId.of("shop"), GroupId.of("orders"), N1, new SplittableRandom(2)))
+    assertThatThrownBy(() ->
+            new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
+                .resume(ClusterId.of("shop"), GroupId.of("orders"), N1, new SplittableRandom(2)))
         .as("node startup")
         .hasMessageContainingAll(expected);
     assertThatThrownBy(() -> EntryBatch.decode(frames, 0, frames.length))

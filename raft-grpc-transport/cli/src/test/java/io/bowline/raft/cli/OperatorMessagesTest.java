@@ -30,9 +30,8 @@ class OperatorMessagesTest {
       ca.issue("node/" + id);
       hosts.add(new AdminTestHost(directory, "shop", id, "127.0.0.1:0"));
     }
-    hosts.forEach(
-        host ->
-            host.execute("found g n1=" + address(1) + " n2=" + address(2) + " n3=" + address(3)));
+    hosts.forEach(host ->
+        host.execute("found g n1=" + address(1) + " n2=" + address(2) + " n3=" + address(3)));
     awaitOutput("members", "voters that may fail: 1");
   }
 

@@ -129,13 +129,11 @@ class TroubleshootingDrillTest {
     }
     bootstrap();
     hosts.forEach(host -> host.defects.add(Defect.APPLY_BLOCKS));
-    awaitUnderLoad(
-        () ->
-            assertThat(leader().node.propose("x"))
-                .isCompletedWithValueMatching(
-                    outcome ->
-                        outcome instanceof Outcome.NotCommitted<Long> refused
-                            && refused.refusal() instanceof Refusal.Overloaded));
+    awaitUnderLoad(() ->
+        assertThat(leader().node.propose("x"))
+            .isCompletedWithValueMatching(outcome ->
+                outcome instanceof Outcome.NotCommitted<Long> refused
+                    && refused.refusal() instanceof Refusal.Overloaded));
     awaitSymptom("not_serving", Alert.MEMBER_MISSING);
     hosts.forEach(host -> host.defects.clear());
     awaitClear();
@@ -326,35 +324,32 @@ class TroubleshootingDrillTest {
   }
 
   private void awaitSymptom(String code, Alert... alerts) {
-    awaitUnderLoad(
-        () -> {
-          String json = run("doctor --output json").out();
-          assertThat(JsonParser.parseString(json).getAsJsonObject().getAsJsonArray("findingCodes"))
-              .as(json)
-              .map(JsonElement::getAsString)
-              .contains(code);
-          assertThat(List.of(alerts)).isSubsetOf(firingAlerts());
-        });
+    awaitUnderLoad(() -> {
+      String json = run("doctor --output json").out();
+      assertThat(JsonParser.parseString(json).getAsJsonObject().getAsJsonArray("findingCodes"))
+          .as(json)
+          .map(JsonElement::getAsString)
+          .contains(code);
+      assertThat(List.of(alerts)).isSubsetOf(firingAlerts());
+    });
   }
 
   private void awaitClear() {
-    awaitUnderLoad(
-        () -> {
-          assertThat(run("doctor").out()).contains("findings: none");
-          assertThat(firingAlerts()).isEmpty();
-        });
+    awaitUnderLoad(() -> {
+      assertThat(run("doctor").out()).contains("findings: none");
+      assertThat(firingAlerts()).isEmpty();
+    });
   }
 
   private void awaitUnderLoad(Runnable assertion) {
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              for (int i = 0; i < 100; i++) {
-                var unused = leader().node.propose("x".repeat(200));
-              }
-              assertion.run();
-            });
+        .untilAsserted(() -> {
+          for (int i = 0; i < 100; i++) {
+            var unused = leader().node.propose("x".repeat(200));
+          }
+          assertion.run();
+        });
   }
 
   private List<Alert> firingAlerts() {

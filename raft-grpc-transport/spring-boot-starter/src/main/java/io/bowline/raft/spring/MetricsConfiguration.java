@@ -40,14 +40,13 @@ class MetricsConfiguration {
     return registry ->
         sharedTls
             .tls()
-            .ifPresent(
-                tls -> {
-                  Gauge.builder("bowline.certificate.left.days", tls, Tls::daysLeft)
-                      .description("Days until the node's certificate expires")
-                      .register(registry);
-                  Gauge.builder("bowline.certificate.lifetime.days", tls, Tls::lifetimeDays)
-                      .description("Days for which that certificate was issued")
-                      .register(registry);
-                });
+            .ifPresent(tls -> {
+              Gauge.builder("bowline.certificate.left.days", tls, Tls::daysLeft)
+                  .description("Days until the node's certificate expires")
+                  .register(registry);
+              Gauge.builder("bowline.certificate.lifetime.days", tls, Tls::lifetimeDays)
+                  .description("Days for which that certificate was issued")
+                  .register(registry);
+            });
   }
 }

@@ -81,11 +81,9 @@ final class SettingsBinder {
       return Stream.of(key);
     }
     return Stream.of(components)
-        .flatMap(
-            part ->
-                keysOf(
-                    key + "." + DataObjectPropertyName.toDashedForm(part.getName()),
-                    part.getType()));
+        .flatMap(part ->
+            keysOf(
+                key + "." + DataObjectPropertyName.toDashedForm(part.getName()), part.getType()));
   }
 
   private static List<String> unknownKeys(Environment environment) {
@@ -121,9 +119,8 @@ final class SettingsBinder {
   /** Returns whether the name is one that raft-rocksdb reads, and is set where it looks. */
   private static boolean isJvmSwitch(ConfigurationPropertyName name) {
     return Stream.of("bowline.rejectingExceptions", "bowline.allowUndeclaredTables")
-        .anyMatch(
-            key ->
-                System.getProperty(key) != null
-                    && name.equals(ConfigurationPropertyName.adapt(key, '.')));
+        .anyMatch(key ->
+            System.getProperty(key) != null
+                && name.equals(ConfigurationPropertyName.adapt(key, '.')));
   }
 }

@@ -102,9 +102,7 @@ final class TlsLoader {
         .filter(type::isInstance)
         .map(type::cast)
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "bowline.tls.bundle provides no " + type.getSimpleName()));
+        .orElseThrow(() ->
+            new IllegalArgumentException("bowline.tls.bundle provides no " + type.getSimpleName()));
   }
 }

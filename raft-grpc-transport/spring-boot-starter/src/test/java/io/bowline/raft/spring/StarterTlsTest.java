@@ -213,26 +213,24 @@ class StarterTlsTest {
 
   @Test
   void bundleWithoutTruststoreIsRefused() {
-    assertThatThrownBy(
-            () ->
-                node(
-                    "bowline.tls.bundle=raft",
-                    "spring.ssl.bundle.pem.raft.keystore.certificate=${files}/n1.crt",
-                    "spring.ssl.bundle.pem.raft.keystore.private-key=${files}/n1.key"))
+    assertThatThrownBy(() ->
+            node(
+                "bowline.tls.bundle=raft",
+                "spring.ssl.bundle.pem.raft.keystore.certificate=${files}/n1.crt",
+                "spring.ssl.bundle.pem.raft.keystore.private-key=${files}/n1.key"))
         .rootCause()
         .hasMessageContainingAll("bowline.tls.bundle=raft", "no truststore");
   }
 
   @Test
   void conflictingPropertiesAreRefusedWithoutShowingThePassword() {
-    assertThatThrownBy(
-            () ->
-                node(
-                    "bowline.tls.bundle=raft",
-                    "bowline.tls.key=n1.key",
-                    "bowline.tls.key-password=" + PASSWORD,
-                    "bowline.plaintext=true",
-                    "bowline.tls.map-names[0]=n1"))
+    assertThatThrownBy(() ->
+            node(
+                "bowline.tls.bundle=raft",
+                "bowline.tls.key=n1.key",
+                "bowline.tls.key-password=" + PASSWORD,
+                "bowline.plaintext=true",
+                "bowline.tls.map-names[0]=n1"))
         .rootCause()
         .hasMessageContainingAll(
             "either a bundle or files", "bowline.plaintext=true", "NAME=IDENTITY")

@@ -130,29 +130,28 @@ final class CounterProcess {
       if (Files.exists(secondDirectory)) {
         openSecondGroup(host, secondDirectory);
       }
-      serve(
-          request ->
-              switch (request[0]) {
-                case "createSecond" -> openSecondGroup(host, secondDirectory);
-                case "incrementSecond" -> incrementSecondGroup();
-                case "count" -> count(request[1]);
-                case "state" -> counters.describe();
-                case "restores" -> database == null ? counters.restores() : databaseRestores.get();
-                case "lastIndex" -> node.status().join().lastIndex();
-                case "level" -> node.status().join().membership().settings().featureLevel();
-                case "diverged" -> node.status().join().service().divergedFrom();
-                case "startHash" -> startHash(node, Long.parseLong(request[1]));
-                case "hash" -> hash.join();
-                case "isLeader" -> node.isLeader();
-                case "transfer" -> node.admin().transfer(id(number(request))).join();
-                case "snapshot" -> node.snapshot().join();
-                case "add" ->
-                    node.admin().add(id(number(request)), addresses.get(number(request))).join();
-                case "remove" -> node.admin().remove(id(number(request))).join();
-                case "isServingVoter" -> isServingVoter(node.status().join());
-                case "members" -> node.status().join().membership().describe();
-                default -> throw new IllegalArgumentException("unknown request " + request[0]);
-              });
+      serve(request ->
+          switch (request[0]) {
+            case "createSecond" -> openSecondGroup(host, secondDirectory);
+            case "incrementSecond" -> incrementSecondGroup();
+            case "count" -> count(request[1]);
+            case "state" -> counters.describe();
+            case "restores" -> database == null ? counters.restores() : databaseRestores.get();
+            case "lastIndex" -> node.status().join().lastIndex();
+            case "level" -> node.status().join().membership().settings().featureLevel();
+            case "diverged" -> node.status().join().service().divergedFrom();
+            case "startHash" -> startHash(node, Long.parseLong(request[1]));
+            case "hash" -> hash.join();
+            case "isLeader" -> node.isLeader();
+            case "transfer" -> node.admin().transfer(id(number(request))).join();
+            case "snapshot" -> node.snapshot().join();
+            case "add" ->
+                node.admin().add(id(number(request)), addresses.get(number(request))).join();
+            case "remove" -> node.admin().remove(id(number(request))).join();
+            case "isServingVoter" -> isServingVoter(node.status().join());
+            case "members" -> node.status().join().membership().describe();
+            default -> throw new IllegalArgumentException("unknown request " + request[0]);
+          });
     } finally {
       if (database != null) {
         database.close();
@@ -293,37 +292,35 @@ final class CounterProcess {
       AtomicLong acknowledged = new AtomicLong();
       AtomicBoolean stopped = new AtomicBoolean();
       CompletableFuture<Void> load =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!stopped.get()) {
-                  long next = acknowledged.get() + 1;
-                  Increment increment = Increment.numbered(key, next);
-                  expect(next, client.submit(increment).join());
-                  expect(next, client.query(increment).join());
-                  acknowledged.set(next);
-                  LockSupport.parkNanos(IS_RELAXED ? 50_000_000 : 0);
-                }
-              });
-      serve(
-          request -> {
-            if (request[0].equals("stop") || load.isDone()) {
-              stopped.set(true);
-              // Rethrow any failure of the workload, so that the process exits with it.
-              load.join();
+          CompletableFuture.runAsync(() -> {
+            while (!stopped.get()) {
+              long next = acknowledged.get() + 1;
+              Increment increment = Increment.numbered(key, next);
+              expect(next, client.submit(increment).join());
+              expect(next, client.query(increment).join());
+              acknowledged.set(next);
+              LockSupport.parkNanos(IS_RELAXED ? 50_000_000 : 0);
             }
-            return switch (request[0]) {
-              case "await" ->
-                  client
-                      .await(JsonCounters.REACHES, acknowledged.get() + 5, Duration.ofMinutes(5))
-                      .join();
-              case "watch" ->
-                  client
-                      .await(RocksCounters.REACHES, key + " " + request[1], Duration.ofMinutes(5))
-                      .join();
-              case "fill" -> client.submit(Increment.numbered(RocksCounters.BULK, 1)).join();
-              default -> acknowledged.get();
-            };
           });
+      serve(request -> {
+        if (request[0].equals("stop") || load.isDone()) {
+          stopped.set(true);
+          // Rethrow any failure of the workload, so that the process exits with it.
+          load.join();
+        }
+        return switch (request[0]) {
+          case "await" ->
+              client
+                  .await(JsonCounters.REACHES, acknowledged.get() + 5, Duration.ofMinutes(5))
+                  .join();
+          case "watch" ->
+              client
+                  .await(RocksCounters.REACHES, key + " " + request[1], Duration.ofMinutes(5))
+                  .join();
+          case "fill" -> client.submit(Increment.numbered(RocksCounters.BULK, 1)).join();
+          default -> acknowledged.get();
+        };
+      });
     }
   }
 

@@ -297,13 +297,12 @@ class KubernetesManifestsTest {
     assertThat(pod(VISITS).getVolumes().get(0).getProjected().getSources())
         .map(source -> source.getSecret().getName())
         .hasSize(5)
-        .allSatisfy(
-            secret ->
-                assertThat(specs.get(secret))
-                    .contains(
-                        secret.replace("visits-", "bowline://visits/node/"),
-                        "server auth",
-                        "client auth"));
+        .allSatisfy(secret ->
+            assertThat(specs.get(secret))
+                .contains(
+                    secret.replace("visits-", "bowline://visits/node/"),
+                    "server auth",
+                    "client auth"));
   }
 
   private static PodSpec pod(String file) throws IOException {

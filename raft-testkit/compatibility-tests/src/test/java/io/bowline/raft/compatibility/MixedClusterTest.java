@@ -192,16 +192,15 @@ class MixedClusterTest {
   }
 
   private void assertEveryWriteAppliedOnce() {
-    clients.forEach(
-        (version, client) -> {
-          long acknowledged = number(client, "stop");
-          for (NodeProcess node : nodes.values()) {
-            await()
-                .atMost(TIMEOUT)
-                .untilAsserted(
-                    () -> assertThat(number(node, "count " + version)).isEqualTo(acknowledged));
-          }
-        });
+    clients.forEach((version, client) -> {
+      long acknowledged = number(client, "stop");
+      for (NodeProcess node : nodes.values()) {
+        await()
+            .atMost(TIMEOUT)
+            .untilAsserted(
+                () -> assertThat(number(node, "count " + version)).isEqualTo(acknowledged));
+      }
+    });
     if (setup != Setup.DATABASE) {
       assertThat(nodes.values().stream().map(node -> ask(node, "state")).distinct()).hasSize(1);
     }
@@ -303,25 +302,23 @@ class MixedClusterTest {
   private void changeMembership(int leader, String request, Predicate<String> isDone) {
     await(request + "; logs are in " + directory)
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              makeLeader(leader);
-              ask(nodes.get(leader), request);
-              return isDone.test(ask(nodes.get(leader), "members"));
-            });
+        .until(() -> {
+          makeLeader(leader);
+          ask(nodes.get(leader), request);
+          return isDone.test(ask(nodes.get(leader), "members"));
+        });
   }
 
   private void makeLeader(int id) {
     await("n" + id + " leads")
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              nodes.values().stream()
-                  .filter(this::isLeader)
-                  .findFirst()
-                  .ifPresent(leader -> ask(leader, "transfer " + id));
-              return isLeader(nodes.get(id));
-            });
+        .until(() -> {
+          nodes.values().stream()
+              .filter(this::isLeader)
+              .findFirst()
+              .ifPresent(leader -> ask(leader, "transfer " + id));
+          return isLeader(nodes.get(id));
+        });
   }
 
   private boolean isLeader(NodeProcess node) {
@@ -330,20 +327,18 @@ class MixedClusterTest {
 
   /** Waits until every node has applied new writes from both clients. */
   private void awaitProgress() {
-    clients.forEach(
-        (version, client) -> {
-          long target = number(client, "acknowledged") + 20;
-          if (setup == Setup.DATABASE) {
-            assertThat(ask(client, "watch " + target)).startsWith("Committed");
-          }
-          await("writes of the " + version + " client; logs are in " + directory)
-              .atMost(TIMEOUT)
-              .until(
-                  () ->
-                      number(client, "acknowledged") >= target
-                          && nodes.values().stream()
-                              .allMatch(node -> number(node, "count " + version) >= target));
-        });
+    clients.forEach((version, client) -> {
+      long target = number(client, "acknowledged") + 20;
+      if (setup == Setup.DATABASE) {
+        assertThat(ask(client, "watch " + target)).startsWith("Committed");
+      }
+      await("writes of the " + version + " client; logs are in " + directory)
+          .atMost(TIMEOUT)
+          .until(() ->
+              number(client, "acknowledged") >= target
+                  && nodes.values().stream()
+                      .allMatch(node -> number(node, "count " + version) >= target));
+    });
   }
 
   private void startNode(int id, Version version) throws IOException {

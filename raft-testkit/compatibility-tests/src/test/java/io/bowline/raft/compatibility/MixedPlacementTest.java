@@ -247,15 +247,12 @@ class MixedPlacementTest {
   /** Waits until each group has just the replicas that every host wants, and accepts writes. */
   private void awaitSettled(String step) {
     eventually("the hosts settle after " + step)
-        .untilAsserted(
-            () -> {
-              hosts
-                  .values()
-                  .forEach(it -> assertThat(processes.ask(it, "unsettled")).isEqualTo("[]"));
-              for (String group : groups) {
-                assertThat(holders(group)).as("replicas of %s", group).hasSize(ShardHost.VOTERS);
-              }
-            });
+        .untilAsserted(() -> {
+          hosts.values().forEach(it -> assertThat(processes.ask(it, "unsettled")).isEqualTo("[]"));
+          for (String group : groups) {
+            assertThat(holders(group)).as("replicas of %s", group).hasSize(ShardHost.VOTERS);
+          }
+        });
     for (NodeProcess client : clients.values()) {
       long target = number(client, "rounds") + 2;
       eventually("writes after " + step).until(() -> number(client, "rounds") >= target);

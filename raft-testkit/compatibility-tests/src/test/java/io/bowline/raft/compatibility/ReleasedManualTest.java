@@ -137,18 +137,17 @@ class ReleasedManualTest {
 
     assertThat(commands)
         .isNotEmpty()
-        .allSatisfy(
-            command -> {
-              String words =
-                  command
-                      .replace("$SELECT", "--group orders")
-                      .replace("$ADDRESS", "host1:7000")
-                      .replace("$APPLIED", "42")
-                      .replace(", ", " ")
-                      .replaceAll("[$\"]", "");
-              ParseResult result = commandLine().parseArgs(words.split(" +"));
-              assertThat(result.hasSubcommand()).as(command).isTrue();
-            });
+        .allSatisfy(command -> {
+          String words =
+              command
+                  .replace("$SELECT", "--group orders")
+                  .replace("$ADDRESS", "host1:7000")
+                  .replace("$APPLIED", "42")
+                  .replace(", ", " ")
+                  .replaceAll("[$\"]", "");
+          ParseResult result = commandLine().parseArgs(words.split(" +"));
+          assertThat(result.hasSubcommand()).as(command).isTrue();
+        });
   }
 
   /** Tables and sentences name many flags that no whole command line has. */

@@ -145,10 +145,9 @@ class ServiceUpgradeSimTest {
     var older =
         ServiceUnderTest.of(Version1.SERVICE::inMemory)
             .recoveredBy(RocksStateMachine::afterCrash)
-            .asking(
-                random ->
-                    Version1.DELIVER.command(
-                        new Version1.OldDelivery(item(random), random.nextLong(100))));
+            .asking(random ->
+                Version1.DELIVER.command(
+                    new Version1.OldDelivery(item(random), random.nextLong(100))));
     Version2 version = new Version2(mistake);
     var newer =
         ServiceUnderTest.of(version.service::inMemory)
@@ -239,12 +238,11 @@ class ServiceUpgradeSimTest {
     for (long seed : upgradingSeeds(seeds).toArray()) {
       var release =
           release(Mistake.NONE)
-              .endingWith(
-                  end -> {
-                    if (end.calls().stream().anyMatch(ServiceUpgradeSimTest::isDiscard)) {
-                      raised.add(seed);
-                    }
-                  });
+              .endingWith(end -> {
+                if (end.calls().stream().anyMatch(ServiceUpgradeSimTest::isDiscard)) {
+                  raised.add(seed);
+                }
+              });
       assertThat(new SimulatedRun(plan(seed), observer, release).run().failure()).isNull();
       System.out.printf(
           "up to seed %d: %d rollbacks, %d raises%n", seed, rollbacks.size(), raised.size());

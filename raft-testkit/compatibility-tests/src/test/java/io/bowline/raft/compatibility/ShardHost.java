@@ -180,10 +180,9 @@ final class ShardHost implements AutoCloseable {
   /** Returns the status of each replica that has trouble, or that autopilot has yet to change. */
   List<NodeStatus> unsettled() {
     return host.groups().entrySet().stream()
-        .flatMap(
-            group ->
-                Stream.of(group.getValue().status().join())
-                    .filter(status -> !isSettled(group.getKey(), status)))
+        .flatMap(group ->
+            Stream.of(group.getValue().status().join())
+                .filter(status -> !isSettled(group.getKey(), status)))
         .toList();
   }
 

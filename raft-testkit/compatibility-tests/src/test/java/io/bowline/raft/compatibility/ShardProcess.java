@@ -46,17 +46,16 @@ final class ShardProcess {
             GrpcTransport.builder().plaintext().listen(address).build(),
             AutopilotConfig.watching(directory.resolve("hosts")),
             Orders.addTo(ShardHost.SERVICE))) {
-      CounterProcess.serve(
-          request ->
-              switch (request[0]) {
-                case "bootstrap" -> host.bootstrap();
-                case "create" -> host.create(request[1]);
-                case "shards" -> String.join(" ", host.shards());
-                case "unsettled" -> host.unsettled().toString().replace('\n', ' ');
-                case "add" -> host.add(request[1], request[2]);
-                case "count" -> host.count(request[1], request[2]);
-                default -> throw new IllegalArgumentException("unknown request " + request[0]);
-              });
+      CounterProcess.serve(request ->
+          switch (request[0]) {
+            case "bootstrap" -> host.bootstrap();
+            case "create" -> host.create(request[1]);
+            case "shards" -> String.join(" ", host.shards());
+            case "unsettled" -> host.unsettled().toString().replace('\n', ' ');
+            case "add" -> host.add(request[1], request[2]);
+            case "count" -> host.count(request[1], request[2]);
+            default -> throw new IllegalArgumentException("unknown request " + request[0]);
+          });
     }
   }
 
@@ -83,23 +82,21 @@ final class ShardProcess {
       AtomicLong rounds = new AtomicLong();
       AtomicBoolean stopped = new AtomicBoolean();
       CompletableFuture<Void> load =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!stopped.get()) {
-                  clients.forEach(client -> write(client, key, rounds.get() + 1));
-                  rounds.incrementAndGet();
-                  LockSupport.parkNanos(PAUSE_BETWEEN_ROUNDS.toNanos());
-                }
-              });
-      CounterProcess.serve(
-          request -> {
-            if (request[0].equals("stop") || load.isDone()) {
-              stopped.set(true);
-              // Rethrow any failure of the workload, so that the process exits with it.
-              load.join();
+          CompletableFuture.runAsync(() -> {
+            while (!stopped.get()) {
+              clients.forEach(client -> write(client, key, rounds.get() + 1));
+              rounds.incrementAndGet();
+              LockSupport.parkNanos(PAUSE_BETWEEN_ROUNDS.toNanos());
             }
-            return rounds.get();
           });
+      CounterProcess.serve(request -> {
+        if (request[0].equals("stop") || load.isDone()) {
+          stopped.set(true);
+          // Rethrow any failure of the workload, so that the process exits with it.
+          load.join();
+        }
+        return rounds.get();
+      });
       clients.forEach(RaftClient::close);
     }
   }

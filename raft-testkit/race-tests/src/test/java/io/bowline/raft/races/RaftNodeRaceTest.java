@@ -139,30 +139,28 @@ class RaftNodeRaceTest {
 
   @FrayTest(resetClassLoaderPerIteration = false, iterations = 40)
   void watchThatRacesWithAWriteSeesIt() throws Exception {
-    withLeader(
-        (leader, taskEnded) -> {
-          for (long round = 1; round <= 3; round++) {
-            long sum = round;
-            concurrently(
-                () -> assertReply(sum, leader.await(AT_LEAST, sum, WAIT)),
-                () -> assertReply(sum, leader.propose(1L)));
-          }
-        });
+    withLeader((leader, taskEnded) -> {
+      for (long round = 1; round <= 3; round++) {
+        long sum = round;
+        concurrently(
+            () -> assertReply(sum, leader.await(AT_LEAST, sum, WAIT)),
+            () -> assertReply(sum, leader.propose(1L)));
+      }
+    });
   }
 
   @FrayTest(resetClassLoaderPerIteration = false, iterations = 40)
   void closeEndsConcurrentCallsAndTheLeaderTask() throws Exception {
-    withLeader(
-        (leader, taskEnded) ->
-            concurrently(
-                () ->
-                    assertInstanceOf(
-                        Outcome.NotCommitted.class,
-                        awaitWithoutTimers(leader.await(AT_LEAST, 2L, WAIT))),
-                () -> awaitWithoutTimers(leader.propose(1L)),
-                () -> {
-                  awaitWithoutTimers(leader.closeAsync());
-                  assertTrue(taskEnded.isDone(), "the leader task outlived its node");
-                }));
+    withLeader((leader, taskEnded) ->
+        concurrently(
+            () ->
+                assertInstanceOf(
+                    Outcome.NotCommitted.class,
+                    awaitWithoutTimers(leader.await(AT_LEAST, 2L, WAIT))),
+            () -> awaitWithoutTimers(leader.propose(1L)),
+            () -> {
+              awaitWithoutTimers(leader.closeAsync());
+              assertTrue(taskEnded.isDone(), "the leader task outlived its node");
+            }));
   }
 }

@@ -10,13 +10,11 @@ public final class CallingTest {
   public static String name() {
     StackFrame test =
         StackWalker.getInstance()
-            .walk(
-                frames ->
-                    frames
-                        .takeWhile(
-                            frame ->
-                                !frame.getClassName().matches("(net\\.jqwik|org\\.junit)\\..*"))
-                        .reduce((callee, caller) -> caller))
+            .walk(frames ->
+                frames
+                    .takeWhile(
+                        frame -> !frame.getClassName().matches("(net\\.jqwik|org\\.junit)\\..*"))
+                    .reduce((callee, caller) -> caller))
             .orElseThrow();
     return test.getClassName() + "." + test.getMethodName();
   }

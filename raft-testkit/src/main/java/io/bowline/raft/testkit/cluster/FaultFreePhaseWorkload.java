@@ -146,16 +146,15 @@ final class FaultFreePhaseWorkload<C, R> {
     CompletableFuture<Outcome<R>> future = call.send(propose, node::read);
     history.sent(call);
     CompletableFuture<?> unused =
-        future.whenComplete(
-            (outcome, thrown) -> {
-              if (!life.isDead()) {
-                history.returned(call, outcome, thrown);
-                forgetExpired(outcome);
-                if (outcome instanceof Outcome.Committed) {
-                  then.run();
-                }
-              }
-            });
+        future.whenComplete((outcome, thrown) -> {
+          if (!life.isDead()) {
+            history.returned(call, outcome, thrown);
+            forgetExpired(outcome);
+            if (outcome instanceof Outcome.Committed) {
+              then.run();
+            }
+          }
+        });
   }
 
   private static void nothing() {}
@@ -171,15 +170,14 @@ final class FaultFreePhaseWorkload<C, R> {
     FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.OPENING, slot);
     CompletableFuture<?> unused =
         node.openSession()
-            .whenComplete(
-                (outcome, thrown) -> {
-                  if (!life.isDead() && asked != null) {
-                    asked.ended(outcome);
-                  }
-                  if (outcome instanceof Outcome.Committed<RaftSession<C, R>> done) {
-                    session = done.reply();
-                  }
-                });
+            .whenComplete((outcome, thrown) -> {
+              if (!life.isDead() && asked != null) {
+                asked.ended(outcome);
+              }
+              if (outcome instanceof Outcome.Committed<RaftSession<C, R>> done) {
+                session = done.reply();
+              }
+            });
   }
 
   /**
@@ -206,12 +204,11 @@ final class FaultFreePhaseWorkload<C, R> {
    */
   private CompletableFuture<Outcome<R>> forgetOnFailure(
       RaftSession<C, R> in, long sequence, CompletableFuture<Outcome<R>> asked) {
-    return asked.whenComplete(
-        (outcome, thrown) -> {
-          if (!(outcome instanceof Outcome.Committed)) {
-            in.forget(sequence);
-          }
-        });
+    return asked.whenComplete((outcome, thrown) -> {
+      if (!(outcome instanceof Outcome.Committed)) {
+        in.forget(sequence);
+      }
+    });
   }
 
   private void retry(RaftSession<C, R> in, long sequence, @Nullable RecordedCall<C> call) {
@@ -221,15 +218,14 @@ final class FaultFreePhaseWorkload<C, R> {
     FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.REPEATED, slot);
     CompletableFuture<?> unused =
         call.send(value -> in.propose(sequence, value), node::read)
-            .whenComplete(
-                (outcome, thrown) -> {
-                  in.forget(sequence);
-                  if (!life.isDead()) {
-                    history.returnedAgain(call, outcome);
-                    if (asked != null) {
-                      asked.ended(outcome);
-                    }
-                  }
-                });
+            .whenComplete((outcome, thrown) -> {
+              in.forget(sequence);
+              if (!life.isDead()) {
+                history.returnedAgain(call, outcome);
+                if (asked != null) {
+                  asked.ended(outcome);
+                }
+              }
+            });
   }
 }

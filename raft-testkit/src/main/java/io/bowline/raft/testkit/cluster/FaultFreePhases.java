@@ -223,9 +223,8 @@ public final class FaultFreePhases {
 
   private boolean isDisrupted() {
     return cluster.nodes().stream()
-        .anyMatch(
-            node ->
-                !node.corruption().isHealthy() || (participates(node.slot()) && !isRunning(node)));
+        .anyMatch(node ->
+            !node.corruption().isHealthy() || (participates(node.slot()) && !isRunning(node)));
   }
 
   private static boolean isRunning(SimulatedNode node) {

@@ -109,21 +109,19 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     }
     Transfer transfer = new Transfer(machine, life, to);
     open.add(transfer);
-    simulation.run(
-        () -> {
-          CompletableFuture<?> unused =
-              (to == null ? node.admin().transfer() : node.admin().transfer(to))
-                  .whenComplete(
-                      (reported, thrown) -> {
-                        if (!life.isDead()) {
-                          simulation.world(
-                              simulation.now(),
-                              slot,
-                              "operator receives " + reported,
-                              () -> checkOutcome(transfer, reported, thrown));
-                        }
-                      });
-        });
+    simulation.run(() -> {
+      CompletableFuture<?> unused =
+          (to == null ? node.admin().transfer() : node.admin().transfer(to))
+              .whenComplete((reported, thrown) -> {
+                if (!life.isDead()) {
+                  simulation.world(
+                      simulation.now(),
+                      slot,
+                      "operator receives " + reported,
+                      () -> checkOutcome(transfer, reported, thrown));
+                }
+              });
+    });
     checkDeadline(transfer);
     return transfer;
   }

@@ -125,9 +125,8 @@ public final class MembershipChangeGenerator {
   private boolean mayStopVoting(Member member) {
     long leaving =
         changes.stream()
-            .filter(
-                change ->
-                    change instanceof MemberChange.Demote || change instanceof MemberChange.Remove)
+            .filter(change ->
+                change instanceof MemberChange.Demote || change instanceof MemberChange.Remove)
             .count();
     long voters = ReferenceQuorum.incoming(base).size() - leaving;
     return hasRole(member, Role.VOTER) && (voters > 2 || (voters == 2 && random.nextInt(3) == 0));

@@ -52,11 +52,10 @@ public final class MembershipOperators {
     this.protocol = cluster.protocol();
     protocol
         .corruptionBudget()
-        .setPlannedMemberships(
-            () ->
-                unresolvedRequests().stream()
-                    .map(request -> request.change().plannedVoters())
-                    .toList());
+        .setPlannedMemberships(() ->
+            unresolvedRequests().stream()
+                .map(request -> request.change().plannedVoters())
+                .toList());
   }
 
   /**

@@ -39,16 +39,13 @@ final class NodeShutdown {
   }
 
   void begin() {
-    simulation.run(
-        () -> {
-          CompletableFuture<?> unused =
-              process
-                  .close()
-                  .thenRun(
-                      () ->
-                          simulation.world(
-                              simulation.now(), machine.slot(), "closed", this::closed));
-        });
+    simulation.run(() -> {
+      CompletableFuture<?> unused =
+          process
+              .close()
+              .thenRun(
+                  () -> simulation.world(simulation.now(), machine.slot(), "closed", this::closed));
+    });
     schedule(CLOSE_NANOS, "close deadline", this::requireClosed);
   }
 

@@ -188,21 +188,19 @@ public final class OperatorRequest {
 
     change.recordSentTo(leader);
     trace(leader, "operator requests " + change);
-    simulation.run(
-        () -> {
-          CompletableFuture<?> unused =
-              submit(node.admin())
-                  .whenComplete(
-                      (reported, thrown) -> {
-                        if (!life.isDead()) {
-                          simulation.world(
-                              simulation.now(),
-                              leader,
-                              "operator receives outcome",
-                              () -> onOutcome(attempt, reported, thrown));
-                        }
-                      });
-        });
+    simulation.run(() -> {
+      CompletableFuture<?> unused =
+          submit(node.admin())
+              .whenComplete((reported, thrown) -> {
+                if (!life.isDead()) {
+                  simulation.world(
+                      simulation.now(),
+                      leader,
+                      "operator receives outcome",
+                      () -> onOutcome(attempt, reported, thrown));
+                }
+              });
+    });
   }
 
   private CompletableFuture<MembershipOutcome> submit(RaftAdmin plain) {

@@ -115,9 +115,8 @@ public final class ServedGroup<C, R> {
             .listener(new CheckingListener());
     version
         .legacyCommands()
-        .forEach(
-            (level, codec) ->
-                group.legacyCommands(level, new SerialCodec<>(cluster.simulation(), codec)));
+        .forEach((level, codec) ->
+            group.legacyCommands(level, new SerialCodec<>(cluster.simulation(), codec)));
     Path directory = isMainGroup ? Names.DIRECTORY : Names.NEIGHBOURS_DIRECTORY;
     StorageProvider storage;
     if (shared != null) {

@@ -177,21 +177,20 @@ public final class SimulatedClient<C, R> {
     CompletableFuture<Outcome<R>> future = call.send(current::submit, current::query);
     history.sent(call);
     CompletableFuture<?> unused =
-        future.whenComplete(
-            (outcome, thrown) -> {
-              if (!process.isDead()) {
-                inFlight--;
-                overloaded =
-                    outcome instanceof Outcome.NotCommitted<R> not
-                        && not.refusal() instanceof Refusal.Overloaded;
-                history.returned(call, outcome, thrown);
-                // An overload refusal can complete synchronously, so calling again here would
-                // recurse.
-                if (!overloaded && random.chance(settings.inCallbacks())) {
-                  submitFromCallback(process);
-                }
-              }
-            });
+        future.whenComplete((outcome, thrown) -> {
+          if (!process.isDead()) {
+            inFlight--;
+            overloaded =
+                outcome instanceof Outcome.NotCommitted<R> not
+                    && not.refusal() instanceof Refusal.Overloaded;
+            history.returned(call, outcome, thrown);
+            // An overload refusal can complete synchronously, so calling again here would
+            // recurse.
+            if (!overloaded && random.chance(settings.inCallbacks())) {
+              submitFromCallback(process);
+            }
+          }
+        });
   }
 
   /**

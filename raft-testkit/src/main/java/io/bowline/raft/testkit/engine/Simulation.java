@@ -187,13 +187,12 @@ public final class Simulation {
 
   /** Runs all events due by {@code end}, in nanoseconds, and advances simulated time to it. */
   public void runUntil(long end) {
-    withLogCapture(
-        () -> {
-          boolean more = true;
-          while (more) {
-            more = stepBefore(end);
-          }
-        });
+    withLogCapture(() -> {
+      boolean more = true;
+      while (more) {
+        more = stepBefore(end);
+      }
+    });
     now = end;
   }
 

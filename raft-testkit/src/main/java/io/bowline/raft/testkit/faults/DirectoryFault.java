@@ -135,17 +135,15 @@ public sealed interface DirectoryFault extends Fault {
           () ->
               cluster
                   .faultFreePhases()
-                  .injectOrDefer(
-                      () -> {
-                        if (cluster.isHealed()
-                            || machine.script().installations() != installations) {
-                          return;
-                        }
-                        machine.powerCut(1, 0);
-                        simulation.marks().hit(FaultMark.DIRECTORY_FLIPPED);
-                        own.installIn(cluster, slot);
-                        cluster.restart(slot);
-                      }));
+                  .injectOrDefer(() -> {
+                    if (cluster.isHealed() || machine.script().installations() != installations) {
+                      return;
+                    }
+                    machine.powerCut(1, 0);
+                    simulation.marks().hit(FaultMark.DIRECTORY_FLIPPED);
+                    own.installIn(cluster, slot);
+                    cluster.restart(slot);
+                  }));
       return () -> {};
     }
   }

@@ -266,10 +266,8 @@ final class FaultGenerator {
           () ->
               cluster
                   .faultFreePhases()
-                  .injectOrDefer(
-                      () ->
-                          nemesis.inject(
-                              fault.get(), randomDurationNanos(minSeconds, maxSeconds))));
+                  .injectOrDefer(() ->
+                      nemesis.inject(fault.get(), randomDurationNanos(minSeconds, maxSeconds))));
     }
   }
 

@@ -194,10 +194,9 @@ public sealed interface LeadershipFault extends Fault {
     public Runnable strike(Cluster cluster) {
       int leader = cluster.leaderSlot();
       if (leader >= 0) {
-        told.forEach(
-            node ->
-                FalsePeerExitInjector.inject(
-                    cluster.network(), cluster.slot(node), cluster.id(leader)));
+        told.forEach(node ->
+            FalsePeerExitInjector.inject(
+                cluster.network(), cluster.slot(node), cluster.id(leader)));
       }
       return () -> {};
     }

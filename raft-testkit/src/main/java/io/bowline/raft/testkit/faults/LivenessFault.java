@@ -95,11 +95,10 @@ sealed interface LivenessFault extends Fault {
       if (leader != null) {
         cluster
             .simulation()
-            .run(
-                () -> {
-                  var backup = leader.admin().backup(OutputStream.nullOutputStream());
-                  cluster.node(slot).withProcess(process -> process.trackBackup(backup));
-                });
+            .run(() -> {
+              var backup = leader.admin().backup(OutputStream.nullOutputStream());
+              cluster.node(slot).withProcess(process -> process.trackBackup(backup));
+            });
       }
       return () -> {};
     }

@@ -224,15 +224,13 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
         cluster.operators().submit(List.of(new MemberChange.Remove(voter)), Duration.ofSeconds(5));
     if (request != null) {
       request.disableRetries();
-      request.then(
-          outcome -> {
-            marks.hitIf(
-                outcome instanceof MembershipOutcome.Done,
-                LivenessCoverage.REMOVAL_DONE_DURING_FAULT);
-            marks.hitIf(
-                outcome instanceof MembershipOutcome.Refused,
-                LivenessCoverage.REMOVAL_REFUSED_DURING_FAULT);
-          });
+      request.then(outcome -> {
+        marks.hitIf(
+            outcome instanceof MembershipOutcome.Done, LivenessCoverage.REMOVAL_DONE_DURING_FAULT);
+        marks.hitIf(
+            outcome instanceof MembershipOutcome.Refused,
+            LivenessCoverage.REMOVAL_REFUSED_DURING_FAULT);
+      });
     }
   }
 

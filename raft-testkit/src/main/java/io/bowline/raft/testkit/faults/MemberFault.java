@@ -129,9 +129,8 @@ public sealed interface MemberFault extends Fault {
       Membership now = Objects.requireNonNull(cluster.protocol().members().committed());
       Member next =
           now.members().stream()
-              .filter(
-                  member ->
-                      others.stream().anyMatch(old -> Objects.equals(old.peer(), member.peer())))
+              .filter(member ->
+                  others.stream().anyMatch(old -> Objects.equals(old.peer(), member.peer())))
               .findFirst()
               .orElse(null);
       if (next == null) {

@@ -291,9 +291,8 @@ final class MembershipChangeScenario {
           && !cluster.protocol().corruptionBudget().isLost(voter)
           && !durable.isDown()) {
         DiskCopy copy = DiskCopy.of(cluster, slot);
-        request.then(
-            outcome ->
-                schedule(random.logUniform(10 * MILLI, SECOND), () -> restoreCopy(voter, copy)));
+        request.then(outcome ->
+            schedule(random.logUniform(10 * MILLI, SECOND), () -> restoreCopy(voter, copy)));
       }
     }
   }

@@ -68,11 +68,10 @@ public final class Nemesis {
   public static boolean needsRebuilding(FaultSchedule schedule) {
     return schedule.strikes().stream()
         .map(FaultSchedule.Strike::fault)
-        .anyMatch(
-            fault ->
-                fault instanceof CorruptionFault
-                    || fault instanceof SnapshotFault.CorruptDatabase
-                    || fault instanceof SnapshotFault.UnreadableDatabases);
+        .anyMatch(fault ->
+            fault instanceof CorruptionFault
+                || fault instanceof SnapshotFault.CorruptDatabase
+                || fault instanceof SnapshotFault.UnreadableDatabases);
   }
 
   /** Returns whether the schedule has an action of autopilot's operator. */
@@ -84,13 +83,12 @@ public final class Nemesis {
   public static boolean needsDatabase(FaultSchedule schedule) {
     return schedule.strikes().stream()
         .map(FaultSchedule.Strike::fault)
-        .anyMatch(
-            fault ->
-                fault instanceof SnapshotFault.CorruptDatabase
-                    || fault instanceof SnapshotFault.UnreadableDatabases
-                    || fault instanceof SnapshotFault.StarvedDatabase
-                    || fault instanceof SnapshotFault.FullDatabase
-                    || fault instanceof LivenessFault.OutvotedLeader);
+        .anyMatch(fault ->
+            fault instanceof SnapshotFault.CorruptDatabase
+                || fault instanceof SnapshotFault.UnreadableDatabases
+                || fault instanceof SnapshotFault.StarvedDatabase
+                || fault instanceof SnapshotFault.FullDatabase
+                || fault instanceof LivenessFault.OutvotedLeader);
   }
 
   /** Returns whether the schedule has a fault during which every call must succeed. */
@@ -101,9 +99,8 @@ public final class Nemesis {
   /** Returns the snapshot interval that the schedule's tight volumes need, or 0 if it has none. */
   public static long snapshotLogBytesOnTightVolumes(FaultSchedule schedule) {
     return schedule.strikes().stream()
-        .mapToLong(
-            strike ->
-                strike.fault() instanceof LivenessFault.TightVolumes tight ? tight.logBytes() : 0)
+        .mapToLong(strike ->
+            strike.fault() instanceof LivenessFault.TightVolumes tight ? tight.logBytes() : 0)
         .max()
         .orElse(0);
   }

@@ -71,10 +71,9 @@ final class OutvotedLeaderScenario {
     } else if (node != null) {
       cluster
           .simulation()
-          .run(
-              () -> {
-                var unused = node.status().thenAccept(this::onStatus);
-              });
+          .run(() -> {
+            var unused = node.status().thenAccept(this::onStatus);
+          });
       injector.schedule(POLL_NANOS, this::awaitVerdict);
     }
   }

@@ -99,9 +99,8 @@ public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedu
                 FaultArbitraries.millis(0, within.toMillis()),
                 fault,
                 FaultArbitraries.millis(shortest.toMillis(), longest.toMillis()))
-            .as(
-                (at, one, length) ->
-                    new Strike(at * NANOS_PER_MILLI, one, length * NANOS_PER_MILLI));
+            .as((at, one, length) ->
+                new Strike(at * NANOS_PER_MILLI, one, length * NANOS_PER_MILLI));
     return strike
         .list()
         .ofMinSize(minFaults)

@@ -97,10 +97,8 @@ public final class PlanFile {
     return Arrays.stream(StorageLayout.values())
         .filter(layout -> layout.name().equalsIgnoreCase(name.replace('-', '_')))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "choose from " + Arrays.toString(StorageLayout.values())));
+        .orElseThrow(() ->
+            new IllegalArgumentException("choose from " + Arrays.toString(StorageLayout.values())));
   }
 
   private static boolean parseBoolean(String value) {

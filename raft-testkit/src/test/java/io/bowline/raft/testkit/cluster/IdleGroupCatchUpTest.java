@@ -92,12 +92,11 @@ class IdleGroupCatchUpTest {
   }
 
   private void write(int slot, int times) {
-    simulation.run(
-        () -> {
-          for (int i = 0; i < times; i++) {
-            write(Objects.requireNonNull(cluster.node(slot).node()));
-          }
-        });
+    simulation.run(() -> {
+      for (int i = 0; i < times; i++) {
+        write(Objects.requireNonNull(cluster.node(slot).node()));
+      }
+    });
   }
 
   // The cast is safe because these tests use only the ledger service.
@@ -112,11 +111,10 @@ class IdleGroupCatchUpTest {
             ((RaftNode<LedgerOp, LedgerAnswer>) node)::read);
     history.sent(call);
     var unused =
-        future.whenComplete(
-            (outcome, thrown) -> {
-              committed += outcome instanceof Outcome.Committed ? 1 : 0;
-              history.returned(call, outcome, thrown);
-            });
+        future.whenComplete((outcome, thrown) -> {
+          committed += outcome instanceof Outcome.Committed ? 1 : 0;
+          history.returned(call, outcome, thrown);
+        });
   }
 
   private void cut(int slot, boolean off) {

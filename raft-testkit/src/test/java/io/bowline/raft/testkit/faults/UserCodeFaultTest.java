@@ -104,13 +104,12 @@ class UserCodeFaultTest {
   void detectsThreadLeftInterrupted() {
     Executor apply = environment(1).executor(Stage.APPLY);
     userCode.interruptsNext(Seam.APPLY, 2);
-    apply.execute(
-        () -> {
-          userCode.called(Seam.APPLY);
-          // Thread.interrupted() also clears the interrupt flag, as the library must after calling
-          // user code.
-          assertThat(Thread.interrupted()).isTrue();
-        });
+    apply.execute(() -> {
+      userCode.called(Seam.APPLY);
+      // Thread.interrupted() also clears the interrupt flag, as the library must after calling
+      // user code.
+      assertThat(Thread.interrupted()).isTrue();
+    });
     simulation.runUntil(1);
 
     apply.execute(() -> userCode.called(Seam.APPLY));

@@ -37,11 +37,10 @@ class RaftArbitrariesProperties {
   void scheduleRespectsCountAndTimeBounds(@ForAll("short ones") FaultSchedule faults) {
     assertThat(faults.strikes()).hasSizeBetween(2, 3);
     assertThat(faults.strikes())
-        .allSatisfy(
-            strike -> {
-              assertThat(strike.atNanos()).isBetween(0L, 1_000_000_000L);
-              assertThat(strike.lengthNanos()).isBetween(20_000_000L, 30_000_000L);
-            });
+        .allSatisfy(strike -> {
+          assertThat(strike.atNanos()).isBetween(0L, 1_000_000_000L);
+          assertThat(strike.lengthNanos()).isBetween(20_000_000L, 30_000_000L);
+        });
   }
 
   @Property(tries = 100)

@@ -129,12 +129,11 @@ final class ShrinkingExamples {
           RunPlan.of(1).withNodes(1).withClients(1).withLength(Duration.ofSeconds(1)),
           ServiceUnderTest.of(EchoStateMachine::new, Codec.int64(), Codec.int64())
               .asking(List.of(command))
-              .endingWith(
-                  end -> {
-                    ENDED_RUNS.incrementAndGet();
-                    GuardedLogger.of(Logging.class).warn(null, "a handler threw");
-                    throw new AssertionError("planted");
-                  }));
+              .endingWith(end -> {
+                ENDED_RUNS.incrementAndGet();
+                GuardedLogger.of(Logging.class).warn(null, "a handler threw");
+                throw new AssertionError("planted");
+              }));
     }
   }
 

@@ -23,12 +23,11 @@ class BankStateMachine implements StateMachine<Long, Long> {
 
   static ServiceUnderTest<Long, Long, BankStateMachine> service(Supplier<BankStateMachine> bank) {
     return withoutInvariant(bank)
-        .holding(
-            state -> {
-              if (state.left + state.right != 0) {
-                throw new AssertionError("nonzero total balance: " + (state.left + state.right));
-              }
-            });
+        .holding(state -> {
+          if (state.left + state.right != 0) {
+            throw new AssertionError("nonzero total balance: " + (state.left + state.right));
+          }
+        });
   }
 
   @Override

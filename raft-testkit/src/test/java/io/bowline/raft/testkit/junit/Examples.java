@@ -54,14 +54,13 @@ final class Examples {
     @SimTest(seeds = 2, nodes = 3, seconds = 3)
     void replicasAgree(SimCluster cluster) {
       cluster.run(
-          BankStateMachine.withoutInvariant(
-              () ->
-                  new BankStateMachine() {
-                    @Override
-                    long credit(long amount) {
-                      return amount + EXTERNAL_COUNTER.incrementAndGet();
-                    }
-                  }));
+          BankStateMachine.withoutInvariant(() ->
+              new BankStateMachine() {
+                @Override
+                long credit(long amount) {
+                  return amount + EXTERNAL_COUNTER.incrementAndGet();
+                }
+              }));
     }
   }
 
@@ -97,12 +96,11 @@ final class Examples {
     void fails(SimCluster cluster) {
       cluster.run(
           BankStateMachine.service(BankStateMachine::new)
-              .endingWith(
-                  end -> {
-                    ENDED_RUNS.incrementAndGet();
-                    GuardedLogger.of(Logging.class).warn(null, "a handler threw");
-                    throw new AssertionError("planted");
-                  }));
+              .endingWith(end -> {
+                ENDED_RUNS.incrementAndGet();
+                GuardedLogger.of(Logging.class).warn(null, "a handler threw");
+                throw new AssertionError("planted");
+              }));
     }
   }
 
@@ -118,10 +116,9 @@ final class Examples {
     void failsBecauseItsWorkloadThrows(SimCluster cluster) {
       cluster.run(
           BankStateMachine.service(BankStateMachine::new)
-              .asking(
-                  random -> {
-                    throw new IllegalStateException("workload failed");
-                  }));
+              .asking(random -> {
+                throw new IllegalStateException("workload failed");
+              }));
     }
   }
 

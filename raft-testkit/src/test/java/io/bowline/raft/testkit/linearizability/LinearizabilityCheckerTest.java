@@ -309,10 +309,9 @@ class LinearizabilityCheckerTest {
     addCompleted(1, 2, "5", Call.on("c", "add", "1"));
     Path file = folder.resolve("bad.history");
 
-    assertThatThrownBy(
-            () ->
-                new LinearizabilityChecker<>(Models.counter())
-                    .require(history, HistoryText.ofCalls(), file))
+    assertThatThrownBy(() ->
+            new LinearizabilityChecker<>(Models.counter())
+                .require(history, HistoryText.ofCalls(), file))
         .hasMessageContaining("key c")
         .hasMessageContaining("client 0: c add 1 -> 5");
     assertThat(file).hasContent("1 client 0 asks c add 1\n1 gets 5\n");

@@ -20,11 +20,10 @@ class BystanderTest {
   private void submitForEver(RaftClient<Integer, Integer> job) {
     var unused =
         job.submit(1)
-            .thenAccept(
-                outcome -> {
-                  jobOutcomes.add(outcome);
-                  group.after(Duration.ZERO, () -> submitForEver(job));
-                });
+            .thenAccept(outcome -> {
+              jobOutcomes.add(outcome);
+              group.after(Duration.ZERO, () -> submitForEver(job));
+            });
   }
 
   private void submitOnce(RaftClient<Integer, Integer> job) {

@@ -76,15 +76,14 @@ final class Callers {
       Supplier<CompletableFuture<Outcome<Integer>>> call, Period counted, int triesLeft) {
     var unused =
         call.get()
-            .thenAccept(
-                outcome -> {
-                  if (outcome.hasReply()) {
-                    counted.served++;
-                  } else if (triesLeft == 1) {
-                    counted.failed++;
-                  } else {
-                    group.after(RESUBMIT_DELAY, () -> attempt(call, counted, triesLeft - 1));
-                  }
-                });
+            .thenAccept(outcome -> {
+              if (outcome.hasReply()) {
+                counted.served++;
+              } else if (triesLeft == 1) {
+                counted.failed++;
+              } else {
+                group.after(RESUBMIT_DELAY, () -> attempt(call, counted, triesLeft - 1));
+              }
+            });
   }
 }

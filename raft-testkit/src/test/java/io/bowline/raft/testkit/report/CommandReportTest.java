@@ -214,10 +214,9 @@ class CommandReportTest {
     String text = "\033[2J\n" + "x".repeat(100_000);
     var brokenInvariant =
         echo("a", "a")
-            .holding(
-                any -> {
-                  throw new AssertionError(text);
-                });
+            .holding(any -> {
+              throw new AssertionError(text);
+            });
 
     assertThat(failure(PLAN, echo(text, "b")).getCause().getMessage())
         .contains("\\u001b[2J\\n", "was answered")

@@ -24,15 +24,14 @@ final class DatabaseSnapshotTarget implements FuzzTarget {
   @Override
   public void run(byte[] input) throws Exception {
     try (RocksStateMachine<?, ?> state = RocksStateMachine.inMemory(new MetadataService(1))) {
-      FuzzTarget.allowIoException(
-          () -> {
-            state.restore(new ByteArrayInputStream(input));
-            ByteArrayOutputStream written = new ByteArrayOutputStream();
-            try (var snapshot = state.snapshot()) {
-              snapshot.writeTo(written);
-            }
-            assertThat(input).startsWith(written.toByteArray());
-          });
+      FuzzTarget.allowIoException(() -> {
+        state.restore(new ByteArrayInputStream(input));
+        ByteArrayOutputStream written = new ByteArrayOutputStream();
+        try (var snapshot = state.snapshot()) {
+          snapshot.writeTo(written);
+        }
+        assertThat(input).startsWith(written.toByteArray());
+      });
     }
   }
 }

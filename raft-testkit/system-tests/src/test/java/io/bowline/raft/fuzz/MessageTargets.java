@@ -115,15 +115,14 @@ final class MessageTargets {
       WatchProtocol.answerOf(new ClientReply.Done(0, 0, payload));
       allowIoException(() -> ClientRequestCodec.decode(input));
       allowIoException(() -> ClientReplyCodec.decode(input));
-      allowIoException(
-          () -> {
-            for (LaneCodec.Received frame : LaneCodec.decode(input)) {
-              if (frame.batch() != null) {
-                allowIoException(() -> ClientRequestCodec.decode(frame.batch()));
-                allowIoException(() -> ClientReplyCodec.decode(frame.batch()));
-              }
-            }
-          });
+      allowIoException(() -> {
+        for (LaneCodec.Received frame : LaneCodec.decode(input)) {
+          if (frame.batch() != null) {
+            allowIoException(() -> ClientRequestCodec.decode(frame.batch()));
+            allowIoException(() -> ClientReplyCodec.decode(frame.batch()));
+          }
+        }
+      });
     }
   }
 

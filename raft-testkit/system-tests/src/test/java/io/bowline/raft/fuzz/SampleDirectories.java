@@ -245,15 +245,14 @@ final class SampleDirectories {
         throw e;
       }
     }
-    allowIoException(
-        () -> {
-          try (SharedLog log = openHost(disk, path)) {
-            for (GroupId group : log.groups()) {
-              allowIoException(() -> readReplica(log.storageProvider(group)));
-            }
-            scrub(log.storedFiles());
-          }
-        });
+    allowIoException(() -> {
+      try (SharedLog log = openHost(disk, path)) {
+        for (GroupId group : log.groups()) {
+          allowIoException(() -> readReplica(log.storageProvider(group)));
+        }
+        scrub(log.storedFiles());
+      }
+    });
   }
 
   private static SharedLog openHost(Disk disk, Path path) throws IOException {
@@ -286,13 +285,12 @@ final class SampleDirectories {
 
   private static void scrub(List<StoredFile> stored) throws Exception {
     for (StoredFile file : stored) {
-      allowIoException(
-          () -> {
-            StoredFile.Verified step = file.verify(0);
-            while (!step.isLast()) {
-              step = file.verify(step.end());
-            }
-          });
+      allowIoException(() -> {
+        StoredFile.Verified step = file.verify(0);
+        while (!step.isLast()) {
+          step = file.verify(step.end());
+        }
+      });
     }
   }
 
@@ -328,10 +326,9 @@ final class SampleDirectories {
     List<Path> old = List.of(legacyRoot.resolve("legacy"), legacyRoot.resolve("legacy-peer"));
     Files.write(legacyRoot.resolve(file), content);
     try {
-      allowIoException(
-          () ->
-              Migration.plan(old, path -> {})
-                  .writeTo(newDisk(), ROOT, new SplittableRandom(1), count -> {}));
+      allowIoException(() ->
+          Migration.plan(old, path -> {})
+              .writeTo(newDisk(), ROOT, new SplittableRandom(1), count -> {}));
     } finally {
       Files.write(legacyRoot.resolve(file), files.get(file));
     }

@@ -32,12 +32,11 @@ final class StoredFileTarget implements FuzzTarget {
   StoredFileTarget(String names) throws Exception {
     directories
         .files()
-        .forEach(
-            (name, bytes) -> {
-              if (name.matches(names)) {
-                findStructures(name, bytes);
-              }
-            });
+        .forEach((name, bytes) -> {
+          if (name.matches(names)) {
+            findStructures(name, bytes);
+          }
+        });
   }
 
   private void findStructures(String name, byte[] bytes) {

@@ -31,15 +31,14 @@ final class AvailabilityProbe implements AutoCloseable {
     var unused =
         client
             .submit(new Command(COUNTER, 1))
-            .whenComplete(
-                (outcome, failure) -> {
-                  if (outcome != null) {
-                    pendingCall.complete(outcome);
-                  }
-                  if (outcome instanceof Outcome.Committed) {
-                    acks.add();
-                  }
-                });
+            .whenComplete((outcome, failure) -> {
+              if (outcome != null) {
+                pendingCall.complete(outcome);
+              }
+              if (outcome instanceof Outcome.Committed) {
+                acks.add();
+              }
+            });
   }
 
   @Override

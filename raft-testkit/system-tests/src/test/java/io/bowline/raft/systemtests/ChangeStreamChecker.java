@@ -213,13 +213,12 @@ final class ChangeStreamChecker {
 
   synchronized void requireNoOverdueTimer() {
     long now = nanoClock.getAsLong();
-    deadlines.forEach(
-        (key, deadline) ->
-            require(
-                now - deadline < MAX_TIMER_DELAY.toNanos(),
-                "timers: %s is %d s overdue",
-                values.get(key),
-                (now - deadline) / 1_000_000_000));
+    deadlines.forEach((key, deadline) ->
+        require(
+            now - deadline < MAX_TIMER_DELAY.toNanos(),
+            "timers: %s is %d s overdue",
+            values.get(key),
+            (now - deadline) / 1_000_000_000));
   }
 
   /** Returns whether both watches have delivered all changes up to this revision. */

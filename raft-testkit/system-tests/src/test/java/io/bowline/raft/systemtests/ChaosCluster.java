@@ -236,10 +236,8 @@ final class ChaosCluster implements AutoCloseable {
         nodes
             .process(node)
             .ask(request, TIMEOUT)
-            .orElseThrow(
-                () ->
-                    new AssertionError(
-                        nodes.name(node) + " did not respond: see " + nodes.log(node))));
+            .orElseThrow(() ->
+                new AssertionError(nodes.name(node) + " did not respond: see " + nodes.log(node))));
   }
 
   Report report(int node) {

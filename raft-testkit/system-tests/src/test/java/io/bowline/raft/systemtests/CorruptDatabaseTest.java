@@ -249,11 +249,10 @@ class CorruptDatabaseTest {
 
     await()
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              putDocuments();
-              return restores(leader) > before;
-            });
+        .until(() -> {
+          putDocuments();
+          return restores(leader) > before;
+        });
 
     awaitHealed(leader, before);
     awaitEqualStates();
@@ -310,9 +309,8 @@ class CorruptDatabaseTest {
 
     assertThat(doctor.waitFor()).as(output).isOne();
     nodes()
-        .forEach(
-            node ->
-                assertThat(output)
-                    .containsPattern(cluster.nodes.name(node) + ".*the database is corrupt"));
+        .forEach(node ->
+            assertThat(output)
+                .containsPattern(cluster.nodes.name(node) + ".*the database is corrupt"));
   }
 }

@@ -54,14 +54,13 @@ final class CounterHistory {
 
     void completeFrom(CompletableFuture<ClientReply> answer) {
       var unused =
-          answer.thenAccept(
-              reply -> {
-                if (reply instanceof ClientReply.Done done) {
-                  returned(SingleNodeClient.value(done));
-                } else if (reply instanceof ClientReply.Refused) {
-                  call.hadNoEffect();
-                }
-              });
+          answer.thenAccept(reply -> {
+            if (reply instanceof ClientReply.Done done) {
+              returned(SingleNodeClient.value(done));
+            } else if (reply instanceof ClientReply.Refused) {
+              call.hadNoEffect();
+            }
+          });
     }
   }
 

@@ -258,11 +258,10 @@ class DatabaseReopeningTest {
     // On a slow machine, an attempt may end before the peers have answered.
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(() -> replica.resume(SHORT_WAIT))
-                    .isInstanceOf(RaftException.class)
-                    .hasMessageContainingAll(reason, "corrupt"));
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> replica.resume(SHORT_WAIT))
+                .isInstanceOf(RaftException.class)
+                .hasMessageContainingAll(reason, "corrupt"));
     assertThat(files(replica)).isEqualTo(before);
   }
 
@@ -378,13 +377,12 @@ class DatabaseReopeningTest {
       write(1);
       await()
           .atMost(SHORT_WAIT)
-          .until(
-              () -> {
-                for (FileInputStream log : logs) {
-                  logged.append(new String(log.readAllBytes(), ISO_8859_1));
-                }
-                return logged.indexOf("Too many open files") >= 0;
-              });
+          .until(() -> {
+            for (FileInputStream log : logs) {
+              logged.append(new String(log.readAllBytes(), ISO_8859_1));
+            }
+            return logged.indexOf("Too many open files") >= 0;
+          });
       return true;
     } catch (ConditionTimeoutException e) {
       return false;

@@ -67,12 +67,8 @@ class DisasterRecoveryProcessTest {
       int[] dead = IntStream.range(0, 3).filter(number -> number != survivor).toArray();
       await()
           .atMost(TIMEOUT)
-          .until(
-              () ->
-                  cluster
-                      .report(survivor)
-                      .filter(now -> now.number("durable") >= index)
-                      .isPresent());
+          .until(() ->
+              cluster.report(survivor).filter(now -> now.number("durable") >= index).isPresent());
 
       cluster.process(survivor).pause();
       long attempts = old.stats().attempts();
@@ -125,13 +121,11 @@ class DisasterRecoveryProcessTest {
     cluster.start(number);
     await()
         .atMost(TIMEOUT)
-        .until(
-            () ->
-                Files.readString(cluster.log(number)).contains("has bootstrap ID " + bootstrapId));
-    assertThatThrownBy(
-            () ->
-                AdminCommandRunner.runOnLeader(
-                    cluster, addCommand(cluster, number) + " --within=3", TIMEOUT))
+        .until(() ->
+            Files.readString(cluster.log(number)).contains("has bootstrap ID " + bootstrapId));
+    assertThatThrownBy(() ->
+            AdminCommandRunner.runOnLeader(
+                cluster, addCommand(cluster, number) + " --within=3", TIMEOUT))
         .hasMessageContaining("NOT_REACHED");
     cluster.process(number).kill();
   }

@@ -143,11 +143,10 @@ class FullVolumeTest {
     for (var state : states) {
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  state
-                      .inspect(view -> view.scan(BLOBS).map(Map.Entry::getKey).toList())
-                      .containsAll(acknowledged));
+          .until(() ->
+              state
+                  .inspect(view -> view.scan(BLOBS).map(Map.Entry::getKey).toList())
+                  .containsAll(acknowledged));
     }
     await()
         .atMost(Duration.ofMinutes(1))

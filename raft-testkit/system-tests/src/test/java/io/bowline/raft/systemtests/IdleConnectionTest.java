@@ -69,11 +69,10 @@ class IdleConnectionTest {
         await()
             .pollInterval(Duration.ofMillis(500))
             .forever()
-            .until(
-                () -> {
-                  dropped[0] += network.dropIdleConnections(idleTimeout);
-                  return System.nanoTime() >= end;
-                });
+            .until(() -> {
+              dropped[0] += network.dropIdleConnections(idleTimeout);
+              return System.nanoTime() >= end;
+            });
 
         long begin = System.nanoTime();
         Outcome<List<Count>> first = client.submitAndWait(new Command("idle", 1));

@@ -98,15 +98,14 @@ final class IncrementWorkload implements AutoCloseable {
     return client
         .submit(new Command(name, amount))
         .exceptionally(failure -> new Outcome.Unknown<>(failure.toString()))
-        .whenComplete(
-            (outcome, unused) -> {
-              pendingCall.complete(outcome);
-              long end = System.nanoTime();
-              calls.add(new Call(name, amount, sent, end, outcome));
-              if (outcome instanceof Outcome.Committed) {
-                acks.add(end);
-              }
-            });
+        .whenComplete((outcome, unused) -> {
+          pendingCall.complete(outcome);
+          long end = System.nanoTime();
+          calls.add(new Call(name, amount, sent, end, outcome));
+          if (outcome instanceof Outcome.Committed) {
+            acks.add(end);
+          }
+        });
   }
 
   List<Call> acknowledged() {

@@ -126,17 +126,16 @@ class IsolatedLeaderTest {
   private static void assertHealed(ChaosCluster cluster, int isolated, long term) {
     await()
         .atMost(ChaosCluster.TIMEOUT)
-        .until(
-            () -> {
-              int leader = cluster.awaitLeader();
-              return cluster.term(isolated) == cluster.term(leader)
-                  && cluster
-                      .nodes
-                      .report(isolated)
-                      .orElseThrow()
-                      .text("leader")
-                      .equals(cluster.nodes.name(leader));
-            });
+        .until(() -> {
+          int leader = cluster.awaitLeader();
+          return cluster.term(isolated) == cluster.term(leader)
+              && cluster
+                  .nodes
+                  .report(isolated)
+                  .orElseThrow()
+                  .text("leader")
+                  .equals(cluster.nodes.name(leader));
+        });
     assertThat(cluster.term(isolated)).as("term after healing").isBetween(term, term + 1);
   }
 }

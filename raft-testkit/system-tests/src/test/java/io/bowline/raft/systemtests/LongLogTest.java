@@ -133,15 +133,14 @@ class LongLogTest {
     cluster.send(first, FULL_LOAD);
     await()
         .atMost(Duration.ofMinutes(5))
-        .until(
-            () -> {
-              if (!cluster.report(loaded.get()).isLeader()) {
-                cluster.send(loaded.get(), "rest");
-                loaded.set(cluster.awaitLeader());
-                cluster.send(loaded.get(), FULL_LOAD);
-              }
-              return cluster.report(loaded.get()).number("commands") >= COMMANDS;
-            });
+        .until(() -> {
+          if (!cluster.report(loaded.get()).isLeader()) {
+            cluster.send(loaded.get(), "rest");
+            loaded.set(cluster.awaitLeader());
+            cluster.send(loaded.get(), FULL_LOAD);
+          }
+          return cluster.report(loaded.get()).number("commands") >= COMMANDS;
+        });
     int last = loaded.get();
     cluster.send(last, "rest");
     await().atMost(ChaosCluster.TIMEOUT).until(() -> cluster.report(last).number("pending") == 0);

@@ -87,12 +87,11 @@ class LostQuorumTest {
   private static CompletableFuture<Duration> timeUntilFailure(
       CounterHistory.PendingCall pendingCall, CompletableFuture<Outcome<List<Count>>> call) {
     long begin = System.nanoTime();
-    return call.thenApply(
-        outcome -> {
-          pendingCall.complete(outcome);
-          assertThat(outcome).isNotInstanceOf(Outcome.Committed.class);
-          return Duration.ofNanos(System.nanoTime() - begin);
-        });
+    return call.thenApply(outcome -> {
+      pendingCall.complete(outcome);
+      assertThat(outcome).isNotInstanceOf(Outcome.Committed.class);
+      return Duration.ofNanos(System.nanoTime() - begin);
+    });
   }
 
   private static Duration restartAndMeasureRecovery(

@@ -235,16 +235,15 @@ class ManyGroupsPlacementTest {
     await()
         .atMost(MOVE_TIMEOUT)
         .pollInterval(Duration.ofSeconds(2))
-        .untilAsserted(
-            () -> {
-              requireNoFailedWrite();
-              for (RaftHost host : hosts) {
-                assertThat((double) placedReplicas(host))
-                    .as("replicas on %s", host.node())
-                    .isCloseTo(ids.contains(host.node()) ? mean : 0, withinPercentage(25));
-              }
-              hosts.forEach(host -> host.groups().forEach(ManyGroupsPlacementTest::assertSettled));
-            });
+        .untilAsserted(() -> {
+          requireNoFailedWrite();
+          for (RaftHost host : hosts) {
+            assertThat((double) placedReplicas(host))
+                .as("replicas on %s", host.node())
+                .isCloseTo(ids.contains(host.node()) ? mean : 0, withinPercentage(25));
+          }
+          hosts.forEach(host -> host.groups().forEach(ManyGroupsPlacementTest::assertSettled));
+        });
     List<Integer> replicas = hosts.stream().map(ManyGroupsPlacementTest::placedReplicas).toList();
     assertThat(replicas.stream().mapToInt(count -> count).sum()).isEqualTo(GROUPS.size() * VOTERS);
     System.out.printf(
@@ -274,14 +273,13 @@ class ManyGroupsPlacementTest {
     await()
         .atMost(Duration.ofMinutes(3))
         .pollInterval(CONFIG.electionTimeout().multipliedBy(2))
-        .untilAsserted(
-            () -> {
-              requireNoFailedWrite();
-              Set<GroupId> senders = Set.copyOf(active);
-              active.clear();
-              assertThat(senders)
-                  .filteredOn(group -> !group.equals(ROOT))
-                  .containsExactlyInAnyOrderElementsOf(loaded);
-            });
+        .untilAsserted(() -> {
+          requireNoFailedWrite();
+          Set<GroupId> senders = Set.copyOf(active);
+          active.clear();
+          assertThat(senders)
+              .filteredOn(group -> !group.equals(ROOT))
+              .containsExactlyInAnyOrderElementsOf(loaded);
+        });
   }
 }

@@ -200,10 +200,9 @@ final class MetadataCluster implements AutoCloseable {
     }
     incarnations
         .keySet()
-        .removeIf(
-            replica ->
-                !replica.group().equals(ROOT_GROUP)
-                    && !votersOf(replica.group()).contains(replica.host()));
+        .removeIf(replica ->
+            !replica.group().equals(ROOT_GROUP)
+                && !votersOf(replica.group()).contains(replica.host()));
     updateMajorities();
     for (int host = 0; host < size(); host++) {
       writeList(host, "");
@@ -314,16 +313,13 @@ final class MetadataCluster implements AutoCloseable {
         ProcessHandle.of(process.pid())
             .map(ProcessHandle::onExit)
             .orElseGet(() -> CompletableFuture.completedFuture(null))
-            .thenRun(
-                () -> {
-                  if (!closed && !process.wasKilled() && process.pid() != crashingPid) {
-                    monitor.fail(
-                        new AssertionError(
-                            name(host)
-                                + " exited without an injected cause: see "
-                                + nodes.log(host)));
-                  }
-                });
+            .thenRun(() -> {
+              if (!closed && !process.wasKilled() && process.pid() != crashingPid) {
+                monitor.fail(
+                    new AssertionError(
+                        name(host) + " exited without an injected cause: see " + nodes.log(host)));
+              }
+            });
   }
 
   void kill(int host) throws IOException, InterruptedException {
@@ -399,14 +395,13 @@ final class MetadataCluster implements AutoCloseable {
   }
 
   private void updateMajorities() {
-    possibleVoters.forEach(
-        (group, choices) -> {
-          if (choices.stream().allMatch(hosts -> isMostlyHealthy(group, hosts))) {
-            majoritySinceNanos.putIfAbsent(group, System.nanoTime());
-          } else {
-            majoritySinceNanos.remove(group);
-          }
-        });
+    possibleVoters.forEach((group, choices) -> {
+      if (choices.stream().allMatch(hosts -> isMostlyHealthy(group, hosts))) {
+        majoritySinceNanos.putIfAbsent(group, System.nanoTime());
+      } else {
+        majoritySinceNanos.remove(group);
+      }
+    });
   }
 
   private boolean isMostlyHealthy(String group, List<Integer> hosts) {
@@ -473,12 +468,11 @@ final class MetadataCluster implements AutoCloseable {
     monitor.count("snapshots restored", status.number("restores") - before.number("restores"));
     status
         .values()
-        .forEach(
-            (name, value) -> {
-              if ((name.equals("halted") || name.endsWith(".diverged")) && !value.isEmpty()) {
-                throw new AssertionError(name(host) + " reports " + name + "=" + value);
-              }
-            });
+        .forEach((name, value) -> {
+          if ((name.equals("halted") || name.endsWith(".diverged")) && !value.isEmpty()) {
+            throw new AssertionError(name(host) + " reports " + name + "=" + value);
+          }
+        });
     return status;
   }
 
@@ -561,10 +555,9 @@ final class MetadataCluster implements AutoCloseable {
         monitor.count("broken hosts that doctor named");
       } else {
         defect(host)
-            .ifPresent(
-                defect -> {
-                  throw new AssertionError("doctor: " + defect + ", but no finding names it");
-                });
+            .ifPresent(defect -> {
+              throw new AssertionError("doctor: " + defect + ", but no finding names it");
+            });
       }
       undiagnosedSinceNanos.remove(host);
     }

@@ -182,10 +182,9 @@ final class MetadataFaults {
     String group =
         pick(
             MetadataCluster.BUSY_GROUPS.stream()
-                .filter(
-                    busy ->
-                        busy.equals(ROOT_GROUP)
-                            || (!isMovingReplicas && cluster.votersOf(busy).contains(host)))
+                .filter(busy ->
+                    busy.equals(ROOT_GROUP)
+                        || (!isMovingReplicas && cluster.votersOf(busy).contains(host)))
                 .toList());
     monitor.print(kind + " at " + cluster.name(host));
     tryToLead(host, group);
@@ -232,11 +231,10 @@ final class MetadataFaults {
   /** Takes the host out of the healthy majority until it serves again after the given ending. */
   private void impairUntil(int host, Step ending) {
     cluster.impair(host);
-    endings.add(
-        () -> {
-          ending.run();
-          cluster.expectRecovery(host);
-        });
+    endings.add(() -> {
+      ending.run();
+      cluster.expectRecovery(host);
+    });
   }
 
   private void growLog(String group) throws InterruptedException {
@@ -283,11 +281,10 @@ final class MetadataFaults {
     monitor.print("  split off " + side.stream().sorted().map(cluster::name).toList());
     side.forEach(cluster::impair);
     cluster.network.split(side);
-    endings.add(
-        () -> {
-          cluster.network.heal();
-          side.forEach(cluster::expectRecovery);
-        });
+    endings.add(() -> {
+      cluster.network.heal();
+      side.forEach(cluster::expectRecovery);
+    });
   }
 
   /** Distance impairs no host, so calls must still succeed. */
@@ -307,11 +304,10 @@ final class MetadataFaults {
             "traffic delay");
     delayer.setDaemon(true);
     delayer.start();
-    endings.add(
-        () -> {
-          delayer.interrupt();
-          delayer.join();
-        });
+    endings.add(() -> {
+      delayer.interrupt();
+      delayer.join();
+    });
   }
 
   /** The host must repair the file by itself (damaged-log.md, "Repair while running"). */
@@ -320,17 +316,16 @@ final class MetadataFaults {
     cluster.impair(host);
     flipBitInAnyFile(host);
     // The host may replace the file before its scrubber reads it. Another bit is flipped then.
-    checks.add(
-        () ->
-            monitor.await(
-                "a repair on " + cluster.name(host),
-                () -> {
-                  if (awaitScrub(host, repaired)) {
-                    return Optional.empty();
-                  }
-                  flipBitInAnyFile(host);
-                  return Optional.of("the scrubber finds no flipped bit");
-                }));
+    checks.add(() ->
+        monitor.await(
+            "a repair on " + cluster.name(host),
+            () -> {
+              if (awaitScrub(host, repaired)) {
+                return Optional.empty();
+              }
+              flipBitInAnyFile(host);
+              return Optional.of("the scrubber finds no flipped bit");
+            }));
   }
 
   private void flipBitInAnyFile(int host) throws IOException, InterruptedException {
@@ -363,26 +358,24 @@ final class MetadataFaults {
   private void flipBitWhileStopped(int host) throws IOException, InterruptedException {
     Set<String> old = new HashSet<>(restartWithCorruptLog(host));
     // The kill may interrupt the deletion of the oldest segment, which the next start then ignores.
-    checks.add(
-        () ->
-            monitor.await(
-                "a rebuild of " + cluster.name(host),
-                () -> {
-                  cluster.awaitHealthy();
-                  if (!cluster.hasAnyIncarnation(old)) {
-                    return Optional.empty();
-                  }
-                  old.addAll(restartWithCorruptLog(host));
-                  return Optional.of("it started with a corrupt log");
-                }));
-    checks.add(
-        () ->
-            monitor.await(
-                "the end of the rebuild",
-                () -> {
-                  List<File> left = MetadataCluster.filesUnder(setAside(host)).toList();
-                  return unless(left.size() == 1 && left.get(0).getName().endsWith(".done"), left);
-                }));
+    checks.add(() ->
+        monitor.await(
+            "a rebuild of " + cluster.name(host),
+            () -> {
+              cluster.awaitHealthy();
+              if (!cluster.hasAnyIncarnation(old)) {
+                return Optional.empty();
+              }
+              old.addAll(restartWithCorruptLog(host));
+              return Optional.of("it started with a corrupt log");
+            }));
+    checks.add(() ->
+        monitor.await(
+            "the end of the rebuild",
+            () -> {
+              List<File> left = MetadataCluster.filesUnder(setAside(host)).toList();
+              return unless(left.size() == 1 && left.get(0).getName().endsWith(".done"), left);
+            }));
   }
 
   /** Returns the incarnations that the host should lose. */
@@ -411,16 +404,15 @@ final class MetadataFaults {
       flipBit(table);
     }
     // A merge may rewrite a file from a cached copy of its bad block, which also removes the fault.
-    checks.add(
-        () -> {
-          monitor.await(
-              "the corrupt tables of " + cluster.name(host) + " to be replaced",
-              () -> {
-                cluster.observe(Duration.ZERO);
-                growLog(group);
-                return unless(tables.stream().noneMatch(Files::exists), tables);
-              });
-        });
+    checks.add(() -> {
+      monitor.await(
+          "the corrupt tables of " + cluster.name(host) + " to be replaced",
+          () -> {
+            cluster.observe(Duration.ZERO);
+            growLog(group);
+            return unless(tables.stream().noneMatch(Files::exists), tables);
+          });
+    });
   }
 
   private List<Path> awaitTables(int host, String group) throws IOException, InterruptedException {
@@ -455,19 +447,18 @@ final class MetadataFaults {
         };
     inject.run();
     // The host may delete the file without reading it. Another file becomes unreadable then.
-    checks.add(
-        () ->
-            monitor.await(
-                "a failed read on " + cluster.name(host),
-                () -> {
-                  long failed = injected.isEmpty() ? 0 : injected.remove().awaitReplacement();
-                  monitor.count(type + " reads that failed with EIO", failed);
-                  monitor.count("unreadable " + type + " files " + (failed > 0 ? "hit" : "missed"));
-                  if (failed == 0) {
-                    inject.run();
-                  }
-                  return unless(failed > 0, "the host has not read the file");
-                }));
+    checks.add(() ->
+        monitor.await(
+            "a failed read on " + cluster.name(host),
+            () -> {
+              long failed = injected.isEmpty() ? 0 : injected.remove().awaitReplacement();
+              monitor.count(type + " reads that failed with EIO", failed);
+              monitor.count("unreadable " + type + " files " + (failed > 0 ? "hit" : "missed"));
+              if (failed == 0) {
+                inject.run();
+              }
+              return unless(failed > 0, "the host has not read the file");
+            }));
   }
 
   private List<Path> awaitSealedSegments(int host) throws IOException, InterruptedException {
@@ -582,13 +573,12 @@ final class MetadataFaults {
     Set<String> old = cluster.wipe(host);
     cluster.start(host);
     cluster.expectRecovery(host);
-    checks.add(
-        () -> {
-          cluster.awaitHealthy();
-          if (cluster.hasAnyIncarnation(old)) {
-            throw new AssertionError(cluster.name(host) + " kept a replica although it was wiped");
-          }
-        });
+    checks.add(() -> {
+      cluster.awaitHealthy();
+      if (cluster.hasAnyIncarnation(old)) {
+        throw new AssertionError(cluster.name(host) + " kept a replica although it was wiped");
+      }
+    });
   }
 
   /** Unlisted hosts keep running, as learners of the root group. */
@@ -613,20 +603,19 @@ final class MetadataFaults {
     int days = renewals++ % 2 == 0 ? 60 : 90; // The lifetime shows which certificate is in use.
     cluster.issueCertificates(days);
     endings.add(cluster.network::cutAll);
-    checks.add(
-        () -> {
-          monitor.await(
-              "certificates that are valid for " + days + " days",
-              () -> {
-                List<Long> inUse = new ArrayList<>(List.of(cluster.clientCertificateDays()));
-                IntStream.range(0, cluster.size())
-                    .forEach(host -> inUse.add(cluster.status(host).number("certificateDays")));
-                return unless(
-                    inUse.stream().allMatch(left -> left == days),
-                    "the client and the hosts have " + inUse);
-              });
-          cluster.network.cutAll();
-        });
+    checks.add(() -> {
+      monitor.await(
+          "certificates that are valid for " + days + " days",
+          () -> {
+            List<Long> inUse = new ArrayList<>(List.of(cluster.clientCertificateDays()));
+            IntStream.range(0, cluster.size())
+                .forEach(host -> inUse.add(cluster.status(host).number("certificateDays")));
+            return unless(
+                inUse.stream().allMatch(left -> left == days),
+                "the client and the hosts have " + inUse);
+          });
+      cluster.network.cutAll();
+    });
   }
 
   private <T> T pick(List<T> choices) {

@@ -148,11 +148,10 @@ final class MetadataHost {
   }
 
   public static void main(String[] args) throws IOException, RaftException {
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          failure.printStackTrace();
-          Runtime.getRuntime().halt(1);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+      failure.printStackTrace();
+      Runtime.getRuntime().halt(1);
+    });
     MetadataHost self = new MetadataHost(NodeArguments.parse(args));
     // A rebuild waits for the peers, and the parent must get its answers meanwhile.
     Thread opener = new Thread(self::openGroups, "opener");
@@ -295,10 +294,9 @@ final class MetadataHost {
     values.put("snapshots", snapshots);
     values.put("restores", restores);
     host.groups()
-        .forEach(
-            (group, node) ->
-                describe(node.status().join())
-                    .forEach((name, value) -> values.put(group.value() + "." + name, value)));
+        .forEach((group, node) ->
+            describe(node.status().join())
+                .forEach((name, value) -> values.put(group.value() + "." + name, value)));
     return line(values);
   }
 
@@ -329,11 +327,10 @@ final class MetadataHost {
     status
         .service()
         .autopilot()
-        .ifPresent(
-            autopilot -> {
-              values.put("nextStep", autopilot.nextStep().orElse(""));
-              values.put("blockedBy", autopilot.blockedBy().orElse(""));
-            });
+        .ifPresent(autopilot -> {
+          values.put("nextStep", autopilot.nextStep().orElse(""));
+          values.put("blockedBy", autopilot.blockedBy().orElse(""));
+        });
     return values;
   }
 
@@ -364,11 +361,10 @@ final class MetadataHost {
 
   private static String logThreads() {
     Thread.getAllStackTraces()
-        .forEach(
-            (thread, frames) -> {
-              System.err.println(thread);
-              List.of(frames).forEach(frame -> System.err.println("\tat " + frame));
-            });
+        .forEach((thread, frames) -> {
+          System.err.println(thread);
+          List.of(frames).forEach(frame -> System.err.println("\tat " + frame));
+        });
     return OK;
   }
 

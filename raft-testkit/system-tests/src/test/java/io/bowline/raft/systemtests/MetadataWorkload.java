@@ -120,12 +120,11 @@ final class MetadataWorkload implements AutoCloseable {
     RaftClient<Command, Result> followerClient = openReadingFrom(cluster.size() - 1);
     watchers.add(spawn(() -> watch(leaderClient, "", checker::onChange)));
     watchers.add(
-        spawn(
-            () ->
-                watch(
-                    followerClient,
-                    ChangeStreamChecker.WATCHED_DIRECTORY,
-                    checker::onDirectoryChange)));
+        spawn(() ->
+            watch(
+                followerClient,
+                ChangeStreamChecker.WATCHED_DIRECTORY,
+                checker::onDirectoryChange)));
     for (int writer = 0; writer < (isSparse ? 1 : WRITERS); writer++) {
       int id = writer;
       RaftClient<Command, Result> client = openReadingFrom(id);

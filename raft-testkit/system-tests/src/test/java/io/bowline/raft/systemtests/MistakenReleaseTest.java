@@ -312,10 +312,9 @@ class MistakenReleaseTest {
       var process = nodes.process(host);
       await()
           .atMost(TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThat(process.ask("rows", TIMEOUT))
-                      .hasValue("orders=" + orders + " bans=1 pardons=1"));
+          .untilAsserted(() ->
+              assertThat(process.ask("rows", TIMEOUT))
+                  .hasValue("orders=" + orders + " bans=1 pardons=1"));
     }
   }
 
@@ -324,12 +323,11 @@ class MistakenReleaseTest {
     await()
         .atMost(TIMEOUT)
         .pollInterval(Duration.ofSeconds(1))
-        .until(
-            () -> {
-              BowlineCli.Result doctor = bowline("doctor");
-              assertThat(doctor.exitCode()).as(doctor.output()).isNotZero();
-              return Stream.of(words).allMatch(doctor.output()::contains);
-            });
+        .until(() -> {
+          BowlineCli.Result doctor = bowline("doctor");
+          assertThat(doctor.exitCode()).as(doctor.output()).isNotZero();
+          return Stream.of(words).allMatch(doctor.output()::contains);
+        });
   }
 
   private void awaitSuccess(String... words) {

@@ -51,11 +51,10 @@ class OutOfMemoryUnderLoadTest {
         long unknown = load.unknown.sum();
         await()
             .atMost(ChaosCluster.TIMEOUT)
-            .until(
-                () -> {
-                  restarts.addAndGet(restartHaltedNodes(cluster));
-                  return client.submitAndWait(new Command("small", 1)) instanceof Outcome.Committed;
-                });
+            .until(() -> {
+              restarts.addAndGet(restartHaltedNodes(cluster));
+              return client.submitAndWait(new Command("small", 1)) instanceof Outcome.Committed;
+            });
         Outcome<List<Count>> all = client.queryAndWait(new Command("large", 0));
 
         System.out.printf(

@@ -88,21 +88,20 @@ final class PowerCutHost {
               .directory(arguments.data().resolve("raft"))
               .storageOptions(StorageOptions.defaults().withSegmentBytes(128 << 10))
               .bootstrapOrResume(arguments.membership().withFeatureLevel(3));
-      ParentLink.serve(
-          line -> {
-            if (line.equals("stall")) {
-              disk.isStalled = true;
-            }
-            NodeStatus status = node.status().join();
-            return "role=%s term=%d losses=%d halted=%s unstored=%d hash=%d"
-                .formatted(
-                    status.role(),
-                    status.term(),
-                    status.service().databaseLosses(),
-                    status.haltedBecause() != null,
-                    status.lastApplied() - status.durableIndex(),
-                    line.equals("hash") ? DatabaseHost.stateHash(() -> state) : 0);
-          });
+      ParentLink.serve(line -> {
+        if (line.equals("stall")) {
+          disk.isStalled = true;
+        }
+        NodeStatus status = node.status().join();
+        return "role=%s term=%d losses=%d halted=%s unstored=%d hash=%d"
+            .formatted(
+                status.role(),
+                status.term(),
+                status.service().databaseLosses(),
+                status.haltedBecause() != null,
+                status.lastApplied() - status.durableIndex(),
+                line.equals("hash") ? DatabaseHost.stateHash(() -> state) : 0);
+      });
     }
   }
 

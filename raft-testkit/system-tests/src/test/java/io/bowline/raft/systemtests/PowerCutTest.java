@@ -110,12 +110,11 @@ class PowerCutTest {
     String id = Long.toString(nextId.incrementAndGet());
     return client
         .submit(PowerCutHost.WRITE, id + " ".repeat(4 << 10))
-        .thenCompose(
-            outcome -> {
-              outcome.orElseThrow();
-              acknowledged.add(id);
-              return isLoaded ? writeWhileLoaded() : CompletableFuture.completedFuture(null);
-            });
+        .thenCompose(outcome -> {
+          outcome.orElseThrow();
+          acknowledged.add(id);
+          return isLoaded ? writeWhileLoaded() : CompletableFuture.completedFuture(null);
+        });
   }
 
   /**
@@ -163,11 +162,10 @@ class PowerCutTest {
   private void assertRecovers(List<CompletableFuture<?>> interrupted) {
     await()
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              assertEveryHostKeptItsState();
-              return interrupted.stream().allMatch(CompletableFuture::isDone);
-            });
+        .until(() -> {
+          assertEveryHostKeptItsState();
+          return interrupted.stream().allMatch(CompletableFuture::isDone);
+        });
     interrupted.forEach(CompletableFuture::join);
     String applied = client.read(PowerCutHost.APPLIED, 0L).join().orElseThrow();
     assertThat(Stream.of(applied.split(" ")).sorted().toList())

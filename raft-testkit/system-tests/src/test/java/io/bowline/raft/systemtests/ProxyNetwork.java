@@ -47,12 +47,11 @@ final class ProxyNetwork implements Network {
   @Override
   public Map<Integer, String> routes(int node) {
     Map<Integer, String> routes = new HashMap<>();
-    proxies.forEach(
-        (link, proxy) -> {
-          if (link.from() == node) {
-            routes.put(link.to(), proxy.address());
-          }
-        });
+    proxies.forEach((link, proxy) -> {
+      if (link.from() == node) {
+        routes.put(link.to(), proxy.address());
+      }
+    });
     return routes;
   }
 
@@ -68,13 +67,12 @@ final class ProxyNetwork implements Network {
 
   /** Partitions these nodes from all others. Clients can still reach every node. */
   synchronized void split(Set<Integer> side) {
-    proxies.forEach(
-        (link, proxy) -> {
-          if (side.contains(link.from()) != side.contains(link.to())) {
-            partitioned.add(proxy);
-            proxy.hold();
-          }
-        });
+    proxies.forEach((link, proxy) -> {
+      if (side.contains(link.from()) != side.contains(link.to())) {
+        partitioned.add(proxy);
+        proxy.hold();
+      }
+    });
   }
 
   /**

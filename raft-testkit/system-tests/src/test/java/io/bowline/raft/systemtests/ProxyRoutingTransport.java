@@ -32,11 +32,10 @@ final class ProxyRoutingTransport implements Transport {
   @Override
   public void peers(GroupId group, Map<NodeId, List<String>> addresses) {
     Map<NodeId, List<String>> routed = new TreeMap<>(addresses);
-    routed.replaceAll(
-        (peer, known) -> {
-          String proxyAddress = routes.get(peer);
-          return proxyAddress == null ? known : List.of(proxyAddress);
-        });
+    routed.replaceAll((peer, known) -> {
+      String proxyAddress = routes.get(peer);
+      return proxyAddress == null ? known : List.of(proxyAddress);
+    });
     transport.peers(group, routed);
   }
 

@@ -91,16 +91,15 @@ class ReadinessProbeTest {
     await()
         .pollInterval(Duration.ofMillis(200))
         .forever()
-        .until(
-            () -> {
-              for (int node = 0; node < ChaosCluster.SIZE; node++) {
-                if (!ready.contains(node) && probe.serves(node, readiness)) {
-                  ready.add(node);
-                }
-              }
-              publishNames(network, ready);
-              return ready.size() == ChaosCluster.SIZE || System.nanoTime() >= end;
-            });
+        .until(() -> {
+          for (int node = 0; node < ChaosCluster.SIZE; node++) {
+            if (!ready.contains(node) && probe.serves(node, readiness)) {
+              ready.add(node);
+            }
+          }
+          publishNames(network, ready);
+          return ready.size() == ChaosCluster.SIZE || System.nanoTime() >= end;
+        });
     return ready;
   }
 

@@ -77,13 +77,12 @@ class RestartedLeaderTest {
     await()
         .atMost(ChaosCluster.TIMEOUT)
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () ->
-                IntStream.range(0, ChaosCluster.SIZE)
-                    // Skip the restarting node, because polling it would block until its JVM is
-                    // up.
-                    .filter(node -> node != leader)
-                    .anyMatch(node -> hasLeader(cluster, node, term)));
+        .until(() ->
+            IntStream.range(0, ChaosCluster.SIZE)
+                // Skip the restarting node, because polling it would block until its JVM is
+                // up.
+                .filter(node -> node != leader)
+                .anyMatch(node -> hasLeader(cluster, node, term)));
     Duration gap = Duration.ofNanos(System.nanoTime() - killed);
     starter.join();
     return gap;

@@ -359,9 +359,8 @@ class RunbookPagesTest {
     await()
         .atMost(TIMEOUT)
         .ignoreExceptions() // the archive has no backup at first
-        .until(
-            () ->
-                Archive.find(new FileDisk(), archive).get(0).locateLast().last().index() >= index);
+        .until(() ->
+            Archive.find(new FileDisk(), archive).get(0).locateLast().last().index() >= index);
   }
 
   private void saveDatabase(String node, String group) throws Exception {

@@ -32,14 +32,13 @@ final class SequentialWriter implements AutoCloseable {
         history.beginAdd(clientId, StaleReadDetector.COUNTER, 1);
     return client
         .submit(new Command(StaleReadDetector.COUNTER, 1))
-        .thenApply(
-            outcome -> {
-              pendingCall.complete(outcome);
-              if (outcome instanceof Outcome.Committed<List<Count>> done) {
-                acknowledged.set(done.reply().get(0).value());
-              }
-              return outcome;
-            });
+        .thenApply(outcome -> {
+          pendingCall.complete(outcome);
+          if (outcome instanceof Outcome.Committed<List<Count>> done) {
+            acknowledged.set(done.reply().get(0).value());
+          }
+          return outcome;
+        });
   }
 
   @Override

@@ -61,13 +61,12 @@ class SilentPeerTest {
 
   @Test
   void hangingDnsLookupForPeerDoesNotAffectOthers() throws Exception {
-    restartWithUnreachablePeer(
-        network -> {
-          for (int node = 0; node < ChaosCluster.SIZE; node++) {
-            network.writeHostsFile(node, Map.of());
-            network.useUnresponsiveDns(node);
-          }
-        });
+    restartWithUnreachablePeer(network -> {
+      for (int node = 0; node < ChaosCluster.SIZE; node++) {
+        network.writeHostsFile(node, Map.of());
+        network.useUnresponsiveDns(node);
+      }
+    });
   }
 
   /** A fault injected into the network before the nodes restart. */

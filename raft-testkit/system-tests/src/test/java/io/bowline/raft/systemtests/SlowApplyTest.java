@@ -203,19 +203,18 @@ class SlowApplyTest {
   private static void awaitConverged(ChaosCluster cluster) {
     await()
         .atMost(ChaosCluster.TIMEOUT)
-        .until(
-            () -> {
-              Report first = cluster.report(0);
-              for (int node = 0; node < ChaosCluster.SIZE; node++) {
-                Report report = cluster.report(node);
-                assertThat(report.text("halted")).isEmpty();
-                if (report.number("commands") != first.number("commands")
-                    || report.number("applied") != report.number("commit")) {
-                  return false;
-                }
-              }
-              return true;
-            });
+        .until(() -> {
+          Report first = cluster.report(0);
+          for (int node = 0; node < ChaosCluster.SIZE; node++) {
+            Report report = cluster.report(node);
+            assertThat(report.text("halted")).isEmpty();
+            if (report.number("commands") != first.number("commands")
+                || report.number("applied") != report.number("commit")) {
+              return false;
+            }
+          }
+          return true;
+        });
   }
 
   private static double[] sorted(List<Double> values) {

@@ -143,12 +143,11 @@ class SnapshotCatchUpTest {
 
   private static void assertNoInvalidRefusals(IncrementWorkload load) {
     assertThat(load.calls)
-        .allMatch(
-            call ->
-                call.outcome() instanceof Outcome.Committed
-                    || call.outcome() instanceof Outcome.Unknown
-                    || (call.outcome() instanceof Outcome.NotCommitted<?> refused
-                        && !(refused.refusal() instanceof Refusal.Invalid)));
+        .allMatch(call ->
+            call.outcome() instanceof Outcome.Committed
+                || call.outcome() instanceof Outcome.Unknown
+                || (call.outcome() instanceof Outcome.NotCommitted<?> refused
+                    && !(refused.refusal() instanceof Refusal.Invalid)));
   }
 
   /** Kills and restarts leaders until the wanted node is elected. */

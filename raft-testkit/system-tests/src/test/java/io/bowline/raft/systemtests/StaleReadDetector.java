@@ -50,12 +50,11 @@ final class StaleReadDetector implements AutoCloseable {
     CompletableFuture<ClientReply> answer = connection.query(COUNTER, TIMEOUT);
     read.completeFrom(answer);
     replies.add(
-        answer.thenAccept(
-            reply -> {
-              if (reply instanceof ClientReply.Done done) {
-                served.add(new ServedRead(sent, before, SingleNodeClient.value(done)));
-              }
-            }));
+        answer.thenAccept(reply -> {
+          if (reply instanceof ClientReply.Done done) {
+            served.add(new ServedRead(sent, before, SingleNodeClient.value(done)));
+          }
+        }));
   }
 
   /** Stops polling, waits for pending replies and returns all successful reads. */

@@ -75,14 +75,13 @@ final class StressLoadGenerator implements AutoCloseable {
     peakPending.accumulateAndGet(number - ended.get(), Math::max);
     long startNanos = System.nanoTime();
     return node.propose(add)
-        .whenComplete(
-            (outcome, failure) -> {
-              ended.incrementAndGet();
-              if (System.nanoTime() - startNanos > timeoutNanos + SLACK_NANOS) {
-                late.incrementAndGet();
-              }
-              recordOutcome(outcome);
-            });
+        .whenComplete((outcome, failure) -> {
+          ended.incrementAndGet();
+          if (System.nanoTime() - startNanos > timeoutNanos + SLACK_NANOS) {
+            late.incrementAndGet();
+          }
+          recordOutcome(outcome);
+        });
   }
 
   private void recordOutcome(Outcome<?> outcome) {

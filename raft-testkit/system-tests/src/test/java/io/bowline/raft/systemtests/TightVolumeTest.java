@@ -123,11 +123,10 @@ class TightVolumeTest {
     await()
         .atMost(TIMEOUT)
         .during(Duration.ofSeconds(5))
-        .until(
-            () -> {
-              List<File> files = nodes().boxed().flatMap(this::largeTableFiles).toList();
-              return files.equals(seen.getAndSet(files));
-            });
+        .until(() -> {
+          List<File> files = nodes().boxed().flatMap(this::largeTableFiles).toList();
+          return files.equals(seen.getAndSet(files));
+        });
     for (int node = 0; node < 3; node++) {
       File volume = cluster.nodes.data(node).toFile();
       long used = volume.getTotalSpace() - volume.getUsableSpace();
@@ -153,16 +152,14 @@ class TightVolumeTest {
         .forever()
         .dontCatchUncaughtExceptions()
         .pollInterval(Duration.ofMillis(200))
-        .until(
-            () -> {
-              long begin = System.nanoTime();
-              long visits =
-                  client.submit(DatabaseHost.VISIT, "x".repeat(3 << 10)).join().orElseThrow();
-              slowestWriteNanos = Math.max(slowestWriteNanos, System.nanoTime() - begin);
-              assertThat(visits).isEqualTo(writes + 1);
-              writes = visits;
-              return !isLoaded;
-            });
+        .until(() -> {
+          long begin = System.nanoTime();
+          long visits = client.submit(DatabaseHost.VISIT, "x".repeat(3 << 10)).join().orElseThrow();
+          slowestWriteNanos = Math.max(slowestWriteNanos, System.nanoTime() - begin);
+          assertThat(visits).isEqualTo(writes + 1);
+          writes = visits;
+          return !isLoaded;
+        });
   }
 
   private void awaitUnderLoad(Callable<Boolean> condition) {

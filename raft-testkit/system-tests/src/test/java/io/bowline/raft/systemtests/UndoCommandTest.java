@@ -191,13 +191,12 @@ class UndoCommandTest {
     var unused =
         client
             .submit(RowsHost.ADD, key)
-            .thenAcceptAsync(
-                outcome -> {
-                  outcome.ifCommitted(count -> acknowledged.put(key, Instant.now()));
-                  if (isLoaded) {
-                    writeUntilStopped(client);
-                  }
-                });
+            .thenAcceptAsync(outcome -> {
+              outcome.ifCommitted(count -> acknowledged.put(key, Instant.now()));
+              if (isLoaded) {
+                writeUntilStopped(client);
+              }
+            });
   }
 
   /** Waits for a new write, and then until writes have been acknowledged for three more seconds. */

@@ -70,17 +70,16 @@ final class DatabaseWriter {
     while (isBacklogFull() && isOutOfSpace()) {
       LockSupport.parkNanos(RETRY_NANOS); // holds no lock, so that close can end the wait
     }
-    db.run(
-        () -> {
-          synchronized (cache) {
-            if (!deferred.isEmpty()) {
-              deferred = deferred.plus(changes, newRecords);
-              writeDeferred();
-            } else if (!tryWrite(changes, newRecords)) {
-              deferred = deferred.plus(changes, newRecords);
-            }
-          }
-        });
+    db.run(() -> {
+      synchronized (cache) {
+        if (!deferred.isEmpty()) {
+          deferred = deferred.plus(changes, newRecords);
+          writeDeferred();
+        } else if (!tryWrite(changes, newRecords)) {
+          deferred = deferred.plus(changes, newRecords);
+        }
+      }
+    });
   }
 
   boolean isBacklogFull() {

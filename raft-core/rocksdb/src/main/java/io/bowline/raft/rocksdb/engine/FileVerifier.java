@@ -64,13 +64,12 @@ final class FileVerifier implements StateSnapshot {
         return verify(file.substring("/".length()), manifestBytes);
       } catch (RocksDBException | IOException e) {
         if (isRetry) {
-          return db.call(
-              () -> {
-                if (liveFiles().files.contains(file)) {
-                  throw e;
-                }
-                return 0L;
-              });
+          return db.call(() -> {
+            if (liveFiles().files.contains(file)) {
+              throw e;
+            }
+            return 0L;
+          });
         }
       }
     }

@@ -89,11 +89,10 @@ public final class MemoryEngine implements Engine {
   private static NavigableMap<byte[], Optional<byte[]>> change(
       NavigableMap<byte[], byte[]> target, NavigableMap<byte[], Optional<byte[]>> changes) {
     NavigableMap<byte[], Optional<byte[]>> undo = KeySpan.newMap();
-    changes.forEach(
-        (key, value) -> {
-          byte[] old = value.isPresent() ? target.put(key, value.get()) : target.remove(key);
-          undo.put(key, Optional.ofNullable(old));
-        });
+    changes.forEach((key, value) -> {
+      byte[] old = value.isPresent() ? target.put(key, value.get()) : target.remove(key);
+      undo.put(key, Optional.ofNullable(old));
+    });
     return undo;
   }
 

@@ -65,14 +65,13 @@ final class ReaderRegistry {
   }
 
   View openView() {
-    return db.call(
-        () -> {
-          synchronized (cache) {
-            SnapshotView view = new SnapshotView(db.rocks().getSnapshot());
-            views.add(view);
-            return view;
-          }
-        });
+    return db.call(() -> {
+      synchronized (cache) {
+        SnapshotView view = new SnapshotView(db.rocks().getSnapshot());
+        views.add(view);
+        return view;
+      }
+    });
   }
 
   /** Implements {@link Engine#probe}. */
@@ -254,15 +253,14 @@ final class ReaderRegistry {
 
     @Override
     <T> T read(NativeCall<T> read) {
-      return super.read(
-          () -> {
-            synchronized (this) {
-              if (!views.contains(this)) {
-                throw new IllegalStateException("the view is closed");
-              }
-              return read.run();
-            }
-          });
+      return super.read(() -> {
+        synchronized (this) {
+          if (!views.contains(this)) {
+            throw new IllegalStateException("the view is closed");
+          }
+          return read.run();
+        }
+      });
     }
 
     @Override

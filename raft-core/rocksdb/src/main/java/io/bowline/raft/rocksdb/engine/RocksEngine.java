@@ -154,21 +154,20 @@ public final class RocksEngine implements Engine {
 
   @Override
   public List<StateRecord> records() {
-    return db.call(
-        () -> {
-          NavigableMap<byte[], StateRecord> all = KeySpan.newMap();
-          all.putAll(writer.deferred().records());
-          // A cached block would hide its corruption from the next scrub.
-          try (ReadOptions options = new ReadOptions();
-              RocksIterator iterator =
-                  db.rocks().newIterator(db.records(), options.setFillCache(false))) {
-            for (iterator.seekToFirst(); iterator.isValid(); iterator.next()) {
-              all.putIfAbsent(iterator.key(), StateRecord.put(iterator.key(), iterator.value()));
-            }
-            iterator.status();
-          }
-          return all.values().stream().filter(record -> record.value() != null).toList();
-        });
+    return db.call(() -> {
+      NavigableMap<byte[], StateRecord> all = KeySpan.newMap();
+      all.putAll(writer.deferred().records());
+      // A cached block would hide its corruption from the next scrub.
+      try (ReadOptions options = new ReadOptions();
+          RocksIterator iterator =
+              db.rocks().newIterator(db.records(), options.setFillCache(false))) {
+        for (iterator.seekToFirst(); iterator.isValid(); iterator.next()) {
+          all.putIfAbsent(iterator.key(), StateRecord.put(iterator.key(), iterator.value()));
+        }
+        iterator.status();
+      }
+      return all.values().stream().filter(record -> record.value() != null).toList();
+    });
   }
 
   @Override
@@ -202,31 +201,29 @@ public final class RocksEngine implements Engine {
   @Override
   public void replaceTables(EntrySource entries) {
     // Dropping the column family frees its files at once, and leaves no tombstones to compact.
-    db.runExclusively(
-        () -> {
-          writer.requireSpace();
-          readers.releaseViews();
-          clearCache();
-          db.recreateTables();
-        });
+    db.runExclusively(() -> {
+      writer.requireSpace();
+      readers.releaseViews();
+      clearCache();
+      db.recreateTables();
+    });
     db.run(() -> ingest(entries));
   }
 
   @Override
   public void recreate() {
-    replaceInstance(
-        () -> {
-          try {
-            if (healing != null) {
-              healing.recordHealing(directory);
-              healing = null;
-            }
-            DatabaseOwnership.discard(directory);
-            db.setMergesPaused(false);
-          } catch (IOException e) {
-            throw StorageException.of("cannot delete the database in " + directory, e);
-          }
-        });
+    replaceInstance(() -> {
+      try {
+        if (healing != null) {
+          healing.recordHealing(directory);
+          healing = null;
+        }
+        DatabaseOwnership.discard(directory);
+        db.setMergesPaused(false);
+      } catch (IOException e) {
+        throw StorageException.of("cannot delete the database in " + directory, e);
+      }
+    });
   }
 
   @Override
@@ -237,18 +234,17 @@ public final class RocksEngine implements Engine {
 
   /** Only a new instance forgets a background error. The node may repeat a call that fails. */
   private void replaceInstance(NativeAction whileClosed) {
-    db.runExclusively(
-        () -> {
-          if (volume.measure() == Space.EXHAUSTED) {
-            throw writer.noSpace();
-          }
-          readers.releaseViews();
-          clearCache();
-          writer.discardDeferred();
-          db.closeInstance();
-          whileClosed.run();
-          db.open();
-        });
+    db.runExclusively(() -> {
+      if (volume.measure() == Space.EXHAUSTED) {
+        throw writer.noSpace();
+      }
+      readers.releaseViews();
+      clearCache();
+      writer.discardDeferred();
+      db.closeInstance();
+      whileClosed.run();
+      db.open();
+    });
   }
 
   private void clearCache() {
@@ -293,12 +289,11 @@ public final class RocksEngine implements Engine {
 
   @Override
   public long estimatedBytes() {
-    return db.call(
-        () -> {
-          long stored = db.rocks().getLongProperty(db.tables(), "rocksdb.live-sst-files-size");
-          return (long) (stored * compressionRatio(stored))
-              + db.rocks().getLongProperty(db.tables(), "rocksdb.cur-size-all-mem-tables");
-        });
+    return db.call(() -> {
+      long stored = db.rocks().getLongProperty(db.tables(), "rocksdb.live-sst-files-size");
+      return (long) (stored * compressionRatio(stored))
+          + db.rocks().getLongProperty(db.tables(), "rocksdb.cur-size-all-mem-tables");
+    });
   }
 
   /** Measuring reads every file that is not open, so it waits for an eighth of growth or loss. */
@@ -320,21 +315,20 @@ public final class RocksEngine implements Engine {
 
   @Override
   public Map<String, Long> metrics() {
-    return db.call(
-        () -> {
-          if (!db.hasInstance()) {
-            return Map.of("stalled", 1L);
-          }
-          boolean stalled =
-              db.rocks().getLongProperty("rocksdb.is-write-stopped") > 0
-                  || db.rocks().getLongProperty("rocksdb.actual-delayed-write-rate") > 0;
-          return Map.of(
-              "bytes", db.rocks().getAggregatedLongProperty("rocksdb.total-sst-files-size"),
-              "cache.bytes", db.rocks().getLongProperty(db.tables(), "rocksdb.block-cache-usage"),
-              "pending.merge.bytes",
-                  db.rocks().getAggregatedLongProperty(DatabaseWriter.PENDING_MERGE_BYTES),
-              "stalled", stalled ? 1L : 0L);
-        });
+    return db.call(() -> {
+      if (!db.hasInstance()) {
+        return Map.of("stalled", 1L);
+      }
+      boolean stalled =
+          db.rocks().getLongProperty("rocksdb.is-write-stopped") > 0
+              || db.rocks().getLongProperty("rocksdb.actual-delayed-write-rate") > 0;
+      return Map.of(
+          "bytes", db.rocks().getAggregatedLongProperty("rocksdb.total-sst-files-size"),
+          "cache.bytes", db.rocks().getLongProperty(db.tables(), "rocksdb.block-cache-usage"),
+          "pending.merge.bytes",
+              db.rocks().getAggregatedLongProperty(DatabaseWriter.PENDING_MERGE_BYTES),
+          "stalled", stalled ? 1L : 0L);
+    });
   }
 
   @Override

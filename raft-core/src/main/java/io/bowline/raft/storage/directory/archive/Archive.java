@@ -196,9 +196,8 @@ public final class Archive {
   static List<ArchiveFolder> folders(Disk disk, Path directory, GroupId group) throws IOException {
     return folderPaths(disk, directory).stream()
         .filter(path -> groupOf(path).equals(group))
-        .map(
-            path ->
-                new ArchiveFolder(disk, path, FoundingId.parse(matchName(path).replaceFirst("$2"))))
+        .map(path ->
+            new ArchiveFolder(disk, path, FoundingId.parse(matchName(path).replaceFirst("$2"))))
         .toList();
   }
 
@@ -506,9 +505,8 @@ public final class Archive {
   String nextBackup(long index) {
     return backups.stream()
         .filter(backup -> backup.last().index() > index)
-        .map(
-            backup ->
-                ". The next backup restores " + describe(backup.date(), backup.last().index()))
+        .map(backup ->
+            ". The next backup restores " + describe(backup.date(), backup.last().index()))
         .findFirst()
         .orElse(". There is no later backup");
   }

@@ -76,10 +76,9 @@ public final class ArchiveCheck {
         .flatMap(folder -> folder.ranges().stream().map(Range::from))
         .min(Comparator.naturalOrder())
         .filter(now.minus(keep)::isBefore)
-        .map(
-            from ->
-                "the archive of group %s begins at %s, and so is younger than its retention of %s. If it should be older, check that the right volume is mounted"
-                    .formatted(folders.get(0).group(), from, ArchivePolicy.withRemedy(keep)));
+        .map(from ->
+            "the archive of group %s begins at %s, and so is younger than its retention of %s. If it should be older, check that the right volume is mounted"
+                .formatted(folders.get(0).group(), from, ArchivePolicy.withRemedy(keep)));
   }
 
   /** Returns the time until which a folder was in use. */

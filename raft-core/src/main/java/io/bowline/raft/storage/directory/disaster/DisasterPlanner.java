@@ -89,13 +89,12 @@ public final class DisasterPlanner {
       return List.of();
     }
     List<History> histories = new ArrayList<>();
-    groups.forEach(
-        (group, sources) -> {
-          if (choices.selects(group)) {
-            List<Replacement> earlier = replacements.getOrDefault(group, List.of());
-            histories.add(History.choose(sources, earlier, choices.bootstrapIds(), findings));
-          }
-        });
+    groups.forEach((group, sources) -> {
+      if (choices.selects(group)) {
+        List<Replacement> earlier = replacements.getOrDefault(group, List.of());
+        histories.add(History.choose(sources, earlier, choices.bootstrapIds(), findings));
+      }
+    });
     requireAllMembers(histories);
     if (!findings.refusals().isEmpty()) {
       return List.of();
@@ -105,12 +104,11 @@ public final class DisasterPlanner {
     for (History history : histories) {
       decisions.add(new GroupPlanner(history, startup, choices, findings).decide());
     }
-    groups.forEach(
-        (group, sources) -> {
-          if (!choices.selects(group)) {
-            decisions.add(GroupPlanner.skip(sources, startup, findings));
-          }
-        });
+    groups.forEach((group, sources) -> {
+      if (!choices.selects(group)) {
+        decisions.add(GroupPlanner.skip(sources, startup, findings));
+      }
+    });
     return decisions;
   }
 
@@ -187,11 +185,10 @@ public final class DisasterPlanner {
         }
       }
     }
-    missing.forEach(
-        (node, group) ->
-            findings.refuse(
-                "%s is a member of %s, and has no report for it. Stop it, and add its report. If all its files are gone for good, add --lost %1$s"
-                    .formatted(node, group)));
+    missing.forEach((node, group) ->
+        findings.refuse(
+            "%s is a member of %s, and has no report for it. Stop it, and add its report. If all its files are gone for good, add --lost %1$s"
+                .formatted(node, group)));
   }
 
   private boolean isReported(NodeId node, GroupId group) {

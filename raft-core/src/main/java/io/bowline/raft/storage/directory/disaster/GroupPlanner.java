@@ -296,10 +296,8 @@ final class GroupPlanner {
   private static List<Source> inPlaceExcept(List<Source> logs, List<Source> sources) {
     return sources.stream()
         .filter(one -> one.isInPlace() && !logs.contains(one))
-        .filter(
-            one ->
-                logs.stream()
-                    .noneMatch(log -> Objects.equals(one, Startup.databaseOf(log, sources))))
+        .filter(one ->
+            logs.stream().noneMatch(log -> Objects.equals(one, Startup.databaseOf(log, sources))))
         .toList();
   }
 

@@ -105,10 +105,9 @@ record History(
   /** Returns the sources of other bootstrap IDs that may have writes which this history lacks. */
   List<Source> rivals() {
     return ignored()
-        .filter(
-            one ->
-                !isOutdated(Objects.requireNonNull(one.bootstrapId()), all, replacements)
-                    || isAheadOfItsSuccessor(one))
+        .filter(one ->
+            !isOutdated(Objects.requireNonNull(one.bootstrapId()), all, replacements)
+                || isAheadOfItsSuccessor(one))
         .toList();
   }
 

@@ -114,9 +114,8 @@ public final class SealedText {
   private static String escape(String text) {
     return NOT_PLAIN
         .matcher(new String(text.getBytes(UTF_8), ISO_8859_1))
-        .replaceAll(
-            one ->
-                "%" + HexFormat.of().withUpperCase().formatHex(one.group().getBytes(ISO_8859_1)));
+        .replaceAll(one ->
+            "%" + HexFormat.of().withUpperCase().formatHex(one.group().getBytes(ISO_8859_1)));
   }
 
   private static String unescape(String field) {

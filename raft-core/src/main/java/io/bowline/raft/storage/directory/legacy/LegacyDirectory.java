@@ -97,16 +97,15 @@ public record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
    */
   public Membership lastMembership() throws IOException {
     Membership[] last = {identity.list()};
-    log.forEach(
-        entry -> {
-          if (entry.type() == EntryType.MEMBERSHIP) {
-            try {
-              last[0] = decodeMembership(entry.payload());
-            } catch (IllegalArgumentException | BufferUnderflowException e) {
-              throw malformed(path, "entry " + entry.id(), e);
-            }
-          }
-        });
+    log.forEach(entry -> {
+      if (entry.type() == EntryType.MEMBERSHIP) {
+        try {
+          last[0] = decodeMembership(entry.payload());
+        } catch (IllegalArgumentException | BufferUnderflowException e) {
+          throw malformed(path, "entry " + entry.id(), e);
+        }
+      }
+    });
     return last[0];
   }
 

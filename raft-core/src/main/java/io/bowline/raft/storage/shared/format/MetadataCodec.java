@@ -52,13 +52,12 @@ public final class MetadataCodec {
     byte[] recoveries =
         longs(
             identity.past().recoveries().stream()
-                .flatMapToLong(
-                    one ->
-                        LongStream.of(
-                            one.from().high(),
-                            one.from().low(),
-                            one.entry().index(),
-                            one.entry().term()))
+                .flatMapToLong(one ->
+                    LongStream.of(
+                        one.from().high(),
+                        one.from().low(),
+                        one.entry().index(),
+                        one.entry().term()))
                 .toArray());
     byte[] bytes =
         new byte[2 + recoveries.length + parts.stream().mapToInt(part -> 4 + part.length).sum()];

@@ -120,11 +120,10 @@ final class DamagedLogScan {
       long offset = at;
       ByteBuffer epoch = FieldCodec.buffer(Long.BYTES);
       BlockHeader block =
-          orNull(
-              () -> {
-                file.read(epoch, offset + BLOCK_EPOCH_OFFSET);
-                return BlockHeader.read(file, epoch.getLong(0), offset);
-              });
+          orNull(() -> {
+            file.read(epoch, offset + BLOCK_EPOCH_OFFSET);
+            return BlockHeader.read(file, epoch.getLong(0), offset);
+          });
       // A reused file ends with old blocks. Their numbers are too low for the scan to visit them.
       if (block != null) {
         long first = at == BlockHeader.PAGE ? block.number() : UNKNOWN;

@@ -79,13 +79,12 @@ public final class SalvagedLog {
     // A replica may have lost all its records, and still have a marker or a snapshot.
     ReplicaList list = new ReplicaList(disk, directory);
     list.replicas()
-        .forEach(
-            (owner, group) -> {
-              SalvagedReplica replica = log.replica(owner);
-              if (replica != null) {
-                replica.listedAs(group);
-              }
-            });
+        .forEach((owner, group) -> {
+          SalvagedReplica replica = log.replica(owner);
+          if (replica != null) {
+            replica.listedAs(group);
+          }
+        });
     log.listsEveryGroup = list.isCompleteFor(manifest);
     for (String name : disk.list(directory.resolve(SnapshotFiles.DIRECTORY))) {
       if (name.matches("[0-9a-f]{32}")) {

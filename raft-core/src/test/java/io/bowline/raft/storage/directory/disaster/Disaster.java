@@ -75,11 +75,10 @@ final class Disaster {
       members =
           new Membership(
               members.members().stream()
-                  .map(
-                      one ->
-                          one.id().value().equals(node)
-                              ? Member.voter(one.id(), address).withIncarnation(incarnation(node))
-                              : one)
+                  .map(one ->
+                      one.id().value().equals(node)
+                          ? Member.voter(one.id(), address).withIncarnation(incarnation(node))
+                          : one)
                   .toList(),
               members.settings());
       return this;

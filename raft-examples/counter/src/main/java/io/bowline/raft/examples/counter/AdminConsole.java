@@ -30,7 +30,8 @@ final class AdminConsole {
       promote ID | demote ID | remove ID | remove-learner ID | describe ID PRIORITY [ATTRIBUTE...]
       set session-seconds|sessions|replies-per-session|reply-bytes|lease-millis NUMBER
       raise-feature-level LEVEL | raise-application-level LEVEL
-      membership changes accept --at=INDEX --within=SECONDS --within-bytes=BYTES --force""";
+      membership changes accept --at=INDEX --within=SECONDS --within-bytes=BYTES --force\
+      """;
 
   private final RaftNode<?, ?> node;
   private final Consumer<String> progress;
@@ -48,11 +49,10 @@ final class AdminConsole {
     } catch (IllegalArgumentException | ArithmeticException e) {
       answer = CompletableFuture.failedFuture(e);
     }
-    return answer.exceptionally(
-        e -> {
-          Throwable cause = e instanceof CompletionException ? e.getCause() : e;
-          return "error: " + (cause == null ? e : cause.getMessage()) + "; type help for usage";
-        });
+    return answer.exceptionally(e -> {
+      Throwable cause = e instanceof CompletionException ? e.getCause() : e;
+      return "error: " + (cause == null ? e : cause.getMessage()) + "; type help for usage";
+    });
   }
 
   private CompletableFuture<String> run(String line) {

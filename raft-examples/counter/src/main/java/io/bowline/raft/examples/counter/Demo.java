@@ -280,11 +280,10 @@ final class Demo implements Callable<Integer> {
     all.keySet().stream()
         .filter(word -> !expected.getOrDefault(word, 0L).equals(counted.getOrDefault(word, 0L)))
         .limit(20)
-        .forEach(
-            word ->
-                System.out.printf(
-                    "WRONG: the count of %s is %s, expected %s%n",
-                    word, counted.get(word), expected.get(word)));
+        .forEach(word ->
+            System.out.printf(
+                "WRONG: the count of %s is %s, expected %s%n",
+                word, counted.get(word), expected.get(word)));
     System.out.printf(
         "WRONG: %,d of %,d increments acknowledged; last error: %s%n",
         load.acknowledged(), words.words().size(), load.lastError());

@@ -23,14 +23,13 @@ public final class NodeTerminal {
     Runtime.getRuntime().addShutdownHook(new Thread(host::close, "stop"));
     if (child) {
       AdminConsole console = new AdminConsole(node, System.err::println);
-      ParentLink.serve(
-          request ->
-              switch (request) {
-                case "status" ->
-                    report(node, counters) + " repaired=" + host.scrubStatus().repairedFiles();
-                case "snapshot" -> node.snapshot().join().toString();
-                default -> console.execute(request).join().replace("\n", " | ");
-              });
+      ParentLink.serve(request ->
+          switch (request) {
+            case "status" ->
+                report(node, counters) + " repaired=" + host.scrubStatus().repairedFiles();
+            case "snapshot" -> node.snapshot().join().toString();
+            default -> console.execute(request).join().replace("\n", " | ");
+          });
       return;
     }
 

@@ -26,11 +26,10 @@ final class CounterChecks {
   static void assertNoLostIncrements(RunEnd<Command, List<Count>> end) {
     Map<String, Long> acknowledged = sums(end.acknowledged());
     for (Map<String, Long> replica : replicas(end)) {
-      acknowledged.forEach(
-          (name, sum) ->
-              assertThat(replica.getOrDefault(name, 0L))
-                  .as("counter %s, with %d acknowledged increments", name, sum)
-                  .isGreaterThanOrEqualTo(sum));
+      acknowledged.forEach((name, sum) ->
+          assertThat(replica.getOrDefault(name, 0L))
+              .as("counter %s, with %d acknowledged increments", name, sum)
+              .isGreaterThanOrEqualTo(sum));
     }
   }
 
@@ -39,13 +38,12 @@ final class CounterChecks {
     Map<String, Long> submitted = sums(end.acknowledged());
     sums(end.unknown()).forEach((name, sum) -> submitted.merge(name, sum, Long::sum));
     for (Map<String, Long> replica : replicas(end)) {
-      replica.forEach(
-          (name, sum) ->
-              assertThat(sum)
-                  .as(
-                      "counter %s, with %d submitted increments",
-                      name, submitted.getOrDefault(name, 0L))
-                  .isLessThanOrEqualTo(submitted.getOrDefault(name, 0L)));
+      replica.forEach((name, sum) ->
+          assertThat(sum)
+              .as(
+                  "counter %s, with %d submitted increments",
+                  name, submitted.getOrDefault(name, 0L))
+              .isLessThanOrEqualTo(submitted.getOrDefault(name, 0L)));
     }
   }
 
@@ -132,10 +130,8 @@ final class CounterChecks {
     int machine = Integer.parseInt(node.substring(1)) - 1;
     return end.calls().stream()
         .filter(call -> call.machine() == machine)
-        .filter(
-            call ->
-                call.askedNanos() > isolation.atNanos()
-                    && call.askedNanos() < healedAtNanos(isolation))
+        .filter(call ->
+            call.askedNanos() > isolation.atNanos() && call.askedNanos() < healedAtNanos(isolation))
         .toList();
   }
 

@@ -158,18 +158,14 @@ class PropertiesDetectBugsTest {
   @Test
   void detectsRefusedIncrementThatWasApplied() {
     Counters counters = new Counters();
-    assertThatCode(
-            () ->
-                CounterChecks.assertRefusedNotApplied(
-                    syntheticResult(1, 2, Ending.REFUSED, counters)))
+    assertThatCode(() ->
+            CounterChecks.assertRefusedNotApplied(syntheticResult(1, 2, Ending.REFUSED, counters)))
         .doesNotThrowAnyException();
 
     counters.apply(new SingleCommandBatch(new Command("ticket 1", 1)));
 
-    assertThatThrownBy(
-            () ->
-                CounterChecks.assertRefusedNotApplied(
-                    syntheticResult(1, 2, Ending.REFUSED, counters)))
+    assertThatThrownBy(() ->
+            CounterChecks.assertRefusedNotApplied(syntheticResult(1, 2, Ending.REFUSED, counters)))
         .hasMessageContaining("ticket 1");
   }
 

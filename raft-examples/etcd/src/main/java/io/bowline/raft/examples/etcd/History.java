@@ -74,13 +74,12 @@ final class History {
     Map<String, KeyValue> versions = new TreeMap<>();
     view.scan(EVENTS.range().after(revision))
         .flatMap(later -> later.getValue().getEventsList().stream())
-        .forEach(
-            event -> {
-              String key = KeyRange.key(event.getKv());
-              if (isSelected.test(key) && !versions.containsKey(key)) {
-                versions.put(key, retained.apply(event.getPrevKv()));
-              }
-            });
+        .forEach(event -> {
+          String key = KeyRange.key(event.getKv());
+          if (isSelected.test(key) && !versions.containsKey(key)) {
+            versions.put(key, retained.apply(event.getPrevKv()));
+          }
+        });
     return versions;
   }
 

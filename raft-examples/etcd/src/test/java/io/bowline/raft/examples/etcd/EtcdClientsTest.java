@@ -100,11 +100,10 @@ class EtcdClientsTest {
 
     await()
         .atMost(MINUTE)
-        .untilAsserted(
-            () ->
-                assertThat(programs.log("watch"))
-                    .isEqualToNormalizingWhitespace(
-                        "PUT worker starting PUT worker up DELETE worker PUT worker again DELETE worker"));
+        .untilAsserted(() ->
+            assertThat(programs.log("watch"))
+                .isEqualToNormalizingWhitespace(
+                    "PUT worker starting PUT worker up DELETE worker PUT worker again DELETE worker"));
   }
 
   @Test

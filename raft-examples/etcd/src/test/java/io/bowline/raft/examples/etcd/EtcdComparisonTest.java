@@ -119,11 +119,10 @@ class EtcdComparisonTest {
       await()
           .atMost(Duration.ofSeconds(20))
           .during(CATCH_UP_TIME)
-          .untilAsserted(
-              () ->
-                  assertThat(ours.transcript())
-                      .as("seed %d: %s", SEED, watches)
-                      .isEqualTo(theirs.transcript()));
+          .untilAsserted(() ->
+              assertThat(ours.transcript())
+                  .as("seed %d: %s", SEED, watches)
+                  .isEqualTo(theirs.transcript()));
     }
   }
 
@@ -231,11 +230,10 @@ class EtcdComparisonTest {
     channels.add(channel);
     await("a store at " + address)
         .atMost(MINUTE.multipliedBy(2))
-        .until(
-            () -> {
-              channel.resetConnectBackoff();
-              return call(channel, KVGrpc.getRangeMethod(), allKeysAt(0)) instanceof RangeResponse;
-            });
+        .until(() -> {
+          channel.resetConnectBackoff();
+          return call(channel, KVGrpc.getRangeMethod(), allKeysAt(0)) instanceof RangeResponse;
+        });
     return channel;
   }
 }

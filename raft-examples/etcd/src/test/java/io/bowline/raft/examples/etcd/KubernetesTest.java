@@ -117,13 +117,12 @@ class KubernetesTest {
     ExecutorService executor = Executors.newSingleThreadExecutor();
     try {
       Future<?> writer =
-          executor.submit(
-              () -> {
-                for (int first = 0; writing.get(); first += BATCH) {
-                  acknowledged.addAll(createConfigMaps(first));
-                }
-                return null;
-              });
+          executor.submit(() -> {
+            for (int first = 0; writing.get(); first += BATCH) {
+              acknowledged.addAll(createConfigMaps(first));
+            }
+            return null;
+          });
       awaitMore(acknowledged);
 
       wiped = awaitLeader();
@@ -155,10 +154,8 @@ class KubernetesTest {
                 KVGrpc.newBlockingStub(channel).range(keys.setKeysOnly(true).build()).toString());
     assertThat(matches("/(map-\\d+)", inStore)).containsExactlyInAnyOrderElementsOf(stored);
     patiently()
-        .untilAsserted(
-            () ->
-                assertThat(names(programs.log("watch")))
-                    .containsExactlyInAnyOrderElementsOf(stored));
+        .untilAsserted(() ->
+            assertThat(names(programs.log("watch"))).containsExactlyInAnyOrderElementsOf(stored));
     System.out.println(
         acknowledged.size() + " acknowledged, " + stored.size() + " stored and watched");
   }

@@ -59,11 +59,10 @@ class CounterClusterTest {
         assertThat(total).as(node.id()).isEqualTo("4102");
       }
       for (NodeProcess node : new NodeProcess[] {restarted, joining}) {
-        eventually(
-            () ->
-                assertThat(Long.parseLong(node.ask("restored")))
-                    .as("the snapshot that %s installed", node.id())
-                    .isGreaterThan(missedIndex));
+        eventually(() ->
+            assertThat(Long.parseLong(node.ask("restored")))
+                .as("the snapshot that %s installed", node.id())
+                .isGreaterThan(missedIndex));
       }
     }
   }

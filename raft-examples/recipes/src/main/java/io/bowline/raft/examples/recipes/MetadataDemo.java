@@ -92,12 +92,8 @@ final class MetadataDemo {
   private static void show(String label, List<Version> versions) {
     List<String> texts =
         versions.stream()
-            .map(
-                v ->
-                    v.revision()
-                        + " "
-                        + v.key()
-                        + (v.value() == null ? " deleted" : "=" + v.value()))
+            .map(v ->
+                v.revision() + " " + v.key() + (v.value() == null ? " deleted" : "=" + v.value()))
             .toList();
     System.out.printf("%-34s -> %s%n", label, texts);
   }

@@ -61,11 +61,10 @@ final class WaitingList {
   /** Removes and signals the first waiter, to which the caller must give the resource. */
   static Optional<Waiter> poll(RocksTransaction tx, String queue) {
     Optional<Waiter> first = firstPlace(tx, queue).flatMap(place -> tx.get(ORDER, place));
-    first.ifPresent(
-        waiter -> {
-          leave(id(queue, waiter.name()), tx);
-          tx.signal(id(queue, waiter.name()));
-        });
+    first.ifPresent(waiter -> {
+      leave(id(queue, waiter.name()), tx);
+      tx.signal(id(queue, waiter.name()));
+    });
     return first;
   }
 

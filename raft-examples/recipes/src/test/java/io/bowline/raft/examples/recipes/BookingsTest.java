@@ -38,11 +38,10 @@ class BookingsTest {
     var unused =
         lead.propose(Bookings.HOLD, new Bookings.Claim("A1", "house"))
             .thenAccept(Outcome::orElseThrow)
-            .exceptionally(
-                failure -> {
-                  lead.fail(failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              lead.fail(failure);
+              return null;
+            });
     return () -> {};
   }
 
@@ -73,10 +72,9 @@ class BookingsTest {
   }
 
   private static void noHoldIsOverdue(RocksStateMachine<?, ?> machine) {
-    machine.inspect(
-        view ->
-            assertThat(Bookings.HOLDS.nextDeadline(view).orElse(Long.MAX_VALUE))
-                .isGreaterThan(view.timeNanos()));
+    machine.inspect(view ->
+        assertThat(Bookings.HOLDS.nextDeadline(view).orElse(Long.MAX_VALUE))
+            .isGreaterThan(view.timeNanos()));
   }
 
   @Test
@@ -141,15 +139,14 @@ class BookingsTest {
     var bookings =
         cluster.serve(
             ServiceUnderTest.of(Bookings.SERVICE)
-                .whileLeader(
-                    lead -> {
-                      starts.add(lead.fencingToken());
-                      if (starts.size() > 1) {
-                        return holdBestSeat(lead);
-                      }
-                      lead.fail(new IOException("no broker"));
-                      return () -> {};
-                    }));
+                .whileLeader(lead -> {
+                  starts.add(lead.fencingToken());
+                  if (starts.size() > 1) {
+                    return holdBestSeat(lead);
+                  }
+                  lead.fail(new IOException("no broker"));
+                  return () -> {};
+                }));
 
     var feed = bookings.await(Bookings.FEED, 0L, Duration.ofMinutes(1));
 

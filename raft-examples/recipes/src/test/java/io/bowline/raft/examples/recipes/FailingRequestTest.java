@@ -219,10 +219,8 @@ class FailingRequestTest {
                   client.read(EXPORT, 0L),
                   client.await(EXPORT, 0L, TIMEOUT),
                   node.read(EXPORT, 0L)))
-          .allSatisfy(
-              call ->
-                  assertThat(call.join().toString())
-                      .contains("Invalid", "query 'export'", "in pages"));
+          .allSatisfy(call ->
+              assertThat(call.join().toString()).contains("Invalid", "query 'export'", "in pages"));
       assertThat(client.submitAndWait(DIVIDE, 5L).orElseThrow()).isEqualTo(12);
     }
   }

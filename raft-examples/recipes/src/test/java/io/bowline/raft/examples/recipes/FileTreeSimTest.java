@@ -34,15 +34,14 @@ class FileTreeSimTest {
 
   private static ServiceUnderTest<Command, Reply, ?> service(FileTree files) {
     return ServiceUnderTest.of(files.service())
-        .asking(
-            random ->
-                RecipeSimulations.any(
-                    random,
-                    FileTree.MKDIR.command(new Target(path(random))),
-                    FileTree.MKDIR.command(new Target(path(random))),
-                    FileTree.LINK.command(new Link(path(random), "blob")),
-                    FileTree.MOVE.command(new Move(path(random), path(random))),
-                    FileTree.REMOVE.command(new Target(path(random)))))
+        .asking(random ->
+            RecipeSimulations.any(
+                random,
+                FileTree.MKDIR.command(new Target(path(random))),
+                FileTree.MKDIR.command(new Target(path(random))),
+                FileTree.LINK.command(new Link(path(random), "blob")),
+                FileTree.MOVE.command(new Move(path(random), path(random))),
+                FileTree.REMOVE.command(new Target(path(random)))))
         .reading(FileTree.LIST, random -> "/")
         .holding(
             tree -> assertThat(tree.<List<String>>inspect(FileTreeSimTest::orphans)).isEmpty());

@@ -27,25 +27,21 @@ class LedgerSimTest {
 
   private static ServiceUnderTest<Command, Reply, ?> service(Ledger ledger) {
     return ServiceUnderTest.of(ledger.service())
-        .asking(
-            random ->
-                Ledger.TRANSFER.command(
-                    new Transfer(account(random), account(random), random.nextInt(100))))
+        .asking(random ->
+            Ledger.TRANSFER.command(
+                new Transfer(account(random), account(random), random.nextInt(100))))
         .reading(Ledger.SUM, random -> "")
-        .holding(
-            books -> {
-              assertThat(books.<Long>inspect(view -> Ledger.sum(view, ""))).as("the sum").isZero();
-              assertThat(
-                      books.<Long>inspect(
-                          view -> Math.min(Ledger.sum(view, "ann"), Ledger.sum(view, "bob"))))
-                  .isNotNegative();
-            })
-        .endingWith(
-            end ->
-                assertThat(
-                        RecipeSimulations.replies(end, Ledger.TRANSFER)
-                            .filter(booking -> booking > 0))
-                    .doesNotHaveDuplicates());
+        .holding(books -> {
+          assertThat(books.<Long>inspect(view -> Ledger.sum(view, ""))).as("the sum").isZero();
+          assertThat(
+                  books.<Long>inspect(
+                      view -> Math.min(Ledger.sum(view, "ann"), Ledger.sum(view, "bob"))))
+              .isNotNegative();
+        })
+        .endingWith(end ->
+            assertThat(
+                    RecipeSimulations.replies(end, Ledger.TRANSFER).filter(booking -> booking > 0))
+                .doesNotHaveDuplicates());
   }
 
   @SimTest(seeds = SEEDS, firstSeed = FIRST_SEED, nodes = 3, clients = 2)

@@ -50,18 +50,14 @@ class LocksSimTest {
             (LockModel lock, Claim claim) -> lock.hold())
         .watching(
             Locks.HOLDER, random -> new Claim("leader", owner(random)), (claim, hold) -> claim)
-        .endingWith(
-            end -> {
-              List<Long> tokens =
-                  RecipeSimulations.replies(end, Locks.ACQUIRE)
-                      .distinct()
-                      .map(Hold::token)
-                      .toList();
-              assertThat(tokens).as("tokens").doesNotHaveDuplicates();
-              assertThat(RecipeSimulations.replies(end, Locks.ACQUIRE).map(Hold::token).toList())
-                  .as("tokens")
-                  .isSorted();
-            });
+        .endingWith(end -> {
+          List<Long> tokens =
+              RecipeSimulations.replies(end, Locks.ACQUIRE).distinct().map(Hold::token).toList();
+          assertThat(tokens).as("tokens").doesNotHaveDuplicates();
+          assertThat(RecipeSimulations.replies(end, Locks.ACQUIRE).map(Hold::token).toList())
+              .as("tokens")
+              .isSorted();
+        });
   }
 
   @SimTest(seeds = SEEDS, firstSeed = FIRST_SEED, nodes = 3, clients = 2)

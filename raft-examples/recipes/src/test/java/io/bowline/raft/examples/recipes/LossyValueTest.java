@@ -148,12 +148,11 @@ class LossyValueTest {
                   client.await(GET, cut, Duration.ofMinutes(1)).join(),
                   node.propose(ADD, cut).join(),
                   node.read(GET, cut).join()))
-          .allSatisfy(
-              outcome ->
-                  assertThat(outcome)
-                      .isInstanceOf(Outcome.NotCommitted.class)
-                      .asString()
-                      .contains("half a surrogate pair at index 3"));
+          .allSatisfy(outcome ->
+              assertThat(outcome)
+                  .isInstanceOf(Outcome.NotCommitted.class)
+                  .asString()
+                  .contains("half a surrogate pair at index 3"));
       assertThat(client.read(GET, "ann?").join().orElseThrow()).isZero();
     }
   }

@@ -65,14 +65,11 @@ class MessageQueueSimTest {
     return ServiceUnderTest.of(queue.service())
         .asking(MessageQueueSimTest::command)
         .reading(MessageQueue.POLL, MessageQueueSimTest::member)
-        .holding(
-            state ->
-                assertThat(state.<Boolean>inspect(MessageQueueSimTest::retainsUncommittedMessages))
-                    .isTrue())
-        .endingWith(
-            end ->
-                assertThat(RecipeSimulations.replies(end, MessageQueue.SEND))
-                    .doesNotHaveDuplicates());
+        .holding(state ->
+            assertThat(state.<Boolean>inspect(MessageQueueSimTest::retainsUncommittedMessages))
+                .isTrue())
+        .endingWith(end ->
+            assertThat(RecipeSimulations.replies(end, MessageQueue.SEND)).doesNotHaveDuplicates());
   }
 
   @SimTest(seeds = SEEDS, firstSeed = FIRST_SEED, nodes = 3, clients = 2)

@@ -59,11 +59,10 @@ class MetadataServiceSimTest {
     Map<String, Version> replayed =
         changes.events().stream()
             .collect(Collectors.toMap(Version::key, v -> v, (older, newer) -> newer, TreeMap::new));
-    replayed.forEach(
-        (key, last) -> {
-          assertThat(key).startsWith("a/");
-          assertThat(MetadataService.get(view, key).value()).isEqualTo(last.value());
-        });
+    replayed.forEach((key, last) -> {
+      assertThat(key).startsWith("a/");
+      assertThat(MetadataService.get(view, key).value()).isEqualTo(last.value());
+    });
     for (Version current : MetadataService.list(view, new Page("a/", null)).keys()) {
       if (current.revision() > latest - HISTORY_SIZE) {
         assertThat(replayed).containsEntry(current.key(), current);

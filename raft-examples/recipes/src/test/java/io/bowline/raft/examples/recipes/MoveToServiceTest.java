@@ -207,13 +207,12 @@ class MoveToServiceTest {
   private static CompletableFuture<Void> visitUntilMoved(
       RaftClient<String, Long> old, AtomicLong acknowledged) {
     return old.submit("ada")
-        .thenCompose(
-            outcome -> {
-              if (outcome.orElseThrow() == MOVED) {
-                return CompletableFuture.completedFuture(null);
-              }
-              acknowledged.incrementAndGet();
-              return visitUntilMoved(old, acknowledged);
-            });
+        .thenCompose(outcome -> {
+          if (outcome.orElseThrow() == MOVED) {
+            return CompletableFuture.completedFuture(null);
+          }
+          acknowledged.incrementAndGet();
+          return visitUntilMoved(old, acknowledged);
+        });
   }
 }

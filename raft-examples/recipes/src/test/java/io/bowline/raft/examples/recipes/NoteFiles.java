@@ -135,11 +135,10 @@ final class NoteFiles implements StateMachine<String, String>, Snapshottable, Cl
 
   /** Keeps the flag set while the node leads and its state is up to date. */
   static void serveWhileLeader(GroupBuilder<String, String> group, AtomicBoolean serving) {
-    group.whileLeader(
-        leadership -> {
-          serving.set(true);
-          return () -> serving.set(false);
-        });
+    group.whileLeader(leadership -> {
+      serving.set(true);
+      return () -> serving.set(false);
+    });
   }
 
   /** Waits until this member's state holds every write that was acknowledged before the call. */

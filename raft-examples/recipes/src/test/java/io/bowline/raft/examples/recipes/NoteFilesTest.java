@@ -97,11 +97,10 @@ class NoteFilesTest {
 
       Awaitility.await()
           .atMost(Duration.ofSeconds(90))
-          .untilAsserted(
-              () ->
-                  assertThat(first.status().get().membership().members())
-                      .hasSize(3)
-                      .allMatch(member -> member.role() == Member.Role.VOTER));
+          .untilAsserted(() ->
+              assertThat(first.status().get().membership().members())
+                  .hasSize(3)
+                  .allMatch(member -> member.role() == Member.Role.VOTER));
       assertThat(root.resolve("n2-files/live/notes-4")).hasContent("900 old");
       assertThat(root.resolve("n3-files/live/notes-4")).hasContent("900 old");
     }
@@ -131,11 +130,10 @@ class NoteFilesTest {
       NoteFiles.serveWhileLeader(group, serving);
       RaftNode<String, String> node = group.resume();
       FutureTask<String> afterWaiting =
-          new FutureTask<>(
-              () -> {
-                NoteFiles.awaitState(node);
-                return notes.query("900");
-              });
+          new FutureTask<>(() -> {
+            NoteFiles.awaitState(node);
+            return notes.query("900");
+          });
       new Thread(afterWaiting).start();
       try {
         Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> node.leader() != null);

@@ -268,10 +268,9 @@ class RejectingServiceTest {
   @Test
   void rejectionOutsideARocksServiceHaltsAndSaysSo() throws Exception {
     RocksStateMachine<String, String> plain =
-        RocksStateMachine.inMemory(
-            (text, tx) -> {
-              throw new Rejection("no");
-            });
+        RocksStateMachine.inMemory((text, tx) -> {
+          throw new Rejection("no");
+        });
     try (var cluster =
         LocalCluster.start(
             1, node -> node.group(plain).commands(Codec.utf8()).replies(Codec.utf8()))) {

@@ -64,11 +64,10 @@ class RenewalsTest {
   private static void awaitInvoices(LocalCluster<Command, Reply> nodes, String dates) {
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () ->
-                assertThat(nodes.client().readAndWait(Renewals.INVOICE_DATES, "ada"))
-                    .isInstanceOfSatisfying(
-                        Outcome.Committed.class,
-                        read -> assertThat(read.orElseThrow()).isEqualTo(dates)));
+        .untilAsserted(() ->
+            assertThat(nodes.client().readAndWait(Renewals.INVOICE_DATES, "ada"))
+                .isInstanceOfSatisfying(
+                    Outcome.Committed.class,
+                    read -> assertThat(read.orElseThrow()).isEqualTo(dates)));
   }
 }

@@ -35,31 +35,29 @@ class SchedulerSimTest {
 
   private static ServiceUnderTest<Command, Reply, ?> service(Scheduler jobs) {
     return ServiceUnderTest.of(jobs.service())
-        .asking(
-            (random, serial) ->
-                RecipeSimulations.any(
-                    random,
-                    Scheduler.SUBMIT.command(new Submit("task", random.nextInt(-50, 100))),
-                    Scheduler.TAKE.command(
-                        new Take(worker(random), random.nextInt(500), random.nextInt(500))),
-                    Scheduler.DONE.command(
-                        new Done(random.nextLong(1 + serial / 6), random.nextInt(3)))))
+        .asking((random, serial) ->
+            RecipeSimulations.any(
+                random,
+                Scheduler.SUBMIT.command(new Submit("task", random.nextInt(-50, 100))),
+                Scheduler.TAKE.command(
+                    new Take(worker(random), random.nextInt(500), random.nextInt(500))),
+                Scheduler.DONE.command(
+                    new Done(random.nextLong(1 + serial / 6), random.nextInt(3)))))
         .watching(Scheduler.ASSIGNED, SchedulerSimTest::worker, (worker, job) -> worker)
-        .endingWith(
-            end -> {
-              assertThat(
-                      RecipeSimulations.replies(end, Scheduler.TAKE)
-                          .distinct()
-                          .map(job -> List.of(job.id(), job.attempt())))
-                  .as("hand-outs")
-                  .doesNotHaveDuplicates();
-              assertThat(
-                      end.calls().stream()
-                          .filter(call -> Scheduler.DONE.reply(true).equals(call.reply()))
-                          .map(call -> call.request().value().request(Scheduler.DONE).id()))
-                  .as("ends")
-                  .doesNotHaveDuplicates();
-            });
+        .endingWith(end -> {
+          assertThat(
+                  RecipeSimulations.replies(end, Scheduler.TAKE)
+                      .distinct()
+                      .map(job -> List.of(job.id(), job.attempt())))
+              .as("hand-outs")
+              .doesNotHaveDuplicates();
+          assertThat(
+                  end.calls().stream()
+                      .filter(call -> Scheduler.DONE.reply(true).equals(call.reply()))
+                      .map(call -> call.request().value().request(Scheduler.DONE).id()))
+              .as("ends")
+              .doesNotHaveDuplicates();
+        });
   }
 
   @SimTest(seeds = SEEDS, firstSeed = FIRST_SEED, nodes = 3, clients = 2)

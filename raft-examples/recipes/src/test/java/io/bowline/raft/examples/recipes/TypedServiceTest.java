@@ -168,11 +168,10 @@ class TypedServiceTest {
       assertThatThrownBy(() -> host.group(GROUP, SERVICE).directory(home).resume())
           .isInstanceOf(RaftException.class);
       assertThat(home).doesNotExist();
-      assertThatThrownBy(
-              () ->
-                  host.group(GROUP, RocksService.withoutSafeguards())
-                      .directory(home)
-                      .bootstrap(alone(host)))
+      assertThatThrownBy(() ->
+              host.group(GROUP, RocksService.withoutSafeguards())
+                  .directory(home)
+                  .bootstrap(alone(host)))
           .isInstanceOf(ConfigException.class);
 
       var node = host.group(GROUP, SERVICE).directory(home).bootstrap(alone(host));

@@ -83,10 +83,9 @@ record SlotMover(Shards shards) {
       String leastLoaded =
           map.shards().keySet().stream()
               .min(bySlots)
-              .orElseThrow(
-                  () ->
-                      new IllegalArgumentException(
-                          "cannot rebalance, because there is no shard: create one first"));
+              .orElseThrow(() ->
+                  new IllegalArgumentException(
+                      "cannot rebalance, because there is no shard: create one first"));
       String mostLoaded =
           owners.contains("") ? "" : Collections.max(map.shards().keySet(), bySlots);
       if (!mostLoaded.isEmpty()

@@ -130,10 +130,9 @@ class VisitsServiceTest {
     }
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(sendHttp(2, "GET", "/actuator/prometheus"))
-                    .contains("bowline_apply_commands_total{group=\"main\",node=\"n2\"} 3"));
+        .untilAsserted(() ->
+            assertThat(sendHttp(2, "GET", "/actuator/prometheus"))
+                .contains("bowline_apply_commands_total{group=\"main\",node=\"n2\"} 3"));
 
     RaftNode<?, ?> node = first.getBean(RaftNode.class);
     assertThat(sendHttp(1, "GET", "/visits/ann")).isEqualTo("200 3");

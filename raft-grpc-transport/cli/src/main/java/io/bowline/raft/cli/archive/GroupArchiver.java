@@ -159,11 +159,10 @@ final class GroupArchiver {
     backupReportNanos = System.nanoTime();
     try (Archiver.PendingBackup pending = archiver.beginBackup(System.currentTimeMillis())) {
       String member =
-          source.backup(
-              reply -> {
-                reply.getPart().writeTo(pending);
-                reportBackupProgress(reply.getPart().size());
-              });
+          source.backup(reply -> {
+            reply.getPart().writeTo(pending);
+            reportBackupProgress(reply.getPart().size());
+          });
       ArchivedBackup backup = pending.publish(System.currentTimeMillis());
       out.accept(
           "verified a backup of "

@@ -269,11 +269,10 @@ public final class ClusterDiagnosis {
       Function<T, Object> value,
       String remedy) {
     Map<String, Set<String>> nodesByValue = new TreeMap<>();
-    all.forEach(
-        one ->
-            nodesByValue
-                .computeIfAbsent(String.valueOf(value.apply(one)), any -> new TreeSet<>())
-                .add(node.apply(one)));
+    all.forEach(one ->
+        nodesByValue
+            .computeIfAbsent(String.valueOf(value.apply(one)), any -> new TreeSet<>())
+            .add(node.apply(one)));
     reportIf(
         kind,
         nodesByValue.size() > 1,
@@ -287,17 +286,16 @@ public final class ClusterDiagnosis {
 
   private void checkAvailability(String id, GroupCondition group) {
     Map<String, Set<String>> halted = group.haltedNodes();
-    halted.forEach(
-        (reason, nodes) ->
-            report(
-                Kind.HALTED,
-                "group "
-                    + id
-                    + " has halted on "
-                    + String.join(", ", nodes)
-                    + ": "
-                    + reason
-                    + adviceAfterHalt(reason)));
+    halted.forEach((reason, nodes) ->
+        report(
+            Kind.HALTED,
+            "group "
+                + id
+                + " has halted on "
+                + String.join(", ", nodes)
+                + ": "
+                + reason
+                + adviceAfterHalt(reason)));
     if (group.hasLostMajority()) {
       findings.add(group.describeNoLeader());
     } else if (group.hasLeader()) {
@@ -453,19 +451,18 @@ public final class ClusterDiagnosis {
         .filter(member -> member.getId().equals(id))
         .map(MemberView::getAddress)
         .distinct()
-        .forEach(
-            stored ->
-                reportIf(
-                    Kind.ADDRESS_DIFFERS,
-                    node.group().getLeader().isEmpty()
-                        && !stored.isEmpty()
-                        && !stored.equals(node.address()),
-                    "%s of group %s answers at %s but is stored as %s: if its peers cannot "
-                        + "reach the stored address, see docs/operations/no-leader.md",
-                    id,
-                    group,
-                    node.address(),
-                    stored));
+        .forEach(stored ->
+            reportIf(
+                Kind.ADDRESS_DIFFERS,
+                node.group().getLeader().isEmpty()
+                    && !stored.isEmpty()
+                    && !stored.equals(node.address()),
+                "%s of group %s answers at %s but is stored as %s: if its peers cannot "
+                    + "reach the stored address, see docs/operations/no-leader.md",
+                id,
+                group,
+                node.address(),
+                stored));
   }
 
   private void checkReplication(String group, MemberView member) {

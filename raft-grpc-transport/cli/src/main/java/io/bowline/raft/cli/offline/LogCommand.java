@@ -219,10 +219,9 @@ public final class LogCommand {
         host -> {
           List<StoredGroup> selected =
               host.read().stream()
-                  .filter(
-                      group ->
-                          selectedGroup == null
-                              || group.identity().group().value().equals(selectedGroup))
+                  .filter(group ->
+                      selectedGroup == null
+                          || group.identity().group().value().equals(selectedGroup))
                   .toList();
           if (selectedGroup != null && selected.isEmpty()) {
             throw new IllegalArgumentException(

@@ -43,18 +43,20 @@ public final class RecoverCommand implements Callable<Integer> {
   private static final int FAILED = 2;
   private static final String WARNING =
       """
-        RECOVERED. Writes that only the other members had are LOST, acknowledged or not.
-        Old members and old clients are refused from now on. Never start a majority of the old
-        members again: they would serve as a second group. Keep this node's database. Remove the
-        old replicas of the recovered groups from the other hosts, but keep a host directory that
-        holds other groups. Then start the hosts, and restart the clients: see
-        docs/operations/recover.md#start-the-new-group.""";
+      RECOVERED. Writes that only the other members had are LOST, acknowledged or not.
+      Old members and old clients are refused from now on. Never start a majority of the old
+      members again: they would serve as a second group. Keep this node's database. Remove the
+      old replicas of the recovered groups from the other hosts, but keep a host directory that
+      holds other groups. Then start the hosts, and restart the clients: see
+      docs/operations/recover.md#start-the-new-group.\
+      """;
   private static final String AFTER_STOP_BEFORE =
       """
-        RECOVERED. The plan above lists the dropped entries and whether any may have been acknowledged.
-        Never start the old members again: a majority of them could serve as a second group. Keep
-        this node's database. Start the node, stop the client from repeating the command, restart
-        the clients, and add other members: see docs/operations/failing-command.md.""";
+      RECOVERED. The plan above lists the dropped entries and whether any may have been acknowledged.
+      Never start the old members again: a majority of them could serve as a second group. Keep
+      this node's database. Start the node, stop the client from repeating the command, restart
+      the clients, and add other members: see docs/operations/failing-command.md.\
+      """;
 
   @Parameters(paramLabel = "DIR", description = "The group's data directory, or a host directory.")
   Path directory = Path.of("");

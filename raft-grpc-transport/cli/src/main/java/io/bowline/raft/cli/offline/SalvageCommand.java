@@ -33,10 +33,11 @@ public final class SalvageCommand implements Callable<Integer> {
   private static final int FAILED = 2;
   private static final String NEXT_STEPS =
       """
-        SALVAGED. Keep every database. If a group has no majority on other hosts, recover it with
-        bowline disaster before you start this host: see
-        docs/operations/recover.md#recover-from-a-lost-majority. Without autopilot, run bowline
-        admin replace-host for the other renewed groups once the host runs.""";
+      SALVAGED. Keep every database. If a group has no majority on other hosts, recover it with
+      bowline disaster before you start this host: see
+      docs/operations/recover.md#recover-from-a-lost-majority. Without autopilot, run bowline
+      admin replace-host for the other renewed groups once the host runs.\
+      """;
 
   @Parameters(
       index = "0",

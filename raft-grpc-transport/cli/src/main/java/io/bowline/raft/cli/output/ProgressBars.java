@@ -27,11 +27,10 @@ public final class ProgressBars {
     if (!CommandLine.Help.Ansi.AUTO.enabled()) {
       ProgressLines lines = new ProgressLines(System.err::println);
       builder.setConsumer(new DelegatingProgressBarConsumer(rendered -> {}, 0));
-      builder.setRenderer(
-          (state, width) -> {
-            lines.update(name, state.getNormalizedProgress(), state.getExtraMessage());
-            return "";
-          });
+      builder.setRenderer((state, width) -> {
+        lines.update(name, state.getNormalizedProgress(), state.getExtraMessage());
+        return "";
+      });
     }
     return builder;
   }

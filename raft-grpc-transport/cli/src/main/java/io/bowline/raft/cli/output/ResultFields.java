@@ -48,9 +48,8 @@ public final class ResultFields {
     if (json) {
       EscapingPrinter.println(GSON.toJson(fields));
     } else {
-      fields.forEach(
-          (name, value) ->
-              EscapingPrinter.println(String.format(Locale.ROOT, "%-12s %s", name, value)));
+      fields.forEach((name, value) ->
+          EscapingPrinter.println(String.format(Locale.ROOT, "%-12s %s", name, value)));
     }
   }
 }

@@ -95,19 +95,18 @@ public final class DoctorCommand implements Callable<Integer> {
     }
     survey
         .groups()
-        .forEach(
-            (id, reports) -> {
-              GroupCondition group = new GroupCondition(survey, reports);
-              List<String> late = new ArrayList<>(answeringMembers(group));
-              late.removeAll(coveredNodes.getOrDefault(id, List.of()));
-              if (comparesState && !late.isEmpty()) {
-                String why = String.join(", ", late) + " answered too late. Run the command again";
-                missed.add(StateComparison.notCompared(id, why));
-              }
-              if (!remote.only) {
-                missed.addAll(describeUnqueriedMembers(group));
-              }
-            });
+        .forEach((id, reports) -> {
+          GroupCondition group = new GroupCondition(survey, reports);
+          List<String> late = new ArrayList<>(answeringMembers(group));
+          late.removeAll(coveredNodes.getOrDefault(id, List.of()));
+          if (comparesState && !late.isEmpty()) {
+            String why = String.join(", ", late) + " answered too late. Run the command again";
+            missed.add(StateComparison.notCompared(id, why));
+          }
+          if (!remote.only) {
+            missed.addAll(describeUnqueriedMembers(group));
+          }
+        });
     return missed;
   }
 
@@ -131,15 +130,14 @@ public final class DoctorCommand implements Callable<Integer> {
   private static List<Finding> describeUnqueriedMembers(GroupCondition group) {
     return group.best().getMembersList().stream()
         .filter(member -> group.survey().answers().stream().noneMatch(one -> concerns(one, member)))
-        .map(
-            member ->
-                new Finding(
-                    Kind.NOT_CHECKED,
-                    member.getId()
-                        + " was not checked, because this command did not reach it at "
-                        + member.getAddress()
-                        + ": "
-                        + remedyFor(member, group.survey())))
+        .map(member ->
+            new Finding(
+                Kind.NOT_CHECKED,
+                member.getId()
+                    + " was not checked, because this command did not reach it at "
+                    + member.getAddress()
+                    + ": "
+                    + remedyFor(member, group.survey())))
         .toList();
   }
 

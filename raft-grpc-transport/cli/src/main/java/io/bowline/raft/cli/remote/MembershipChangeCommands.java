@@ -98,12 +98,11 @@ public abstract class MembershipChangeCommands {
       change.setAt(options.expectedIndex);
     }
     return remote.printOutcome(
-        sendToLeader(
-            group -> {
-              List<WishStep> all = steps.apply(group);
-              warnOfAutopilot(group, all);
-              return AdminRequest.newBuilder().setChange(change.clone().addAllSteps(all));
-            }));
+        sendToLeader(group -> {
+          List<WishStep> all = steps.apply(group);
+          warnOfAutopilot(group, all);
+          return AdminRequest.newBuilder().setChange(change.clone().addAllSteps(all));
+        }));
   }
 
   private void warnOfAutopilot(GroupView group, List<WishStep> steps) {

@@ -111,10 +111,8 @@ final class RaiseCheck {
     }
     return Stream.concat(
             missing.stream()
-                .map(
-                    member ->
-                        member.getId()
-                            + " was not compared, because this command did not reach it"),
+                .map(member ->
+                    member.getId() + " was not compared, because this command did not reach it"),
             result.findings().stream().map(Finding::text))
         .findFirst()
         .map(why -> refused("NOT_COMPARED", why + NOT_RAISED));
@@ -154,11 +152,10 @@ final class RaiseCheck {
         .map(seen -> seen.host().getNode())
         .filter(node -> !answering.contains(node))
         .findFirst()
-        .map(
-            node ->
-                refused(
-                    AdminRequestRunner.NO_ANSWER,
-                    node + " did not answer after the comparison: try again"));
+        .map(node ->
+            refused(
+                AdminRequestRunner.NO_ANSWER,
+                node + " did not answer after the comparison: try again"));
   }
 
   private static boolean hasPassed(Duration wait, long startNanos) {

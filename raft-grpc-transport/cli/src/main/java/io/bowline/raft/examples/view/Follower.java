@@ -88,22 +88,20 @@ public final class Follower implements AutoCloseable {
     }
     streams
         .entrySet()
-        .removeIf(
-            open ->
-                open.getValue().isDone()
-                    || (!wanted.contains(open.getKey()) && open.getValue().cancel(true)));
+        .removeIf(open ->
+            open.getValue().isDone()
+                || (!wanted.contains(open.getKey()) && open.getValue().cancel(true)));
     AdminRequest request = AdminRequest.newBuilder().setGroup(group).setEvents(true).build();
     for (StreamKey subject : wanted) {
       streams.computeIfAbsent(
           subject,
           any ->
-              readers.submit(
-                  () ->
-                      admin.ask(
-                          subject.address(),
-                          request,
-                          Duration.ofDays(365),
-                          reply -> events.accept(reply.getEvent()))));
+              readers.submit(() ->
+                  admin.ask(
+                      subject.address(),
+                      request,
+                      Duration.ofDays(365),
+                      reply -> events.accept(reply.getEvent()))));
     }
     latestSurvey = survey;
   }

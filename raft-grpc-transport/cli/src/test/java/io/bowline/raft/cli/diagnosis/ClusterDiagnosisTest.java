@@ -86,12 +86,11 @@ class ClusterDiagnosisTest {
       assertThat(diagnose(0, host -> host.setVersion(old)).findings())
           .as(old)
           .singleElement()
-          .satisfies(
-              finding -> {
-                assertThat(finding.code()).isEqualTo("version_too_old");
-                assertThat(finding.text())
-                    .contains("older than preview 15 on n1,", "to preview 15 first", "stop all");
-              });
+          .satisfies(finding -> {
+            assertThat(finding.code()).isEqualTo("version_too_old");
+            assertThat(finding.text())
+                .contains("older than preview 15 on n1,", "to preview 15 first", "stop all");
+          });
     }
     for (String recent : List.of("0.1.0-SNAPSHOT (preview 15)", "preview 100", "2.0")) {
       assertOnlyNote("the versions differ", host -> host.setVersion(recent));

@@ -23,14 +23,13 @@ class GroupConditionTest {
   private static Survey.Answer answer(String id, BiConsumer<String, GroupView.Builder> change) {
     GroupView.Builder group =
         GroupView.newBuilder().setGroup("g").setFounding("f").setSnapshotIndex(90).setApplied(95);
-    NODES.forEach(
-        member ->
-            group
-                .addMembersBuilder()
-                .setId(member)
-                .setRole("VOTER")
-                .getReplicationBuilder()
-                .setAlive(true));
+    NODES.forEach(member ->
+        group
+            .addMembersBuilder()
+            .setId(member)
+            .setRole("VOTER")
+            .getReplicationBuilder()
+            .setAlive(true));
     change.accept(id, group);
     return new Survey.Answer(
         id + ":1", HostView.newBuilder().setNode(id).addGroups(group).build(), "", 0);
@@ -60,14 +59,13 @@ class GroupConditionTest {
   @Test
   void voterWithACorruptDatabaseCannotStandInForAnother() {
     GroupCondition group =
-        condition(
-            (id, view) -> {
-              if (id.equals("n1")) {
-                view.setMayFail(1).addFailuresBuilder().setWork("backup");
-              } else if (id.equals("n2")) {
-                view.addFailuresBuilder().setWork("database_read");
-              }
-            });
+        condition((id, view) -> {
+          if (id.equals("n1")) {
+            view.setMayFail(1).addFailuresBuilder().setWork("backup");
+          } else if (id.equals("n2")) {
+            view.addFailuresBuilder().setWork("database_read");
+          }
+        });
 
     assertThat(group.servesWithout("n3")).isFalse();
     assertThat(group.servesWithout("n2")).isTrue();

@@ -49,11 +49,10 @@ class LiveViewIndexTest {
 
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () ->
-                  assertThat(browser.findElement(By.tagName("body")).getText())
-                      .contains("2,305,843,009,213,693,953", "2,305,843,009,213,693,954")
-                      .contains("7 entries/s"));
+          .untilAsserted(() ->
+              assertThat(browser.findElement(By.tagName("body")).getText())
+                  .contains("2,305,843,009,213,693,953", "2,305,843,009,213,693,954")
+                  .contains("7 entries/s"));
     } finally {
       browser.quit();
     }

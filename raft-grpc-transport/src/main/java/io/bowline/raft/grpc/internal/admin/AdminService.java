@@ -291,16 +291,15 @@ public final class AdminService {
     private CompletableFuture<AdminOutcome.Builder> confirmAndBackUp(RaftAdmin admin) {
       return admin
           .confirmReadIndex()
-          .thenCompose(
-              read ->
-                  read instanceof Outcome.NotCommitted<Long> failed
-                      ? CompletableFuture.completedFuture(
-                          AdminCodec.refused(
-                              "NOT_LEADER",
-                              served.node()
-                                  + " cannot confirm that it has every acknowledged write: "
-                                  + failed.refusal()))
-                      : backUp(admin));
+          .thenCompose(read ->
+              read instanceof Outcome.NotCommitted<Long> failed
+                  ? CompletableFuture.completedFuture(
+                      AdminCodec.refused(
+                          "NOT_LEADER",
+                          served.node()
+                              + " cannot confirm that it has every acknowledged write: "
+                              + failed.refusal()))
+                  : backUp(admin));
     }
 
     private CompletableFuture<MembershipOutcome> change(RaftAdmin plain, Wish requestedChange) {
@@ -320,41 +319,38 @@ public final class AdminService {
     private void subscribeToEvents(GroupId group, RaftNode<?, ?> node) {
       stream.onEnd(
           node.admin()
-              .events(
-                  event -> {
-                    AdminEvent.Builder encoded =
-                        AdminEvent.newBuilder()
-                            .setMillis(System.currentTimeMillis())
-                            .setNode(served.node().value())
-                            .setGroup(group.value())
-                            .setKind(event.kind().name())
-                            .setText(event.text());
-                    if (!stream.offer(AdminReply.newBuilder().setEvent(encoded))) {
-                      stream.abort(
-                          Status.ABORTED,
-                          "the subscriber is not reading events fast enough: subscribe " + "again");
-                    }
-                  }));
+              .events(event -> {
+                AdminEvent.Builder encoded =
+                    AdminEvent.newBuilder()
+                        .setMillis(System.currentTimeMillis())
+                        .setNode(served.node().value())
+                        .setGroup(group.value())
+                        .setKind(event.kind().name())
+                        .setText(event.text());
+                if (!stream.offer(AdminReply.newBuilder().setEvent(encoded))) {
+                  stream.abort(
+                      Status.ABORTED,
+                      "the subscriber is not reading events fast enough: subscribe " + "again");
+                }
+              }));
     }
 
     private void sendStatus(Map<GroupId, RaftNode<?, ?>> groups, InventoryView.Builder inventory) {
       List<CompletableFuture<GroupView>> views = new ArrayList<>();
-      groups.forEach(
-          (group, node) -> {
-            CompletableFuture<Long> space = freeSpace.query(group, node.admin()::usableBytes);
-            views.add(
-                node.status()
-                    .thenCombine(
-                        space, (status, usable) -> StatusCodec.toProto(group, status, usable)));
-          });
+      groups.forEach((group, node) -> {
+        CompletableFuture<Long> space = freeSpace.query(group, node.admin()::usableBytes);
+        views.add(
+            node.status()
+                .thenCombine(
+                    space, (status, usable) -> StatusCodec.toProto(group, status, usable)));
+      });
       CompletableFuture<?> unused =
           CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
-              .thenRun(
-                  () -> {
-                    HostView.Builder view = hostView().setInventory(inventory);
-                    views.forEach(one -> view.addGroups(one.join()));
-                    stream.finish(AdminReply.newBuilder().setStatus(view));
-                  });
+              .thenRun(() -> {
+                HostView.Builder view = hostView().setInventory(inventory);
+                views.forEach(one -> view.addGroups(one.join()));
+                stream.finish(AdminReply.newBuilder().setStatus(view));
+              });
     }
 
     private HostView.Builder hostView() {

@@ -42,11 +42,10 @@ final class FreeSpaceProbe implements AutoCloseable {
     }
     var unused =
         CompletableFuture.supplyAsync(usableBytes::getAsLong, threads)
-            .whenComplete(
-                (bytes, failure) -> {
-                  outstanding.remove(group);
-                  result.complete(failure == null ? bytes : UNKNOWN);
-                });
+            .whenComplete((bytes, failure) -> {
+              outstanding.remove(group);
+              result.complete(failure == null ? bytes : UNKNOWN);
+            });
     return result.completeOnTimeout(UNKNOWN, TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 

@@ -68,12 +68,11 @@ final class HostOperationRunner {
     CompletableFuture<?> unused =
         GroupAdmin.of(host, timeout(request))
             .destroy(group, FoundingId.parse(request.getDestroy()), List.of(host.node()))
-            .thenAccept(
-                result ->
-                    stream.finish(
-                        result.isDone()
-                            ? AdminCodec.done(host.node() + " has no replica of group " + group)
-                            : notDestroyed(result, host.node())));
+            .thenAccept(result ->
+                stream.finish(
+                    result.isDone()
+                        ? AdminCodec.done(host.node() + " has no replica of group " + group)
+                        : notDestroyed(result, host.node())));
   }
 
   private static AdminOutcome.Builder notDestroyed(GroupsOutcome<NodeId> result, NodeId host) {

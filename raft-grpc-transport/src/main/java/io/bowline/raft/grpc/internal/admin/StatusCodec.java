@@ -59,10 +59,8 @@ final class StatusCodec {
     }
     status
         .members()
-        .forEach(
-            memberStatus ->
-                view.addMembers(
-                    toProto(memberStatus.member()).setReplication(toProto(memberStatus))));
+        .forEach(memberStatus ->
+            view.addMembers(toProto(memberStatus.member()).setReplication(toProto(memberStatus))));
     add(view, status.snapshots());
     add(view, status.service());
     return view.build();

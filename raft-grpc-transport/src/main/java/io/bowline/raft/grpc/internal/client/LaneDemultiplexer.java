@@ -142,11 +142,10 @@ final class LaneDemultiplexer {
   private void send(LaneCodec.Outgoing frame) {
     writer.enqueue(frame);
     if (drainScheduled.compareAndSet(false, true)) {
-      stream.connection.socket.execute(
-          () -> {
-            drainScheduled.set(false);
-            writer.drain();
-          });
+      stream.connection.socket.execute(() -> {
+        drainScheduled.set(false);
+        writer.drain();
+      });
     }
   }
 
@@ -277,11 +276,10 @@ final class LaneDemultiplexer {
     @Override
     public void close(Status status) {
       if (!ended) {
-        stream.connection.socket.execute(
-            () -> {
-              end();
-              sendClose(id, status);
-            });
+        stream.connection.socket.execute(() -> {
+          end();
+          sendClose(id, status);
+        });
       }
     }
 

@@ -55,12 +55,11 @@ final class LaneWriter implements StreamSendBuffer.Sink<LaneCodec.Outgoing> {
 
   /** Notifies the lanes whose frames gRPC has flushed, and sends the next message. */
   void onReady() {
-    batch(
-        () -> {
-          for (var frames = unflushed.poll(); frames != null; frames = unflushed.poll()) {
-            frames.forEach(frame -> frame.onFlushed().run());
-          }
-        });
+    batch(() -> {
+      for (var frames = unflushed.poll(); frames != null; frames = unflushed.poll()) {
+        frames.forEach(frame -> frame.onFlushed().run());
+      }
+    });
   }
 
   void close() {

@@ -328,12 +328,11 @@ public final class AcceptedConnection {
    */
   void onMalformedMessage() {
     admission.addressLimiter.penalize(origin());
-    socket.execute(
-        () -> {
-          if (!frames.allowMalformedMessage()) {
-            closeForAbuse("too many malformed messages");
-          }
-        });
+    socket.execute(() -> {
+      if (!frames.allowMalformedMessage()) {
+        closeForAbuse("too many malformed messages");
+      }
+    });
   }
 
   /**
@@ -342,11 +341,10 @@ public final class AcceptedConnection {
    * Thread-safe.
    */
   private void evictStalled() {
-    socket.execute(
-        () ->
-            close(
-                "the connection exceeds its share of the byte budget, and has stopped "
-                    + "completing messages or reading replies"));
+    socket.execute(() ->
+        close(
+            "the connection exceeds its share of the byte budget, and has stopped "
+                + "completing messages or reading replies"));
   }
 
   /**

@@ -300,12 +300,11 @@ public final class ConnectionResourcePool {
     Optional<C> sweep(Map<C, Sample> samples) {
       boolean queueAdvanced = queueAdvanced(samples);
       Map<C, Stall> now = new HashMap<>();
-      samples.forEach(
-          (connection, sample) -> {
-            if (sample.state() != State.WITHIN_SHARE) {
-              now.put(connection, new Stall(sample, sweeps(connection, sample, queueAdvanced)));
-            }
-          });
+      samples.forEach((connection, sample) -> {
+        if (sample.state() != State.WITHIN_SHARE) {
+          now.put(connection, new Stall(sample, sweeps(connection, sample, queueAdvanced)));
+        }
+      });
       stalls = now;
       return now.entrySet().stream()
           .filter(entry -> entry.getValue().sweeps() >= MAX_STALLED_SWEEPS)

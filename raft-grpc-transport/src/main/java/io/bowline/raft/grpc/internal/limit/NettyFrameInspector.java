@@ -316,23 +316,22 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   @Override
   public void widenWindow(int streamId, int bytes) {
     // The caller may be inside gRPC's handling of a frame, which also updates the windows.
-    execute(
-        () -> {
-          Http2ConnectionHandler grpc = channel.pipeline().get(Http2ConnectionHandler.class);
-          Http2Stream stream = grpc == null ? null : grpc.connection().stream(streamId);
-          if (grpc == null || stream == null) {
-            return; // already closed
-          }
-          Http2LocalFlowController windows = grpc.decoder().flowController();
-          try {
-            for (Http2Stream one : List.of(grpc.connection().connectionStream(), stream)) {
-              windows.incrementWindowSize(one, Math.max(0, bytes - windows.initialWindowSize(one)));
-            }
-            channel.flush();
-          } catch (Http2Exception e) {
-            connection.close("cannot widen the flow-control window: " + e.getMessage());
-          }
-        });
+    execute(() -> {
+      Http2ConnectionHandler grpc = channel.pipeline().get(Http2ConnectionHandler.class);
+      Http2Stream stream = grpc == null ? null : grpc.connection().stream(streamId);
+      if (grpc == null || stream == null) {
+        return; // already closed
+      }
+      Http2LocalFlowController windows = grpc.decoder().flowController();
+      try {
+        for (Http2Stream one : List.of(grpc.connection().connectionStream(), stream)) {
+          windows.incrementWindowSize(one, Math.max(0, bytes - windows.initialWindowSize(one)));
+        }
+        channel.flush();
+      } catch (Http2Exception e) {
+        connection.close("cannot widen the flow-control window: " + e.getMessage());
+      }
+    });
   }
 
   /**

@@ -58,13 +58,12 @@ public final class PeerDialerRegistry {
 
   public synchronized void setPeers(GroupId group, Map<NodeId, List<String>> addresses) {
     Map<NodeId, List<String>> dialable = new LinkedHashMap<>();
-    addresses.forEach(
-        (peer, where) -> {
-          List<String> usable = where.stream().filter(one -> isDialable(peer, one)).toList();
-          if (!usable.isEmpty() && !peer.equals(context.local.node())) {
-            dialable.put(peer, usable);
-          }
-        });
+    addresses.forEach((peer, where) -> {
+      List<String> usable = where.stream().filter(one -> isDialable(peer, one)).toList();
+      if (!usable.isEmpty() && !peer.equals(context.local.node())) {
+        dialable.put(peer, usable);
+      }
+    });
     reconcile(group, members.put(group, dialable), dialable);
   }
 

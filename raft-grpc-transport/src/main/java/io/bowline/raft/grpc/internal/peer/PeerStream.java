@@ -388,15 +388,14 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   final void onClosed() {
     ended = true;
     boolean wasOpen = context.streams.remove(this);
-    withHandlerLock(
-        () -> {
-          if (!closeReported) {
-            closeReported = true;
-            List<GroupStreamBinding> last = new ArrayList<>(bindings.values());
-            last.forEach(this::unbind);
-            last.forEach(this::notifyClosed);
-          }
-        });
+    withHandlerLock(() -> {
+      if (!closeReported) {
+        closeReported = true;
+        List<GroupStreamBinding> last = new ArrayList<>(bindings.values());
+        last.forEach(this::unbind);
+        last.forEach(this::notifyClosed);
+      }
+    });
     if (wasOpen && expectedPeer() == null) {
       context.exitDetector.onInboundClosed(node().node());
     }

@@ -51,10 +51,9 @@ final class CertificateChains {
     }
     return Stream.concat(chain.stream(), trusted.stream())
         .filter(candidate -> !candidate.equals(leaf) && names.hasIdentity(candidate))
-        .filter(
-            candidate ->
-                chain.stream().anyMatch(certificate -> isIssuedBy(certificate, candidate))
-                    || (trusted.contains(candidate) && hasSameSubjectAndKey(leaf, candidate)))
+        .filter(candidate ->
+            chain.stream().anyMatch(certificate -> isIssuedBy(certificate, candidate))
+                || (trusted.contains(candidate) && hasSameSubjectAndKey(leaf, candidate)))
         .findFirst();
   }
 

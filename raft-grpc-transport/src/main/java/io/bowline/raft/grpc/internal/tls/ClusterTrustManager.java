@@ -121,11 +121,10 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
    */
   private @Nullable String issuerProblem(X509Certificate[] chain) {
     return CertificateChains.issuerWithIdentity(List.of(chain), trusted, names)
-        .map(
-            issuer ->
-                "an issuer carries a Bowline identity ("
-                    + names.describe(issuer)
-                    + "); use a CA that has no bowline:// or mapped name")
+        .map(issuer ->
+            "an issuer carries a Bowline identity ("
+                + names.describe(issuer)
+                + "); use a CA that has no bowline:// or mapped name")
         .orElse(null);
   }
 

@@ -126,14 +126,13 @@ public final class ConnectionFailures {
 
   private static boolean wasClosed(@Nullable Throwable error) {
     return CauseChain.of(error).stream()
-        .anyMatch(
-            cause ->
-                cause instanceof ClosedChannelException
-                    || (cause instanceof IOException
-                        && !(cause instanceof UnknownHostException)
-                        && !(cause instanceof ConnectException)
-                        && NettySocketErrors.isReset(cause))
-                    || ABANDONED.matcher(tlsMessage(cause)).find());
+        .anyMatch(cause ->
+            cause instanceof ClosedChannelException
+                || (cause instanceof IOException
+                    && !(cause instanceof UnknownHostException)
+                    && !(cause instanceof ConnectException)
+                    && NettySocketErrors.isReset(cause))
+                || ABANDONED.matcher(tlsMessage(cause)).find());
   }
 
   private static @Nullable String certificateAlert(Throwable error) {

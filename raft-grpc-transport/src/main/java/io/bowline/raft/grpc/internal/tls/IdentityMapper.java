@@ -63,11 +63,10 @@ public final class IdentityMapper {
       return alternativeNames(certificate, nameType)
           .map(pattern::matcher)
           .filter(Matcher::matches)
-          .map(
-              match ->
-                  match.groupCount() == 0 || !identity.contains("*")
-                      ? new Candidate(identity, false)
-                      : new Candidate(identity.replace("*", match.group(1)), nameType == DNS_NAME));
+          .map(match ->
+              match.groupCount() == 0 || !identity.contains("*")
+                  ? new Candidate(identity, false)
+                  : new Candidate(identity.replace("*", match.group(1)), nameType == DNS_NAME));
     }
   }
 

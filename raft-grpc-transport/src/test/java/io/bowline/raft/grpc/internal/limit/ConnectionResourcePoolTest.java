@@ -102,10 +102,8 @@ class ConnectionResourcePoolTest {
       throws AccessControl.RejectedException {
     List<Sender> all = senders(40);
     long message = 48 * MIB;
-    all.forEach(
-        sender ->
-            sender.sendUpTo(
-                sender == all.get(0) || sender == all.get(1) ? message - MIB : 2 * MIB));
+    all.forEach(sender ->
+        sender.sendUpTo(sender == all.get(0) || sender == all.get(1) ? message - MIB : 2 * MIB));
     assertThat(admission.clients.receivedBytes())
         .isGreaterThan(BUDGET.bytes() + NetworkInputChecks.MAX_INBOUND_BYTES);
 

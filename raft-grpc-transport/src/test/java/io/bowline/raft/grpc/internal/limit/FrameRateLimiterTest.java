@@ -15,10 +15,9 @@ class FrameRateLimiterTest {
   @Test
   void oneByteFrameAfterFullFrameIsAllowed() {
     assertThat(IntStream.range(0, 100_000))
-        .allMatch(
-            message ->
-                limiter.allowFrame(FrameRateLimiter.DATA, 16_384)
-                    && limiter.allowFrame(FrameRateLimiter.DATA, 1));
+        .allMatch(message ->
+            limiter.allowFrame(FrameRateLimiter.DATA, 16_384)
+                && limiter.allowFrame(FrameRateLimiter.DATA, 1));
   }
 
   @Test

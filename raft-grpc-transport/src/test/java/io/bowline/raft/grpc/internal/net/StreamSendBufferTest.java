@@ -66,14 +66,13 @@ class StreamSendBufferTest {
   void smallItemsWaitForTheEndOfABatchButALargeItemIsSentImmediately() {
     StreamSendBuffer<String> buffer =
         new StreamSendBuffer<>(1 << 20, 1 << 20, String::length, sink);
-    DeferredWakeups.run(
-        () -> {
-          buffer.offer("little");
-          assertThat(sink.sent).isEmpty();
-          buffer.offer("x".repeat(100_000));
-          assertThat(sink.sent).hasSize(2);
-          buffer.offer("last");
-        });
+    DeferredWakeups.run(() -> {
+      buffer.offer("little");
+      assertThat(sink.sent).isEmpty();
+      buffer.offer("x".repeat(100_000));
+      assertThat(sink.sent).hasSize(2);
+      buffer.offer("last");
+    });
 
     assertThat(sink.sent).hasSize(3).endsWith("last");
   }

@@ -30,13 +30,12 @@ class HandshakeBatchingTest {
       RecordingStream stream =
           new RecordingStream(((GroupStreamBinding) n1.opened.element()).stream.context);
 
-      DeferredWakeups.run(
-          () -> {
-            for (int number = 0; number < 32; number++) {
-              GroupId group = GroupId.of("g" + number);
-              stream.bindingFor(group).sendHandshake(new HandshakeMessage.Confirmed(group, 1));
-            }
-          });
+      DeferredWakeups.run(() -> {
+        for (int number = 0; number < 32; number++) {
+          GroupId group = GroupId.of("g" + number);
+          stream.bindingFor(group).sendHandshake(new HandshakeMessage.Confirmed(group, 1));
+        }
+      });
 
       assertThat(stream.sent).hasSize(1);
       assertThat(PeerBatchCodec.decode(stream.sent.get(0).readAllBytes(), n1.id)).hasSize(32);

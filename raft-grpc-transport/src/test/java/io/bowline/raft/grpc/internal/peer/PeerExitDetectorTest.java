@@ -70,10 +70,8 @@ class PeerExitDetectorTest {
   }
 
   private static void awaitConnected(TestHost from, TestHost to) {
-    awaitCondition(
-        () ->
-            !from.connected.isEmpty()
-                && from.send(to, new Message.PreVote(from.id, 1, EntryId.ZERO)));
+    awaitCondition(() ->
+        !from.connected.isEmpty() && from.send(to, new Message.PreVote(from.id, 1, EntryId.ZERO)));
     awaitCondition(() -> !to.received.isEmpty());
   }
 

@@ -231,10 +231,9 @@ class HelloValidatorTest {
       await()
           .alias("round " + round)
           .pollInterval(Duration.ofMillis(2))
-          .until(
-              () ->
-                  n1.connected.stream().anyMatch(c -> c.replicaState().start().counter() == start)
-                      && n1.send(n2, vote(n1)));
+          .until(() ->
+              n1.connected.stream().anyMatch(c -> c.replicaState().start().counter() == start)
+                  && n1.send(n2, vote(n1)));
       opening.join();
     }
   }
@@ -298,11 +297,10 @@ class HelloValidatorTest {
     n1.send(n2, new Message.PreVote(n1.id, 3, new EntryId(5, 4)));
 
     await()
-        .until(
-            () ->
-                !warnings
-                    .containing("invalid message from a peer", "a later term than the message")
-                    .isEmpty());
+        .until(() ->
+            !warnings
+                .containing("invalid message from a peer", "a later term than the message")
+                .isEmpty());
     await()
         .until(() -> !warnings.containing("peer gone", "a later term than the message").isEmpty());
     assertThat(n2.received).hasSize(1);

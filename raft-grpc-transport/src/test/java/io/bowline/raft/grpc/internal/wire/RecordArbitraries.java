@@ -124,10 +124,9 @@ final class RecordArbitraries {
             Arbitraries.longs().between(0, 1L << 40),
             batch(),
             positiveNumbers())
-        .as(
-            (from, term, replication, before, entries, commit) ->
-                new Message.AppendEntries(
-                    from, term, replication, new EntryId(before, before), entries, commit));
+        .as((from, term, replication, before, entries, commit) ->
+            new Message.AppendEntries(
+                from, term, replication, new EntryId(before, before), entries, commit));
   }
 
   private static Arbitrary<byte[]> bytes() {
@@ -171,12 +170,11 @@ final class RecordArbitraries {
             .as(RecordArbitraries::batch);
     Arbitrary<EntryBatch> joined =
         some.filter(batch -> batch.count() > 2)
-            .map(
-                batch ->
-                    EntryBatch.join(
-                        List.of(
-                            batch.range(batch.firstIndex(), batch.firstIndex()),
-                            batch.range(batch.firstIndex() + 1, batch.lastIndex()))));
+            .map(batch ->
+                EntryBatch.join(
+                    List.of(
+                        batch.range(batch.firstIndex(), batch.firstIndex()),
+                        batch.range(batch.firstIndex() + 1, batch.lastIndex()))));
     return Arbitraries.oneOf(Arbitraries.just(EntryBatch.EMPTY), some, joined);
   }
 

@@ -205,12 +205,9 @@ class WireGoldenTest {
   void encodingMatchesGoldenFile() throws IOException {
     List<String> lines = new ArrayList<>();
     samples()
-        .forEach(
-            (name, message) ->
-                lines.add(
-                    name
-                        + ": "
-                        + HexFormat.of().formatHex(WireRoundTripProperties.drained(message))));
+        .forEach((name, message) ->
+            lines.add(
+                name + ": " + HexFormat.of().formatHex(WireRoundTripProperties.drained(message))));
     if ("rewrite".equals(System.getProperty("golden"))) {
       Files.createDirectories(FILE.getParent());
       Files.write(FILE, lines, StandardCharsets.US_ASCII);
@@ -242,9 +239,8 @@ class WireGoldenTest {
         .containsAll(names(HandshakeMessage.class))
         .containsAll(
             names(Packet.class).stream()
-                .filter(
-                    name ->
-                        !name.equals("Raft") && !name.equals(sampleName(Packet.Handshake.class)))
+                .filter(name ->
+                    !name.equals("Raft") && !name.equals(sampleName(Packet.Handshake.class)))
                 .toList());
     assertThat(requests().stream().map(r -> r.getClass().getSimpleName()))
         .containsAll(names(ClientRequest.class));

@@ -118,11 +118,10 @@ public final class BenchCluster implements AutoCloseable {
         nodes
             .process(number)
             .ask(question, TIMEOUT)
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "a benchmark server did not answer a control command: see its log "
-                            + nodes.log(number))));
+            .orElseThrow(() ->
+                new IOException(
+                    "a benchmark server did not answer a control command: see its log "
+                        + nodes.log(number))));
   }
 
   /** Returns the highest term among the nodes that respond. */

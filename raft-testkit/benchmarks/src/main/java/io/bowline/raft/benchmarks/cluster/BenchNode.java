@@ -53,15 +53,14 @@ public final class BenchNode {
               .directory(arguments.data())
               .bootstrapOrResume(withLease(arguments.membership()));
       Runtime.getRuntime().addShutdownHook(new Thread(host::close, "stop"));
-      ParentLink.serve(
-          question ->
-              switch (question) {
-                case "snapshot" -> node.snapshot().join().toString();
-                case ResourceCounts.COMMAND -> ResourceCounts.report(disk);
-                case "memory" ->
-                    "live=" + MemoryStats.liveHeapBytes() + " direct=" + MemoryStats.directBytes();
-                default -> report(node.status().join());
-              });
+      ParentLink.serve(question ->
+          switch (question) {
+            case "snapshot" -> node.snapshot().join().toString();
+            case ResourceCounts.COMMAND -> ResourceCounts.report(disk);
+            case "memory" ->
+                "live=" + MemoryStats.liveHeapBytes() + " direct=" + MemoryStats.directBytes();
+            default -> report(node.status().join());
+          });
     }
   }
 

@@ -118,12 +118,11 @@ public final class DatabaseNode implements RaftListener {
       case "remove" -> start(() -> expect(MembershipOutcome.Done.class, admin.remove(id(3))));
       case "verify" -> start(() -> state.inspect(Rows::verify));
       case "backup" ->
-          start(
-              () -> {
-                try (OutputStream out = Files.newOutputStream(Path.of(words[1]))) {
-                  return expect(BackupOutcome.Written.class, admin.backup(out));
-                }
-              });
+          start(() -> {
+            try (OutputStream out = Files.newOutputStream(Path.of(words[1]))) {
+              return expect(BackupOutcome.Written.class, admin.backup(out));
+            }
+          });
       default -> {}
     }
     return status(node.status().join());
@@ -131,15 +130,14 @@ public final class DatabaseNode implements RaftListener {
 
   private void start(Callable<String> task) {
     job =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return "job=done " + task.call();
-              } catch (Exception e) {
-                e.printStackTrace(System.err);
-                return "job=failed";
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            return "job=done " + task.call();
+          } catch (Exception e) {
+            e.printStackTrace(System.err);
+            return "job=failed";
+          }
+        });
   }
 
   private static String expect(Class<?> success, CompletableFuture<?> call) throws IOException {

@@ -105,10 +105,9 @@ final class MultiGroupCluster implements AutoCloseable {
   List<Report> askAll(String question) {
     List<CompletableFuture<Report>> all =
         IntStream.range(0, SIZE)
-            .mapToObj(
-                number ->
-                    CompletableFuture.supplyAsync(
-                        () -> ask(number, question), task -> new Thread(task).start()))
+            .mapToObj(number ->
+                CompletableFuture.supplyAsync(
+                    () -> ask(number, question), task -> new Thread(task).start()))
             .toList();
     return all.stream().map(CompletableFuture::join).toList();
   }

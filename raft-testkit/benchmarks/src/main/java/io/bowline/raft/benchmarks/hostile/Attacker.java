@@ -53,24 +53,22 @@ final class Attacker {
 
   public static void main(String[] args) throws IOException {
     AtomicReference<@Nullable Attacker> running = new AtomicReference<>();
-    daemon(
-        () -> {
-          while (true) {
-            if (running.get() != null) {
-              Sleeper.seconds(0.01);
-            }
-          }
-        });
-    ParentLink.serve(
-        line -> {
-          Attacker before = running.getAndSet(null);
-          String answer = before == null ? "tries=0" : before.stop();
-          List<String> words = List.of(line.split(" ", -1));
-          if (words.size() == 4) {
-            running.set(start(Path.of(args[0]), words));
-          }
-          return answer;
-        });
+    daemon(() -> {
+      while (true) {
+        if (running.get() != null) {
+          Sleeper.seconds(0.01);
+        }
+      }
+    });
+    ParentLink.serve(line -> {
+      Attacker before = running.getAndSet(null);
+      String answer = before == null ? "tries=0" : before.stop();
+      List<String> words = List.of(line.split(" ", -1));
+      if (words.size() == 4) {
+        running.set(start(Path.of(args[0]), words));
+      }
+      return answer;
+    });
   }
 
   private static Attacker start(Path certificates, List<String> words) {

@@ -216,14 +216,13 @@ final class RawHttp2Connection implements AutoCloseable {
     frame(8, 0, 0, ByteBuffer.allocate(4).putInt(1 << 30).array());
     plain.setSoTimeout(0);
     Thread reader =
-        new Thread(
-            () -> {
-              try {
-                socket.getInputStream().transferTo(OutputStream.nullOutputStream());
-              } catch (IOException ended) {
-                close();
-              }
-            });
+        new Thread(() -> {
+          try {
+            socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+          } catch (IOException ended) {
+            close();
+          }
+        });
     reader.setDaemon(true);
     reader.start();
   }

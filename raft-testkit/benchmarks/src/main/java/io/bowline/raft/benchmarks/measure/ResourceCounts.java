@@ -72,9 +72,8 @@ public record ResourceCounts(
         .process(number)
         .ask(COMMAND, TIMEOUT)
         .map(Report::parse)
-        .orElseThrow(
-            () ->
-                new IOException("a server did not report its counts: see " + servers.log(number)));
+        .orElseThrow(() ->
+            new IOException("a server did not report its counts: see " + servers.log(number)));
   }
 
   /** Formats the counts that only the server's own process can read. */

@@ -100,18 +100,17 @@ public final class ManyClientsBenchmark extends Benchmark {
     CompletableFuture<?> unused =
         client
             .submit(new byte[32])
-            .thenAccept(
-                outcome -> {
-                  latencies.recordValue(System.nanoTime() - began);
-                  if (outcome instanceof Outcome.Committed) {
-                    committed.increment();
-                  } else {
-                    if (failed.sum() == 0) {
-                      System.out.println("first failure: " + outcome);
-                    }
-                    failed.increment();
-                  }
-                });
+            .thenAccept(outcome -> {
+              latencies.recordValue(System.nanoTime() - began);
+              if (outcome instanceof Outcome.Committed) {
+                committed.increment();
+              } else {
+                if (failed.sum() == 0) {
+                  System.out.println("first failure: " + outcome);
+                }
+                failed.increment();
+              }
+            });
   }
 
   private void report(String when, BenchCluster cluster) throws IOException {

@@ -85,10 +85,9 @@ final class MeasurementSeries {
   double ratioTo(MeasurementSeries other, ToDoubleFunction<Window> metric) {
     return PerformanceTargetChecker.median(
         IntStream.range(0, windows.size())
-            .mapToObj(
-                round ->
-                    metric.applyAsDouble(windows.get(round))
-                        / metric.applyAsDouble(other.windows.get(round)))
+            .mapToObj(round ->
+                metric.applyAsDouble(windows.get(round))
+                    / metric.applyAsDouble(other.windows.get(round)))
             .toList());
   }
 

@@ -141,12 +141,11 @@ public final class ReadModeBenchmark extends Benchmark {
             Stream.of(0, 1, 2)
                 .map(offset -> read(clientAtLeaderOffset.apply(offset), ReadMode.anyMember()))
                 .toList());
-    checks.add(
-        bounds ->
-            bounds.atMost(
-                "server CPU per read, spread over all nodes / leader only, 3 x " + each,
-                apart.ratioTo(together, MeasurementSeries.Window::cpuMicros),
-                MAX_SPREAD_CPU_RATIO));
+    checks.add(bounds ->
+        bounds.atMost(
+            "server CPU per read, spread over all nodes / leader only, 3 x " + each,
+            apart.ratioTo(together, MeasurementSeries.Window::cpuMicros),
+            MAX_SPREAD_CPU_RATIO));
   }
 
   private static MeasurementSeries.Call read(RaftClient<byte[], Long> client, ReadMode mode) {

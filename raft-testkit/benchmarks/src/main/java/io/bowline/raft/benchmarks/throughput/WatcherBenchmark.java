@@ -198,10 +198,9 @@ public final class WatcherBenchmark extends Benchmark {
   }
 
   private static CompletableFuture<Long> endNanos(CompletableFuture<Outcome<Long>> call) {
-    return call.thenApply(
-        outcome -> {
-          outcome.orElseThrow();
-          return System.nanoTime();
-        });
+    return call.thenApply(outcome -> {
+      outcome.orElseThrow();
+      return System.nanoTime();
+    });
   }
 }

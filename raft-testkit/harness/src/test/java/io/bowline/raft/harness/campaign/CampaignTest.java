@@ -36,24 +36,23 @@ class CampaignTest {
   private static Campaign.Builder failingOnEvenSeeds() {
     return Campaign.builder()
         .seeds(1, 6)
-        .runner(
-            plan -> {
-              if (plan.seed() % 2 == 0) {
-                throw new IllegalStateException("injected");
-              }
-              return new RunReport(
-                  plan.seed(),
-                  0,
-                  0,
-                  0,
-                  0,
-                  new TreeMap<>(),
-                  new TreeMap<>(),
-                  new FaultSchedule(List.of()),
-                  null,
-                  1,
-                  1);
-            });
+        .runner(plan -> {
+          if (plan.seed() % 2 == 0) {
+            throw new IllegalStateException("injected");
+          }
+          return new RunReport(
+              plan.seed(),
+              0,
+              0,
+              0,
+              0,
+              new TreeMap<>(),
+              new TreeMap<>(),
+              new FaultSchedule(List.of()),
+              null,
+              1,
+              1);
+        });
   }
 
   @Test

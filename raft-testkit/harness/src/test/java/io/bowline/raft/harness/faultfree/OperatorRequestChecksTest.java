@@ -87,10 +87,9 @@ class OperatorRequestChecksTest {
   void detectsMembershipChangeThatStallsWhileNoFaultIsActive() {
     assertSucceeds(describe());
     RaftAdmin admin = Objects.requireNonNull(cluster.node(leader).node()).admin();
-    simulation.run(
-        () -> {
-          CompletableFuture<?> unused = admin.add(NodeId.of("n9"), "nowhere:1");
-        });
+    simulation.run(() -> {
+      CompletableFuture<?> unused = admin.add(NodeId.of("n9"), "nowhere:1");
+    });
     cluster.faultFreePhases().begin();
 
     assertViolation("CALM_WISH_IS_DONE", () -> simulation.run(Duration.ofSeconds(5)));

@@ -98,18 +98,17 @@ final class AutopilotCluster {
           }
         };
     machine.refusal = null;
-    machine.attempt(
-        () -> {
-          if (hosts.layout == Layout.GROUP_DIRECTORY) {
-            machine.builder(GROUP).open();
-          } else {
-            HostDirectory data =
-                machine.host().directory(hosts.directory(GROUP), DamageCluster.OPTIONS, factory);
-            machine.describe(machine.host(), GROUP).storage(data.place(GROUP)).open();
-            lastDirectory = data;
-            var unused = data.resumeAll(opened -> {});
-          }
-        });
+    machine.attempt(() -> {
+      if (hosts.layout == Layout.GROUP_DIRECTORY) {
+        machine.builder(GROUP).open();
+      } else {
+        HostDirectory data =
+            machine.host().directory(hosts.directory(GROUP), DamageCluster.OPTIONS, factory);
+        machine.describe(machine.host(), GROUP).storage(data.place(GROUP)).open();
+        lastDirectory = data;
+        var unused = data.resumeAll(opened -> {});
+      }
+    });
   }
 
   MembershipOutcome bootstrap(int number) {

@@ -79,10 +79,9 @@ class BusySharedDiskTest {
     proposeLargeCommands();
     run(200);
 
-    cluster.simulation.run(
-        () -> {
-          var unused = leader.admin().transfer(successor.id);
-        });
+    cluster.simulation.run(() -> {
+      var unused = leader.admin().transfer(successor.id);
+    });
     run(1_400); // Each of the two votes takes two blocks, and the queue has seven.
 
     assertThat(successor.node(BYSTANDER).leader()).isEqualTo(successor.id);
@@ -144,10 +143,9 @@ class BusySharedDiskTest {
 
   private void propose(GroupId group, String command) {
     RaftNode<String, Long> leader = cluster.leader(group).node(group);
-    cluster.simulation.run(
-        () -> {
-          var unused = leader.propose(command);
-        });
+    cluster.simulation.run(() -> {
+      var unused = leader.propose(command);
+    });
   }
 
   private void run(int millis) {

@@ -313,12 +313,11 @@ final class DamageCluster {
     void open() {
       refusal = null;
       if (layout == Layout.HOST_DIRECTORY && hostDirectory == null) {
-        attempt(
-            () ->
-                hostDirectory =
-                    boots == 1
-                        ? host().directory(directory(GROUP), storageOptions, this::describe)
-                        : host().resumeDirectory(directory(GROUP), storageOptions, this::describe));
+        attempt(() ->
+            hostDirectory =
+                boots == 1
+                    ? host().directory(directory(GROUP), storageOptions, this::describe)
+                    : host().resumeDirectory(directory(GROUP), storageOptions, this::describe));
       }
       for (ReferenceGroup group : groups.values()) {
         if (isUp()
@@ -337,9 +336,8 @@ final class DamageCluster {
     void join(GroupId group) {
       boot();
       if (layout == Layout.HOST_DIRECTORY) {
-        attempt(
-            () ->
-                hostDirectory = host().directory(directory(group), storageOptions, this::describe));
+        attempt(() ->
+            hostDirectory = host().directory(directory(group), storageOptions, this::describe));
       }
       attempt(() -> builder(group).join());
     }
@@ -363,14 +361,13 @@ final class DamageCluster {
 
     /** Runs a blocking call in the process, and stores its exception in {@link #refusal}. */
     void attempt(HostCall call) {
-      simulation.run(
-          () -> {
-            try {
-              call.run();
-            } catch (RaftException e) {
-              refusal = e;
-            }
-          });
+      simulation.run(() -> {
+        try {
+          call.run();
+        } catch (RaftException e) {
+          refusal = e;
+        }
+      });
     }
 
     void crash() {

@@ -332,11 +332,10 @@ class DamagedDatabaseTest {
     for (ReadMode mode : List.of(new ReadMode.AtLeast(group, next), ReadMode.anyMember())) {
       long started = cluster.simulation.now();
       Outcome<Long> read =
-          cluster.get(
-              () -> {
-                var unused = cluster.leader(GROUP).node(GROUP).propose("one more");
-                return damaged.node(GROUP).read("count", mode);
-              });
+          cluster.get(() -> {
+            var unused = cluster.leader(GROUP).node(GROUP).propose("one more");
+            return damaged.node(GROUP).read("count", mode);
+          });
 
       assertThat(Duration.ofNanos(cluster.simulation.now() - started))
           .isLessThan(Duration.ofSeconds(1));
@@ -738,12 +737,11 @@ class DamagedDatabaseTest {
     RaftAdmin admin = damaged.node(GROUP).admin();
     long applied = status(damaged).lastApplied();
 
-    cluster.get(
-        () -> {
-          var hash = admin.hashState(applied, bytes -> {});
-          var unused = cluster.leader(GROUP).node(GROUP).admin().hashState(applied, bytes -> {});
-          return hash;
-        });
+    cluster.get(() -> {
+      var hash = admin.hashState(applied, bytes -> {});
+      var unused = cluster.leader(GROUP).node(GROUP).admin().hashState(applied, bytes -> {});
+      return hash;
+    });
     cluster.get(() -> admin.backup(OutputStream.nullOutputStream()));
     assertThat(failingWork(damaged)).contains("backup", "comparison");
 

@@ -181,11 +181,10 @@ class DistantLinkTest {
 
     for (int i = 0; i < writes; i++) {
       long start = cluster.simulation.now();
-      cluster.simulation.run(
-          () -> {
-            CompletableFuture<?> unused =
-                leader.propose("x").thenRun(() -> latencies.add(cluster.simulation.now() - start));
-          });
+      cluster.simulation.run(() -> {
+        CompletableFuture<?> unused =
+            leader.propose("x").thenRun(() -> latencies.add(cluster.simulation.now() - start));
+      });
       cluster.simulation.run(ROUND_TRIP.dividedBy(200));
     }
     cluster.await("all writes complete", () -> latencies.size() == writes);

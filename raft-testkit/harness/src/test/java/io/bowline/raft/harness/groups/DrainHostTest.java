@@ -181,12 +181,11 @@ class DrainHostTest {
     cluster.write(GROUP, "still served");
 
     HostDrain interrupted =
-        cluster.get(
-            () -> {
-              CompletableFuture<HostDrain> call = only.host().drain(Duration.ofDays(1), now -> {});
-              only.host().undrain();
-              return call;
-            });
+        cluster.get(() -> {
+          CompletableFuture<HostDrain> call = only.host().drain(Duration.ofDays(1), now -> {});
+          only.host().undrain();
+          return call;
+        });
 
     assertThat(interrupted.isDone()).isFalse();
   }

@@ -115,10 +115,9 @@ class EarlyApplyTest {
 
   static Stream<Arguments> setUps() {
     return Stream.of(Layout.values())
-        .flatMap(
-            layout ->
-                Stream.of(State.HEAP, State.HOLDING_DATABASE)
-                    .map(state -> Arguments.of(layout, state)));
+        .flatMap(layout ->
+            Stream.of(State.HEAP, State.HOLDING_DATABASE)
+                .map(state -> Arguments.of(layout, state)));
   }
 
   @ParameterizedTest
@@ -350,10 +349,9 @@ class EarlyApplyTest {
     run(20);
 
     assertThat(snapshot)
-        .isCompletedWithValueMatching(
-            outcome ->
-                outcome instanceof SnapshotOutcome.NotTaken refused
-                    && refused.reason() == SnapshotOutcome.Reason.DISK_FULL);
+        .isCompletedWithValueMatching(outcome ->
+            outcome instanceof SnapshotOutcome.NotTaken refused
+                && refused.reason() == SnapshotOutcome.Reason.DISK_FULL);
   }
 
   @ParameterizedTest
@@ -559,12 +557,11 @@ class EarlyApplyTest {
     stall();
     List<CompletableFuture<Outcome<Long>>> writes = new ArrayList<>();
     for (GroupId group : cluster.groups.keySet()) {
-      cluster.simulation.run(
-          () -> {
-            for (int i = 0; i < writesPerGroup; i++) {
-              writes.add(leader.node(group).propose(command));
-            }
-          });
+      cluster.simulation.run(() -> {
+        for (int i = 0; i < writesPerGroup; i++) {
+          writes.add(leader.node(group).propose(command));
+        }
+      });
       run(50);
     }
     long acknowledged = writes.stream().filter(CompletableFuture::isDone).count();

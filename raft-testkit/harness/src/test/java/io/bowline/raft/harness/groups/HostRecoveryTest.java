@@ -149,10 +149,8 @@ class HostRecoveryTest {
     survivor.crash();
     assertThatThrownBy(() -> recover(KEEP_ALL, GroupId.of("typo")))
         .hasMessageContaining("does not store group 'typo'");
-    assertThatThrownBy(
-            () ->
-                recover(
-                    new RecoveryWish(true, null, 0, null, List.of(), "", Set.of(), 0, null, false)))
+    assertThatThrownBy(() ->
+            recover(new RecoveryWish(true, null, 0, null, List.of(), "", Set.of(), 0, null, false)))
         .hasMessageContaining("--drop-tail");
 
     survivor.start();
@@ -204,10 +202,9 @@ class HostRecoveryTest {
   }
 
   private GroupsOutcome<NodeId> destroyOnSurvivor(FoundingId bootstrapId) {
-    return cluster.get(
-        () ->
-            GroupAdmin.of(survivor.host(), Duration.ofSeconds(10))
-                .destroy(GROUP, bootstrapId, List.of(Names.id(2))));
+    return cluster.get(() ->
+        GroupAdmin.of(survivor.host(), Duration.ofSeconds(10))
+            .destroy(GROUP, bootstrapId, List.of(Names.id(2))));
   }
 
   @ParameterizedTest

@@ -141,12 +141,11 @@ class MetadataSnapshotTest {
                         .computeIfAbsent(
                             slot,
                             any ->
-                                new SimulatedDatabase<>(
-                                    () ->
-                                        new LargeState(
-                                            new HashingStateMachine(group, slot),
-                                            () -> failsFullSnapshots,
-                                            () -> duringCopy.run())))
+                                new SimulatedDatabase<>(() ->
+                                    new LargeState(
+                                        new HashingStateMachine(group, slot),
+                                        () -> failsFullSnapshots,
+                                        () -> duringCopy.run())))
                         .recoverAfterCrash());
     RaftListener counter =
         new RaftListener() {
@@ -363,10 +362,9 @@ class MetadataSnapshotTest {
     long retained = leader.disk.bytes();
 
     leader.disk.full(true);
-    cluster.simulation.run(
-        () -> {
-          var unused = leader.node(GROUP).propose("x".repeat(200_000));
-        });
+    cluster.simulation.run(() -> {
+      var unused = leader.node(GROUP).propose("x".repeat(200_000));
+    });
     cluster.simulation.run(Duration.ofSeconds(3));
 
     assertThat(leader.disk.bytes()).isLessThan(retained - LARGE_BYTES / 15);

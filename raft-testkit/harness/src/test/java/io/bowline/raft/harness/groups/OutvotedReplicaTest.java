@@ -179,21 +179,19 @@ class OutvotedReplicaTest {
       outcomes.add(cluster.get(() -> node.read("", mode)));
     }
     assertThat(outcomes)
-        .allMatch(
-            outcome ->
-                outcome instanceof Outcome.NotCommitted<Long> refused
-                    && refused.refusal() instanceof Refusal.NotServed why
-                    && why.detail().contains("outvoted"));
+        .allMatch(outcome ->
+            outcome instanceof Outcome.NotCommitted<Long> refused
+                && refused.refusal() instanceof Refusal.NotServed why
+                && why.detail().contains("outvoted"));
   }
 
   private void compareStates() {
     long after = cluster.get(cluster.leader(GROUP).node(GROUP)::status).lastIndex();
-    cluster.simulation.run(
-        () -> {
-          for (Machine machine : cluster.machines) {
-            var unused = machine.node(GROUP).admin().hashState(after, bytes -> {});
-          }
-        });
+    cluster.simulation.run(() -> {
+      for (Machine machine : cluster.machines) {
+        var unused = machine.node(GROUP).admin().hashState(after, bytes -> {});
+      }
+    });
     run(2);
   }
 
@@ -264,17 +262,15 @@ class OutvotedReplicaTest {
     node.admin().events(event -> isOutvoted[0] |= event.text().contains("a majority of the"));
 
     for (int millis = 0; millis < 10_000 && !isOutvoted[0]; millis++) {
-      cluster.simulation.run(
-          () -> {
-            var unused =
-                node.propose("add")
-                    .thenAccept(
-                        outcome -> {
-                          if (isOutvoted[0]) {
-                            late.add(outcome);
-                          }
-                        });
-          });
+      cluster.simulation.run(() -> {
+        var unused =
+            node.propose("add")
+                .thenAccept(outcome -> {
+                  if (isOutvoted[0]) {
+                    late.add(outcome);
+                  }
+                });
+      });
       cluster.simulation.run(Duration.ofMillis(1));
     }
     run(1);
@@ -304,10 +300,9 @@ class OutvotedReplicaTest {
     long count = add(GROUP).orElseThrow();
     leader.crash();
     lagging.start();
-    cluster.simulation.run(
-        () -> {
-          var unused = lagging.host().drain(Duration.ofSeconds(1), progress -> {});
-        });
+    cluster.simulation.run(() -> {
+      var unused = lagging.host().drain(Duration.ofSeconds(1), progress -> {});
+    });
 
     cluster.await("the outvoted replica is elected", () -> isElected(odd));
     assertRefusesCalls(odd);
@@ -439,17 +434,14 @@ class OutvotedReplicaTest {
     run(86_400);
     assertThat(scans).isZero();
 
-    cluster.simulation.run(
-        () ->
-            cluster.machines.forEach(
-                machine ->
-                    cluster
-                        .groups
-                        .keySet()
-                        .forEach(
-                            group -> {
-                              var unused = machine.node(group).propose("add");
-                            })));
+    cluster.simulation.run(() ->
+        cluster.machines.forEach(machine ->
+            cluster
+                .groups
+                .keySet()
+                .forEach(group -> {
+                  var unused = machine.node(group).propose("add");
+                })));
     run(60);
     assertThat(scans).isEqualTo(3 * 50);
     assertThat(hashedViews).isEqualTo(3 * 50);

@@ -38,14 +38,13 @@ class PlacementDirectoriesTest {
 
   private void resume(int host, String directory) {
     Machine machine = cluster.host(host);
-    machine.attempt(
-        () -> {
-          var unused =
-              machine
-                  .host()
-                  .directory(Path.of("/data", directory), DamageCluster.OPTIONS, machine::describe)
-                  .resumeAll(opened -> {});
-        });
+    machine.attempt(() -> {
+      var unused =
+          machine
+              .host()
+              .directory(Path.of("/data", directory), DamageCluster.OPTIONS, machine::describe)
+              .resumeAll(opened -> {});
+    });
     assertThat(machine.refusal).isNull();
   }
 
@@ -88,16 +87,15 @@ class PlacementDirectoriesTest {
     cluster.start(3);
     Machine machine = cluster.host(3);
     List<HostDirectory> both = new ArrayList<>();
-    machine.attempt(
-        () -> {
-          for (String name : order) {
-            both.add(
-                machine
-                    .host()
-                    .directory(Path.of("/data", name), DamageCluster.OPTIONS, machine::describe));
-          }
-          var unused = both.stream().map(one -> one.resumeAll(opened -> {})).toList();
-        });
+    machine.attempt(() -> {
+      for (String name : order) {
+        both.add(
+            machine
+                .host()
+                .directory(Path.of("/data", name), DamageCluster.OPTIONS, machine::describe));
+      }
+      var unused = both.stream().map(one -> one.resumeAll(opened -> {})).toList();
+    });
     assertThat(both).hasSize(2).allMatch(one -> one.groups().contains(PLACED));
     return both;
   }
@@ -139,14 +137,13 @@ class PlacementDirectoriesTest {
     Membership before = cluster.leaderStatus(PLACED).membership();
     Machine machine = cluster.host(3);
     cluster.start(3);
-    machine.attempt(
-        () -> {
-          HostDirectory second =
-              machine
-                  .host()
-                  .directory(Path.of("/data/second"), DamageCluster.OPTIONS, machine::describe);
-          machine.describe(machine.host(), PLACED).storage(second.place(PLACED)).join();
-        });
+    machine.attempt(() -> {
+      HostDirectory second =
+          machine
+              .host()
+              .directory(Path.of("/data/second"), DamageCluster.OPTIONS, machine::describe);
+      machine.describe(machine.host(), PLACED).storage(second.place(PLACED)).join();
+    });
 
     storeTwice("second", "first");
     cluster.awaitReady(3);

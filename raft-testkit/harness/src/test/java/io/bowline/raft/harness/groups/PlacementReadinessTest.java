@@ -323,14 +323,13 @@ class PlacementReadinessTest {
     assertThat(isReady(follower)).isFalse();
 
     Outcome<Long> refused =
-        cluster.hosts.get(
-            () -> {
-              CompletableFuture<Outcome<Long>> read;
-              do {
-                read = cluster.host(follower).node(GROUP).read("", ReadMode.anyMember());
-              } while (!read.isDone());
-              return read;
-            });
+        cluster.hosts.get(() -> {
+          CompletableFuture<Outcome<Long>> read;
+          do {
+            read = cluster.host(follower).node(GROUP).read("", ReadMode.anyMember());
+          } while (!read.isDone());
+          return read;
+        });
 
     assertThat(((Outcome.NotCommitted<Long>) refused).refusal())
         .isInstanceOf(Refusal.Overloaded.class);
@@ -449,12 +448,11 @@ class PlacementReadinessTest {
     GroupId group = failFirstOpenOnN3();
     var machine = cluster.host(3);
 
-    machine.attempt(
-        () ->
-            machine
-                .describe(machine.host(), group)
-                .storage(cluster.lastDirectory.place(group))
-                .resume());
+    machine.attempt(() ->
+        machine
+            .describe(machine.host(), group)
+            .storage(cluster.lastDirectory.place(group))
+            .resume());
     cluster.hosts.get(machine.node(group)::closeAsync);
     cluster.run(35);
 

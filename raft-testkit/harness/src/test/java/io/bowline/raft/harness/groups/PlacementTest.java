@@ -255,15 +255,14 @@ class PlacementTest {
     int leader = cluster.hosts.leader(group).slot;
     int[] followers = IntStream.range(0, 3).filter(slot -> slot != leader).toArray();
     SimulatedNetwork network = cluster.hosts.network;
-    network.onSend(
-        (of, to, message) -> {
-          if (of.equals(group)
-              && message instanceof Message.AppendEntries
-              && cluster.host(4).runs(group)) {
-            network.onSend((any, next, later) -> {});
-            IntStream.of(followers).forEach(slot -> network.block(leader, slot, true));
-          }
-        });
+    network.onSend((of, to, message) -> {
+      if (of.equals(group)
+          && message instanceof Message.AppendEntries
+          && cluster.host(4).runs(group)) {
+        network.onSend((any, next, later) -> {});
+        IntStream.of(followers).forEach(slot -> network.block(leader, slot, true));
+      }
+    });
     cluster.start(4);
     cluster.list(followers[0] + 1, followers[1] + 1, 4);
     cluster.hosts.await(

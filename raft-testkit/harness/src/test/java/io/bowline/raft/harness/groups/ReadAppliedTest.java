@@ -95,10 +95,9 @@ class ReadAppliedTest {
     RaftNode<String, Long> node = leader.node(GROUP);
     long applied = read(leader, 1).index();
     cluster.machines.stream().filter(other -> other != leader).forEach(Machine::crash);
-    cluster.simulation.run(
-        () -> {
-          CompletableFuture<?> unused = node.propose("never committed");
-        });
+    cluster.simulation.run(() -> {
+      CompletableFuture<?> unused = node.propose("never committed");
+    });
     cluster.simulation.run(Duration.ofMillis(20));
 
     assertThat(cluster.get(node::status).lastIndex()).isGreaterThan(applied);

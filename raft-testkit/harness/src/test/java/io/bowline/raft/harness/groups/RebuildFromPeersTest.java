@@ -100,11 +100,10 @@ class RebuildFromPeersTest {
 
   static Stream<Arguments> everyKindOfByte() {
     return Stream.of(Layout.values())
-        .flatMap(
-            layout ->
-                Stream.of(ByteKind.values())
-                    .filter(kind -> kind.existsIn(layout))
-                    .map(kind -> Arguments.of(layout, kind)));
+        .flatMap(layout ->
+            Stream.of(ByteKind.values())
+                .filter(kind -> kind.existsIn(layout))
+                .map(kind -> Arguments.of(layout, kind)));
   }
 
   @ParameterizedTest

@@ -233,11 +233,10 @@ class RecreatedGroupTest {
     machine.crash();
     machine.disk.replaceWith(SimulatedDisk.standalone(new Prng(1)));
     machine.boot();
-    machine.attempt(
-        () ->
-            machine
-                .host()
-                .directory(cluster.directory(GROUP), DamageCluster.OPTIONS, machine::describe));
+    machine.attempt(() ->
+        machine
+            .host()
+            .directory(cluster.directory(GROUP), DamageCluster.OPTIONS, machine::describe));
   }
 
   private HostReplacement replaceLostReplicas(Machine on) {

@@ -50,11 +50,10 @@ class ReplaceHostTest {
   private static void bootWithoutGroups(DamageCluster cluster, Machine machine) {
     machine.boot();
     if (cluster.layout == Layout.HOST_DIRECTORY) {
-      machine.attempt(
-          () ->
-              machine
-                  .host()
-                  .directory(cluster.directory(GROUP), DamageCluster.OPTIONS, machine::describe));
+      machine.attempt(() ->
+          machine
+              .host()
+              .directory(cluster.directory(GROUP), DamageCluster.OPTIONS, machine::describe));
     }
   }
 
@@ -151,12 +150,11 @@ class ReplaceHostTest {
     Machine machine = new DamageCluster(5, Layout.HOST_DIRECTORY).machines.get(0);
     machine.boot();
 
-    assertThatThrownBy(
-            () ->
-                machine
-                    .host()
-                    .replaceLostReplicas(Map.of(machine.id, "no port"), Duration.ZERO, now -> {})
-                    .join())
+    assertThatThrownBy(() ->
+            machine
+                .host()
+                .replaceLostReplicas(Map.of(machine.id, "no port"), Duration.ZERO, now -> {})
+                .join())
         .isInstanceOf(ConfigException.class)
         .hasMessageContainingAll("at least one other host", "no port", "timeout");
   }

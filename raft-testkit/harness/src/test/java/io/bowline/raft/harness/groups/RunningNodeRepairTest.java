@@ -41,11 +41,10 @@ class RunningNodeRepairTest {
 
   static Stream<Arguments> everyKindOfByte() {
     return Stream.of(Layout.values())
-        .flatMap(
-            layout ->
-                Stream.of(ByteKind.values())
-                    .filter(kind -> kind.existsIn(layout))
-                    .map(kind -> Arguments.of(layout, kind)));
+        .flatMap(layout ->
+            Stream.of(ByteKind.values())
+                .filter(kind -> kind.existsIn(layout))
+                .map(kind -> Arguments.of(layout, kind)));
   }
 
   static Stream<Arguments> everyKindOfByteOfASoleVoter() {
@@ -425,11 +424,8 @@ class RunningNodeRepairTest {
     cluster.hostOptions = builder -> builder.metrics((group, node) -> metrics);
     Machine host = cluster.startAndFill().leader(GROUP);
     List<String> events = new ArrayList<>();
-    cluster.simulation.run(
-        () ->
-            host.node(GROUP)
-                .admin()
-                .events(event -> events.add(event.kind() + " " + event.text())));
+    cluster.simulation.run(() ->
+        host.node(GROUP).admin().events(event -> events.add(event.kind() + " " + event.text())));
     Path file = host.flip(ByteKind.ENTRY).get(0).file();
     cluster.await(
         "the gauge rises",

@@ -101,10 +101,9 @@ class SlowDiskTest {
       awaitSave(disk);
     }
 
-    cluster.simulation.run(
-        () -> {
-          var unused = leader.node(GROUP).propose("x");
-        });
+    cluster.simulation.run(() -> {
+      var unused = leader.node(GROUP).propose("x");
+    });
     run(1_700);
 
     assertThat(newTerms).hasSize(1);
@@ -251,10 +250,9 @@ class SlowDiskTest {
     for (int i = 0; i < 120; i++) {
       for (GroupId group : cluster.groups.keySet()) {
         Machine leader = cluster.leader(group);
-        cluster.simulation.run(
-            () -> {
-              var unused = leader.node(group).propose("x".repeat(15_000));
-            });
+        cluster.simulation.run(() -> {
+          var unused = leader.node(group).propose("x".repeat(15_000));
+        });
         run(random.nextInt(10 * fsyncMillis));
       }
     }
@@ -267,10 +265,9 @@ class SlowDiskTest {
     for (int i = 0; i < 5 * seconds; i++) {
       for (GroupId group : groups) {
         RaftNode<String, Long> leader = cluster.leader(group).node(group);
-        cluster.simulation.run(
-            () -> {
-              var unused = leader.propose("x");
-            });
+        cluster.simulation.run(() -> {
+          var unused = leader.propose("x");
+        });
       }
       run(200);
     }

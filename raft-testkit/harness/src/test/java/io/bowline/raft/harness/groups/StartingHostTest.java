@@ -89,11 +89,10 @@ class StartingHostTest {
 
   @Test
   void placedGroupThatFailedToOpenIsNotServed() {
-    openRoots(
-        host ->
-            (owner, group) -> {
-              throw new IllegalStateException("no settings");
-            });
+    openRoots(host ->
+        (owner, group) -> {
+          throw new IllegalStateException("no settings");
+        });
     resumeAll();
     cluster.run(1);
 
@@ -121,17 +120,14 @@ class StartingHostTest {
 
   private void openRoots(Function<Machine, GroupFactory> factories) {
     for (Machine host : hosts) {
-      host.attempt(
-          () -> {
-            HostDirectory data =
-                host.host()
-                    .directory(
-                        cluster.hosts.directory(GROUP),
-                        DamageCluster.OPTIONS,
-                        factories.apply(host));
-            directories.add(data);
-            host.describe(host.host(), GROUP).storage(data.place(GROUP)).open();
-          });
+      host.attempt(() -> {
+        HostDirectory data =
+            host.host()
+                .directory(
+                    cluster.hosts.directory(GROUP), DamageCluster.OPTIONS, factories.apply(host));
+        directories.add(data);
+        host.describe(host.host(), GROUP).storage(data.place(GROUP)).open();
+      });
       assertThat(host.refusal).isNull();
     }
   }

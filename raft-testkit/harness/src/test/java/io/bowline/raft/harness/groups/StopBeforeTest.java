@@ -161,11 +161,10 @@ class StopBeforeTest {
     RaftNode<String, Long> leader = machine.node(GROUP);
     NodeStatus before = status(machine);
     poison = new EntryId(before.lastIndex() + 1, before.term());
-    cluster.get(
-        () -> {
-          var unused = leader.propose(POISON);
-          return leader.propose("later");
-        });
+    cluster.get(() -> {
+      var unused = leader.propose(POISON);
+      return leader.propose("later");
+    });
     cluster.simulation.run(Duration.ofSeconds(10));
     return machine;
   }
@@ -180,12 +179,11 @@ class StopBeforeTest {
     poison = new EntryId(before.lastIndex() + 1, before.term());
     machine.timing.stallUntil(Long.MAX_VALUE / 2);
     Outcome<Long> outcome =
-        cluster.get(
-            () -> {
-              var first = leader.propose(POISON);
-              var unused = leader.propose("later");
-              return first;
-            });
+        cluster.get(() -> {
+          var first = leader.propose(POISON);
+          var unused = leader.propose("later");
+          return first;
+        });
     cluster.simulation.run(Duration.ofMillis(500));
     assertThat(status(machine).durableIndex()).isLessThan(poison.index());
     machine.crash();
@@ -472,10 +470,9 @@ class StopBeforeTest {
     start(Layout.HOST_DIRECTORY, 1);
     Machine only = proposePoison();
     only.boot();
-    only.attempt(
-        () ->
-            only.host()
-                .resumeDirectory(cluster.directory(GROUP), DamageCluster.OPTIONS, only::describe));
+    only.attempt(() ->
+        only.host()
+            .resumeDirectory(cluster.directory(GROUP), DamageCluster.OPTIONS, only::describe));
     only.crash();
     assertThat(recoverWithAllMembers(only)).startsWith("MAY_LOSE_WRITES");
 

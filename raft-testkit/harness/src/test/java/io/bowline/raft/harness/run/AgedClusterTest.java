@@ -32,11 +32,10 @@ class AgedClusterTest {
   void indexesAndTermsCrossAPowerOfTwoWhileClientClocksWrap(int bits) {
     long term = 1L << Math.min(bits, 31);
     CampaignRun run =
-        firstRun(
-            age ->
-                isJustBelow(age.last().index(), 1L << bits)
-                    && age.last().term() == term - 1
-                    && age.clockNanos() == Long.MAX_VALUE);
+        firstRun(age ->
+            isJustBelow(age.last().index(), 1L << bits)
+                && age.last().term() == term - 1
+                && age.clockNanos() == Long.MAX_VALUE);
 
     run.run().requirePassed();
 

@@ -31,11 +31,10 @@ final class SeedRangeRunner {
             : LongStream.of(Long.decode(requestedSeed));
     seeds
         .parallel()
-        .forEach(
-            seed -> {
-              CampaignRun run = CampaignRun.ofOneGroup(RunPlan.of(seed).withNodes(nodes), null);
-              afterwards.accept(run, requirePassed(run, seed, nodes));
-            });
+        .forEach(seed -> {
+          CampaignRun run = CampaignRun.ofOneGroup(RunPlan.of(seed).withNodes(nodes), null);
+          afterwards.accept(run, requirePassed(run, seed, nodes));
+        });
   }
 
   private RunReport requirePassed(CampaignRun run, long seed, int nodes) {

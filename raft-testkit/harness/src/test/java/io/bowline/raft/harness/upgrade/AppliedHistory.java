@@ -59,14 +59,13 @@ final class AppliedHistory {
   void requireChangedAt(long featureRaise, long applicationRaise) {
     assertThat(byIndex.firstKey()).isLessThan(Math.min(featureRaise, applicationRaise));
     assertThat(byIndex.lastKey()).isGreaterThan(Math.max(featureRaise, applicationRaise));
-    byIndex.forEach(
-        (index, effect) -> {
-          assertThat(effect.timeNanos() % 1_000_000 == 0)
-              .as("whole milliseconds at %d, raised at %d", index, featureRaise)
-              .isEqualTo(index > featureRaise);
-          assertThat(effect.applicationLevel())
-              .as("application level at %d, raised at %d", index, applicationRaise)
-              .isEqualTo(index > applicationRaise ? 2 : 1);
-        });
+    byIndex.forEach((index, effect) -> {
+      assertThat(effect.timeNanos() % 1_000_000 == 0)
+          .as("whole milliseconds at %d, raised at %d", index, featureRaise)
+          .isEqualTo(index > featureRaise);
+      assertThat(effect.applicationLevel())
+          .as("application level at %d, raised at %d", index, applicationRaise)
+          .isEqualTo(index > applicationRaise ? 2 : 1);
+    });
   }
 }

@@ -201,12 +201,11 @@ final class NextRelease {
    */
   private static void addSourcesUsingFeatureLevel(Map<String, String> texts) throws IOException {
     MutantCompiler.readLibrary(ROOT)
-        .forEach(
-            (file, text) -> {
-              if (text.contains("FEATURE_LEVEL")) {
-                texts.putIfAbsent(file, text);
-              }
-            });
+        .forEach((file, text) -> {
+          if (text.contains("FEATURE_LEVEL")) {
+            texts.putIfAbsent(file, text);
+          }
+        });
   }
 
   /** Returns this JVM's combined module path and class path. */

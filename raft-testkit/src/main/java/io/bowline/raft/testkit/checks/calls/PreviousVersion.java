@@ -102,12 +102,11 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, Comma
 
   private static <P, B, Q, A> QueryType.Handler<Q, A> convert(
       QueryType.Handler<P, B> handler, QueryType<Q, A> type) {
-    return type.handledBy(
-        request -> {
-          P oldRequest = transcode(request, type.requests(), handler.type().requests());
-          B reply = handler.answerer().answer(oldRequest);
-          return transcode(reply, handler.type().replies(), type.replies());
-        });
+    return type.handledBy(request -> {
+      P oldRequest = transcode(request, type.requests(), handler.type().requests());
+      B reply = handler.answerer().answer(oldRequest);
+      return transcode(reply, handler.type().replies(), type.replies());
+    });
   }
 
   /** A proxy keeps every optional interface of the target, which a node finds with instanceof. */

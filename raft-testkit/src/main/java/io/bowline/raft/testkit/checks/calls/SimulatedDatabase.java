@@ -288,11 +288,10 @@ public final class SimulatedDatabase<C, R>
   @Override
   public StateSnapshot snapshot() throws Exception {
     StateSnapshot view = ((Snapshottable) machine).snapshot();
-    return checked(
-        out -> {
-          out.write(new byte[paddingBytes]);
-          view.writeTo(out);
-        });
+    return checked(out -> {
+      out.write(new byte[paddingBytes]);
+      view.writeTo(out);
+    });
   }
 
   @Override

@@ -223,15 +223,14 @@ public final class TypedQueryChecks {
       pending.add(this);
       CompletableFuture<Outcome<A>> checked = new CompletableFuture<>();
       var unused =
-          started.whenComplete(
-              (outcome, thrown) -> {
-                pending.remove(this);
-                if (!caller.isDead() && !started.isCancelled()) {
-                  modelCheck.accept(outcome);
-                  check(outcome, thrown);
-                  checked.complete(outcome);
-                }
-              });
+          started.whenComplete((outcome, thrown) -> {
+            pending.remove(this);
+            if (!caller.isDead() && !started.isCancelled()) {
+              modelCheck.accept(outcome);
+              check(outcome, thrown);
+              checked.complete(outcome);
+            }
+          });
       var unusedToo = checked.whenComplete((outcome, cancellation) -> started.cancel(false));
       return checked;
     }

@@ -238,10 +238,9 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
       return;
     }
     if (!protocol.members().since(transferCutoff(from)).stream()
-        .anyMatch(
-            members ->
-                hasHigherPriorityVoter(
-                    members, from, voter -> !isTimeoutNow || Names.slot(voter.id()) == to))) {
+        .anyMatch(members ->
+            hasHigherPriorityVoter(
+                members, from, voter -> !isTimeoutNow || Names.slot(voter.id()) == to))) {
       throw protocol.fail(
           "HAND_OVER_HAS_REASON",
           from,

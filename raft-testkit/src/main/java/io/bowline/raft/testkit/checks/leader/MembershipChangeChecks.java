@@ -153,10 +153,9 @@ public final class MembershipChangeChecks {
     int leader = protocol.elections().leaderOf(entry.id().term());
     List<RequestedMembershipChange> matching =
         Stream.concat(requests.stream(), replacements(before, leader).stream())
-            .filter(
-                request ->
-                    request.mayBeDoneBy(leader)
-                        || (!entry.membership().isJoint() && request.mayHaveLeftLearners(leader)))
+            .filter(request ->
+                request.mayBeDoneBy(leader)
+                    || (!entry.membership().isJoint() && request.mayHaveLeftLearners(leader)))
             .filter(request -> request.explains(before, entry.membership()))
             .toList();
     if (matching.isEmpty()) {
@@ -203,9 +202,8 @@ public final class MembershipChangeChecks {
     Membership founding = Objects.requireNonNull(members.bootstrapRecord());
     boolean noneIsLeft =
         founding.members().stream()
-            .allMatch(
-                founder ->
-                    MembershipTransitionRules.findReplica(entry.membership(), founder) == null);
+            .allMatch(founder ->
+                MembershipTransitionRules.findReplica(entry.membership(), founder) == null);
     simulation.marks().hitIf(noneIsLeft, MembershipCoverage.NO_FOUNDER_LEFT);
   }
 
@@ -248,10 +246,9 @@ public final class MembershipChangeChecks {
     List<MembershipAt> since = members.all(Math.max(0, request.readIndex()), conflict.index());
     boolean isWritten =
         since.stream()
-            .anyMatch(
-                at ->
-                    at.id().index() == conflict.index()
-                        && at.membership().equals(conflict.membership()));
+            .anyMatch(at ->
+                at.id().index() == conflict.index()
+                    && at.membership().equals(conflict.membership()));
     boolean areItsOwn =
         since.stream()
             .allMatch(

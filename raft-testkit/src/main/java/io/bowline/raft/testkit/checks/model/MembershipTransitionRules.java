@@ -45,15 +45,13 @@ public final class MembershipTransitionRules {
     for (Member member : after.members()) {
       if (findReplica(before, member) == null
           && earlier.stream()
-              .anyMatch(
-                  one ->
-                      mayDrop ? lists(one.removed(), member) : findReplica(one, member) != null)) {
+              .anyMatch(one ->
+                  mayDrop ? lists(one.removed(), member) : findReplica(one, member) != null)) {
         return member.peer() + " was added again after its removal";
       }
       if (after.members().stream()
-          .anyMatch(
-              other ->
-                  other.address().equals(member.address()) && !other.id().equals(member.id()))) {
+          .anyMatch(other ->
+              other.address().equals(member.address()) && !other.id().equals(member.id()))) {
         return "two node IDs share the address " + member.address();
       }
     }
@@ -68,12 +66,11 @@ public final class MembershipTransitionRules {
     List<Member> left =
         joint.members().stream()
             .filter(member -> member.role() != Role.LEAVING)
-            .map(
-                member ->
-                    member.as(
-                        member.role() == Role.VOTER || member.role() == Role.JOINING
-                            ? Role.VOTER
-                            : Role.LEARNER))
+            .map(member ->
+                member.as(
+                    member.role() == Role.VOTER || member.role() == Role.JOINING
+                        ? Role.VOTER
+                        : Role.LEARNER))
             .toList();
     return left.equals(after.members()) && joint.settings().equals(after.settings())
         ? null

@@ -131,12 +131,11 @@ public final class ReferenceMembershipHistory {
     List<MembershipAt> found = new ArrayList<>();
     written
         .subMap(new EntryId(afterIndex + 1, 0), new EntryId(upTo + 1, 0))
-        .forEach(
-            (id, membership) -> {
-              if (filter.test(id)) {
-                found.add(new MembershipAt(id, membership));
-              }
-            });
+        .forEach((id, membership) -> {
+          if (filter.test(id)) {
+            found.add(new MembershipAt(id, membership));
+          }
+        });
     return found;
   }
 

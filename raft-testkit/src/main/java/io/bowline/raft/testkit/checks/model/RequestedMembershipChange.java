@@ -220,16 +220,15 @@ public final class RequestedMembershipChange {
     Map<NodeId, Member> voters = new TreeMap<>();
     ReferenceQuorum.incoming(base).forEach(voter -> voters.put(voter.id(), voter.as(Role.VOTER)));
     voters.keySet().removeIf(id -> removed.get(id) == Role.VOTER);
-    roles.forEach(
-        (id, role) -> {
-          Member known = removed.containsKey(id) ? null : base.member(id);
-          if (role == Role.LEARNER) {
-            voters.remove(id);
-          } else {
-            voters.putIfAbsent(
-                id, known == null ? Member.voter(id, Names.address(id)) : known.as(role));
-          }
-        });
+    roles.forEach((id, role) -> {
+      Member known = removed.containsKey(id) ? null : base.member(id);
+      if (role == Role.LEARNER) {
+        voters.remove(id);
+      } else {
+        voters.putIfAbsent(
+            id, known == null ? Member.voter(id, Names.address(id)) : known.as(role));
+      }
+    });
     return voters.isEmpty() ? base : new Membership(List.copyOf(voters.values()), base.settings());
   }
 
@@ -262,11 +261,10 @@ public final class RequestedMembershipChange {
   private static <V> boolean all(
       Map<NodeId, V> requested, Membership done, BiPredicate<Member, V> condition) {
     return requested.entrySet().stream()
-        .allMatch(
-            one -> {
-              Member member = done.member(one.getKey());
-              return member != null && condition.test(member, one.getValue());
-            });
+        .allMatch(one -> {
+          Member member = done.member(one.getKey());
+          return member != null && condition.test(member, one.getValue());
+        });
   }
 
   private static boolean isDescribed(Member member, MemberChange.@Nullable Describe as) {

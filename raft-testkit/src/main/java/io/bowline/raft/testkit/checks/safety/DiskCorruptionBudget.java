@@ -110,9 +110,8 @@ public final class DiskCorruptionBudget {
     return possibleMemberships().stream()
         .flatMap(membership -> ReferenceQuorum.voterSets(membership).stream())
         .filter(voters -> voters.stream().anyMatch(member -> isOn(slot, member)))
-        .allMatch(
-            voters ->
-                ReferenceQuorum.hasMajority(voters, stays) && intersectsEveryQuorum(voters, holds));
+        .allMatch(voters ->
+            ReferenceQuorum.hasMajority(voters, stays) && intersectsEveryQuorum(voters, holds));
   }
 
   /**

@@ -199,11 +199,10 @@ public final class ObservedStorage implements RaftStorage {
 
   @Override
   public void onFailure(Consumer<IOException> listener) {
-    storage.onFailure(
-        cause -> {
-          checks.onFailure();
-          listener.accept(cause);
-        });
+    storage.onFailure(cause -> {
+      checks.onFailure();
+      listener.accept(cause);
+    });
   }
 
   @Override

@@ -76,10 +76,9 @@ public final class HealingChecks {
     int slot = cluster.leaderSlot();
     RaftNode<?, ?> leader = slot < 0 ? null : cluster.node(slot).node();
     for (int i = 0; leader != null && i < WRITES_AT_ONCE; i++) {
-      simulation.run(
-          () -> {
-            CompletableFuture<?> unused = leader.openSession();
-          });
+      simulation.run(() -> {
+        CompletableFuture<?> unused = leader.openSession();
+      });
     }
   }
 

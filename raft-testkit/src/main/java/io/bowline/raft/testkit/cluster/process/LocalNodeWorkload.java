@@ -85,13 +85,12 @@ public final class LocalNodeWorkload<C, R> {
     var unused =
         node.admin()
             .hashState(service.referenceLog().lastIndex(), bytes -> {})
-            .thenAccept(
-                outcome -> {
-                  pendingCallsWithTimers--;
-                  if (!life.isDead() && outcome instanceof Outcome.Committed<StateHash> hashed) {
-                    service.onStateHashed(slot, hashed.index(), hashed.reply());
-                  }
-                });
+            .thenAccept(outcome -> {
+              pendingCallsWithTimers--;
+              if (!life.isDead() && outcome instanceof Outcome.Committed<StateHash> hashed) {
+                service.onStateHashed(slot, hashed.index(), hashed.reply());
+              }
+            });
   }
 
   public int pendingCallsWithTimers() {
@@ -149,12 +148,11 @@ public final class LocalNodeWorkload<C, R> {
     after(
         0,
         () ->
-            simulation.run(
-                () -> {
-                  submitPadded(count, paddingBytes);
-                  pendingCallsWithTimers++;
-                  var unused = node.snapshot().thenRun(() -> pendingCallsWithTimers--);
-                }));
+            simulation.run(() -> {
+              submitPadded(count, paddingBytes);
+              pendingCallsWithTimers++;
+              var unused = node.snapshot().thenRun(() -> pendingCallsWithTimers--);
+            }));
   }
 
   /**
@@ -171,12 +169,11 @@ public final class LocalNodeWorkload<C, R> {
         history.watches().started(slot, index, reach, NodeSettings.PROPOSAL_TIMEOUT.toNanos());
     CompletableFuture<?> unused =
         node.watch(index, reach)
-            .whenComplete(
-                (outcome, thrown) -> {
-                  if (!life.isDead()) {
-                    watch.ended(outcome);
-                  }
-                });
+            .whenComplete((outcome, thrown) -> {
+              if (!life.isDead()) {
+                watch.ended(outcome);
+              }
+            });
   }
 
   /** Schedules an immediate read in the given mode. */
@@ -204,21 +201,20 @@ public final class LocalNodeWorkload<C, R> {
     long startedAt = simulation.now();
     submitting = true;
     CompletableFuture<?> unused =
-        future.whenComplete(
-            (outcome, thrown) -> {
-              if (!life.isDead()) {
-                history.returned(call, outcome, thrown);
-                if (call.isQuery() && outcome instanceof Outcome.Committed) {
-                  service.onReadServed(slot, startedAt, call.mode());
-                }
-                // Simulate a faulty callback only if the call completes asynchronously. After an
-                // immediate refusal the callback runs on the caller's thread, so a fault would not
-                // test the node.
-                if (!submitting) {
-                  userCode.called(Seam.CALLBACK);
-                }
-              }
-            });
+        future.whenComplete((outcome, thrown) -> {
+          if (!life.isDead()) {
+            history.returned(call, outcome, thrown);
+            if (call.isQuery() && outcome instanceof Outcome.Committed) {
+              service.onReadServed(slot, startedAt, call.mode());
+            }
+            // Simulate a faulty callback only if the call completes asynchronously. After an
+            // immediate refusal the callback runs on the caller's thread, so a fault would not
+            // test the node.
+            if (!submitting) {
+              userCode.called(Seam.CALLBACK);
+            }
+          }
+        });
     submitting = false;
   }
 }

@@ -181,11 +181,10 @@ public final class TypedQueryWorkload {
             ? read(workload, request, checks.nextMode(random))
             : await(workload.type(), request, maxWait);
     var unused =
-        call.thenAccept(
-            outcome ->
-                callLater(
-                    workload,
-                    outcome.hasReply() ? new Followed<>(request, outcome.orElseThrow()) : null,
-                    random));
+        call.thenAccept(outcome ->
+            callLater(
+                workload,
+                outcome.hasReply() ? new Followed<>(request, outcome.orElseThrow()) : null,
+                random));
   }
 }

@@ -38,20 +38,19 @@ final class ConcurrentLogReader implements AutoCloseable {
     CompletableFuture<Boolean> started = new CompletableFuture<>();
     AtomicBoolean written = new AtomicBoolean();
     Future<?> reads =
-        thread.submit(
-            () -> {
-              try {
-                readOnce(storage, committed, discardableUpTo);
-              } finally {
-                started.complete(true);
-              }
-              // The reads end early, so that they cannot starve the write of an unfair lock.
-              long deadline = System.nanoTime() + patience.toNanos() / 10;
-              while (!written.get() && System.nanoTime() - deadline < 0) {
-                readOnce(storage, committed, discardableUpTo);
-              }
-              return true;
-            });
+        thread.submit(() -> {
+          try {
+            readOnce(storage, committed, discardableUpTo);
+          } finally {
+            started.complete(true);
+          }
+          // The reads end early, so that they cannot starve the write of an unfair lock.
+          long deadline = System.nanoTime() + patience.toNanos() / 10;
+          while (!written.get() && System.nanoTime() - deadline < 0) {
+            readOnce(storage, committed, discardableUpTo);
+          }
+          return true;
+        });
     try {
       await(started);
       write.run();

@@ -111,11 +111,10 @@ final class CrashingDisk implements Disk {
 
   @Override
   public void createDirectories(Path directory) throws IOException {
-    runMutation(
-        () -> {
-          process.createDirectories(directory);
-          return true;
-        });
+    runMutation(() -> {
+      process.createDirectories(directory);
+      return true;
+    });
   }
 
   @Override
@@ -140,29 +139,26 @@ final class CrashingDisk implements Disk {
 
   @Override
   public void rename(Path from, Path to) throws IOException {
-    runMutation(
-        () -> {
-          process.rename(from, to);
-          return true;
-        });
+    runMutation(() -> {
+      process.rename(from, to);
+      return true;
+    });
   }
 
   @Override
   public void delete(Path file) throws IOException {
-    runMutation(
-        () -> {
-          process.delete(file);
-          return true;
-        });
+    runMutation(() -> {
+      process.delete(file);
+      return true;
+    });
   }
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
-    runMutation(
-        () -> {
-          process.syncDirectory(directory);
-          return true;
-        });
+    runMutation(() -> {
+      process.syncDirectory(directory);
+      return true;
+    });
   }
 
   @Override
@@ -172,11 +168,10 @@ final class CrashingDisk implements Disk {
   }
 
   private void close(Closeable open) throws IOException {
-    runIfAlive(
-        () -> {
-          open.close();
-          return true;
-        });
+    runIfAlive(() -> {
+      open.close();
+      return true;
+    });
   }
 
   private final class CrashingFile extends ForwardingDiskFile {
@@ -199,21 +194,20 @@ final class CrashingDisk implements Disk {
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
-      runMutation(
-          () -> {
-            if (isDue(CrashPoint.Kind.TEARS)) {
-              ByteBuffer prefix = source.slice().limit(tornLength(source, position));
-              if (prefix.hasRemaining()) {
-                file.write(prefix, position);
-              }
-              throw kill();
-            }
-            if (isDue(CrashPoint.Kind.FAILS)) {
-              disk.failWrites(1);
-            }
-            file.write(source, position);
-            return true;
-          });
+      runMutation(() -> {
+        if (isDue(CrashPoint.Kind.TEARS)) {
+          ByteBuffer prefix = source.slice().limit(tornLength(source, position));
+          if (prefix.hasRemaining()) {
+            file.write(prefix, position);
+          }
+          throw kill();
+        }
+        if (isDue(CrashPoint.Kind.FAILS)) {
+          disk.failWrites(1);
+        }
+        file.write(source, position);
+        return true;
+      });
     }
 
     /**
@@ -229,14 +223,13 @@ final class CrashingDisk implements Disk {
 
     @Override
     public void force() throws IOException {
-      runMutation(
-          () -> {
-            if (isDue(CrashPoint.Kind.FAILS)) {
-              disk.failFsyncs(1);
-            }
-            file.force();
-            return true;
-          });
+      runMutation(() -> {
+        if (isDue(CrashPoint.Kind.FAILS)) {
+          disk.failFsyncs(1);
+        }
+        file.force();
+        return true;
+      });
     }
 
     @Override

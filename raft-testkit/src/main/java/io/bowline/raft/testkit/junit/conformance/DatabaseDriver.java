@@ -205,11 +205,10 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
   static byte[] bytesOf(StateSnapshot view) throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     var writing =
-        new FutureTask<>(
-            () -> {
-              view.writeTo(out);
-              return out.toByteArray();
-            });
+        new FutureTask<>(() -> {
+          view.writeTo(out);
+          return out.toByteArray();
+        });
     new Thread(writing, "conformance-snapshot").start();
     return writing.get();
   }

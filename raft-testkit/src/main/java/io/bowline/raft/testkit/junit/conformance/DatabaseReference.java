@@ -92,13 +92,12 @@ final class DatabaseReference {
     verifyState(database, scenario + " and the remaining commands");
     database
         .replies()
-        .forEach(
-            (command, reply) ->
-                assertTrue(
-                    Objects.deepEquals(replies.get(command), reply),
-                    () ->
-                        "%s, command %d got the reply %s instead of %s"
-                            .formatted(scenario, command, reply, replies.get(command))));
+        .forEach((command, reply) ->
+            assertTrue(
+                Objects.deepEquals(replies.get(command), reply),
+                () ->
+                    "%s, command %d got the reply %s instead of %s"
+                        .formatted(scenario, command, reply, replies.get(command))));
   }
 
   /**
@@ -168,9 +167,8 @@ final class DatabaseReference {
 
   private static List<String> describe(List<StateRecord> records) {
     return records.stream()
-        .map(
-            record ->
-                HexFormat.of().formatHex(record.key()) + "=" + Arrays.hashCode(record.value()))
+        .map(record ->
+            HexFormat.of().formatHex(record.key()) + "=" + Arrays.hashCode(record.value()))
         .sorted()
         .toList();
   }

@@ -57,11 +57,10 @@ final class StorageDriver {
     this.model = model;
     this.dead = dead;
     this.timeout = timeout;
-    storage.onDiskSpace(
-        shortage -> {
-          isDiskFull = shortage != null;
-          diskFullReported |= shortage != null;
-        });
+    storage.onDiskSpace(shortage -> {
+      isDiskFull = shortage != null;
+      diskFullReported |= shortage != null;
+    });
   }
 
   RaftStorage storage() {
@@ -178,12 +177,11 @@ final class StorageDriver {
       bytesWhenRead.put(batch, TestEntries.bytes(batch));
     }
     // A node keeps a batch while it reads others.
-    bytesWhenRead.forEach(
-        (batch, bytes) ->
-            assertEquals(
-                bytes,
-                TestEntries.bytes(batch),
-                "a later read changed a batch: do not reuse its buffer"));
+    bytesWhenRead.forEach((batch, bytes) ->
+        assertEquals(
+            bytes,
+            TestEntries.bytes(batch),
+            "a later read changed a batch: do not reuse its buffer"));
     return found;
   }
 

@@ -55,14 +55,13 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
           "each handshake message must repeat the number of the Hello");
     }
     assertEquals(4, handshakeTypes.size(), "expected two outbound and two inbound connections");
-    handshakeTypes.forEach(
-        (link, types) ->
-            assertEquals(
-                link.isDialled()
-                    ? List.of(HandshakeMessage.Answer.class, HandshakeMessage.Confirmed.class)
-                    : List.of(HandshakeMessage.Hello.class, HandshakeMessage.Confirm.class),
-                types,
-                () -> "handshake messages on " + link));
+    handshakeTypes.forEach((link, types) ->
+        assertEquals(
+            link.isDialled()
+                ? List.of(HandshakeMessage.Answer.class, HandshakeMessage.Confirmed.class)
+                : List.of(HandshakeMessage.Hello.class, HandshakeMessage.Confirm.class),
+            types,
+            () -> "handshake messages on " + link));
     assertEquals(
         List.of(other.peer(TransportTestHost.GROUP)),
         host.connected(),
@@ -82,10 +81,9 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
    */
   private static TransportTestHost.Event firstAdmissionOrMessage(TransportTestHost host) {
     return host.events().stream()
-        .filter(
-            t ->
-                t instanceof TransportTestHost.Event.Admitted
-                    || t instanceof TransportTestHost.Event.Received)
+        .filter(t ->
+            t instanceof TransportTestHost.Event.Admitted
+                || t instanceof TransportTestHost.Event.Received)
         .findFirst()
         .orElseThrow();
   }

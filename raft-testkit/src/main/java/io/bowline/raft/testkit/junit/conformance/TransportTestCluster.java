@@ -213,10 +213,9 @@ final class TransportTestCluster implements AutoCloseable {
       CompletableFuture<String> status =
           one.node()
               .status()
-              .thenApply(
-                  now ->
-                      "leader=%s, applied=%s, halted=%s"
-                          .formatted(now.leader(), now.lastApplied(), now.haltedBecause()))
+              .thenApply(now ->
+                  "leader=%s, applied=%s, halted=%s"
+                      .formatted(now.leader(), now.lastApplied(), now.haltedBecause()))
               .exceptionally(Throwable::toString);
       kit.await(status::isDone, patience);
       text.append(

@@ -116,14 +116,13 @@ final class TransportTestLoad implements AutoCloseable {
   /** Starts one call of each kind in each group, with random sizes. */
   void sendMixedCalls() {
     GROUPS.forEach(group -> propose(group, nextPayload()));
-    clients.forEach(
-        (group, client) -> {
-          byte[] command = nextPayload();
-          byte[] query = nextPayload();
-          ReadMode mode = random.nextBoolean() ? ReadMode.linearizable() : ReadMode.anyMember();
-          var unused = track(Kind.COMMAND, group, command, client.submit(command));
-          unused = track(Kind.QUERY, group, query, client.query(query, mode));
-        });
+    clients.forEach((group, client) -> {
+      byte[] command = nextPayload();
+      byte[] query = nextPayload();
+      ReadMode mode = random.nextBoolean() ? ReadMode.linearizable() : ReadMode.anyMember();
+      var unused = track(Kind.COMMAND, group, command, client.submit(command));
+      unused = track(Kind.QUERY, group, query, client.query(query, mode));
+    });
   }
 
   /** Proposes large commands of this total size at once, to the group that has three members. */

@@ -110,16 +110,15 @@ class SimulatedEnvironmentTest {
     DiskFile file = environment.disk().create(Path.of("/d/f"));
     environment
         .executor(Stage.LOG)
-        .execute(
-            () -> {
-              try {
-                file.write(ByteBuffer.wrap(new byte[] {1}), 0);
-              } catch (IOException e) {
-                throw new java.io.UncheckedIOException(e);
-              }
-              file.force(failure -> events.add("durable " + simulation.now() / 1_000_000));
-              events.add("asked");
-            });
+        .execute(() -> {
+          try {
+            file.write(ByteBuffer.wrap(new byte[] {1}), 0);
+          } catch (IOException e) {
+            throw new java.io.UncheckedIOException(e);
+          }
+          file.force(failure -> events.add("durable " + simulation.now() / 1_000_000));
+          events.add("asked");
+        });
 
     simulation.run(SECOND);
 

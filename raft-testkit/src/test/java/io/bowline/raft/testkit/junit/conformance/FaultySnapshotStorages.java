@@ -68,17 +68,16 @@ final class FaultySnapshotStorages {
 
   /** Returns a medium with a correct storage that never discards a compacted entry. */
   static StorageMedium neverCompacts() {
-    return medium(
-        storage ->
-            new WithSnapshots(storage) {
-              @Override
-              public void compact(long upTo) {}
+    return medium(storage ->
+        new WithSnapshots(storage) {
+          @Override
+          public void compact(long upTo) {}
 
-              @Override
-              public long compactedIndex() {
-                return 0;
-              }
-            });
+          @Override
+          public long compactedIndex() {
+            return 0;
+          }
+        });
   }
 
   private static StorageMedium medium(UnaryOperator<RaftStorage> defect) {
@@ -89,9 +88,8 @@ final class FaultySnapshotStorages {
   private static StorageMedium medium(UnaryOperator<Disk> view, UnaryOperator<RaftStorage> defect) {
     StorageOptions options = StorageOptions.defaults().withSegmentBytes(64 << 10);
     StorageProvider provider =
-        StorageMedium.onDisk(
-                disk ->
-                    new SegmentedStorage(view.apply(disk), Path.of("/kit"), options, Runnable::run))
+        StorageMedium.onDisk(disk ->
+                new SegmentedStorage(view.apply(disk), Path.of("/kit"), options, Runnable::run))
             .process();
     return () ->
         new ForwardingStorage.Provider(provider) {

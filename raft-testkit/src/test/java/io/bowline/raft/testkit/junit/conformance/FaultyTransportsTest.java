@@ -101,11 +101,10 @@ class FaultyTransportsTest {
   static void runConformanceOnAllTransports() throws InterruptedException {
     ExecutorService pool = Executors.newFixedThreadPool(PARALLEL_RUNS);
     for (FaultyTransport wrong : wrongTransports()) {
-      pool.execute(
-          () -> {
-            UNDER_TEST.set(wrong);
-            RUNS.put(wrong, ConformanceRun.of(Kit.class));
-          });
+      pool.execute(() -> {
+        UNDER_TEST.set(wrong);
+        RUNS.put(wrong, ConformanceRun.of(Kit.class));
+      });
     }
     pool.shutdown();
     assertThat(pool.awaitTermination(5, TimeUnit.MINUTES)).isTrue();

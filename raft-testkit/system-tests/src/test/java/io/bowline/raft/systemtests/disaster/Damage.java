@@ -130,9 +130,8 @@ final class Damage {
   /** Takes two intact blocks of one log, in either order. */
   boolean hitsBetween(Block one, Block other) {
     return ranges.stream()
-        .anyMatch(
-            range ->
-                one.precedes(range.path, range.start) != other.precedes(range.path, range.start));
+        .anyMatch(range ->
+            one.precedes(range.path, range.start) != other.precedes(range.path, range.start));
   }
 
   private boolean hits(Path file, int start, int end) {

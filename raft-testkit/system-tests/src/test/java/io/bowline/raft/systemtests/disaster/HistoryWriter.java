@@ -210,14 +210,13 @@ final class HistoryWriter implements AutoCloseable {
     steps.add("give " + node + " " + entries + " uncommitted entries of " + group);
     RaftNode<?, ?> leader = hosts.replica(node, group).orElseThrow();
     await("the uncommitted entries of " + node)
-        .until(
-            () -> {
-              long last = leadMinority(node, group, Set.of(node)).lastIndex() + entries;
-              for (int i = 0; i < entries; i++) {
-                var unused = propose(leader);
-              }
-              return reachesWhileLeading(leader, status -> status.durableIndex() >= last);
-            });
+        .until(() -> {
+          long last = leadMinority(node, group, Set.of(node)).lastIndex() + entries;
+          for (int i = 0; i < entries; i++) {
+            var unused = propose(leader);
+          }
+          return reachesWhileLeading(leader, status -> status.durableIndex() >= last);
+        });
     stopNow(node, how);
     hosts.partition(Set.of());
   }
@@ -234,12 +233,11 @@ final class HistoryWriter implements AutoCloseable {
             new MemberChange.Remove(NodeId.of(voter)));
     recordWrites();
     await("a joint membership of " + group)
-        .until(
-            () -> {
-              leadMinority(leader, group, Set.of(leader, learner));
-              var unused = proposer.admin().forced().change(swap);
-              return reachesWhileLeading(proposer, status -> status.membership().isJoint());
-            });
+        .until(() -> {
+          leadMinority(leader, group, Set.of(leader, learner));
+          var unused = proposer.admin().forced().change(swap);
+          return reachesWhileLeading(proposer, status -> status.membership().isJoint());
+        });
     reachesWhileLeading(proposer, status -> joining.status().join().membership().isJoint());
   }
 
@@ -247,12 +245,11 @@ final class HistoryWriter implements AutoCloseable {
   private NodeStatus leadMinority(String node, String group, Set<String> side) {
     hosts.partition(Set.of());
     await(node + " to lead " + group)
-        .until(
-            () -> {
-              hosts.leader(group).admin().transfer(NodeId.of(node)).join();
-              settle();
-              return leader(group).equals(node);
-            });
+        .until(() -> {
+          hosts.leader(group).admin().transfer(NodeId.of(node)).join();
+          settle();
+          return leader(group).equals(node);
+        });
     hosts.partition(side);
     return hosts.replica(node, group).orElseThrow().status().join();
   }
@@ -293,12 +290,11 @@ final class HistoryWriter implements AutoCloseable {
 
   private void change(String group, MemberChange change, Predicate<Membership> isDone) {
     await(change.toString())
-        .until(
-            () -> {
-              hosts.leader(group).admin().forced().change(List.of(change)).join();
-              Membership members = membership(group);
-              return !members.isJoint() && isDone.test(members);
-            });
+        .until(() -> {
+          hosts.leader(group).admin().forced().change(List.of(change)).join();
+          Membership members = membership(group);
+          return !members.isJoint() && isDone.test(members);
+        });
     settle();
   }
 
@@ -319,12 +315,11 @@ final class HistoryWriter implements AutoCloseable {
     steps.add("fence " + node);
     hosts.start(node);
     await(node + " to be fenced")
-        .until(
-            () ->
-                hosts
-                    .replica(node, group)
-                    .map(replica -> replica.status().join().haltedBecause() != null)
-                    .orElse(true));
+        .until(() ->
+            hosts
+                .replica(node, group)
+                .map(replica -> replica.status().join().haltedBecause() != null)
+                .orElse(true));
     hosts.stop(node);
   }
 

@@ -176,12 +176,11 @@ final class Hosts implements AutoCloseable {
     await("the files of " + node + " to rest")
         .ignoreExceptionsMatching(
             e -> e instanceof IOException || e instanceof UncheckedIOException)
-        .until(
-            () -> {
-              FileTrees.delete(image);
-              FileTrees.copy(data, image);
-              return isCopy(image, data);
-            });
+        .until(() -> {
+          FileTrees.delete(image);
+          FileTrees.copy(data, image);
+          return isCopy(image, data);
+        });
     stop(node);
     if (Files.exists(data)) {
       FileTrees.replace(data, image);

@@ -160,9 +160,8 @@ final class Operator {
   private List<Path> archives(Directory directory) throws IOException {
     return FileTrees.files(root.resolve(Topology.ARCHIVE), ".backup").stream()
         .map(Path::getParent)
-        .filter(
-            folder ->
-                directory.groups().stream().anyMatch(group -> Topology.isArchiveOf(group, folder)))
+        .filter(folder ->
+            directory.groups().stream().anyMatch(group -> Topology.isArchiveOf(group, folder)))
         .map(folder -> directory.groups().equals(topology.groups()) ? folder.getParent() : folder)
         .distinct()
         .toList();

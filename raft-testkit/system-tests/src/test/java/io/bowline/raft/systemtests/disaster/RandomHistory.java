@@ -114,9 +114,8 @@ final class RandomHistory {
 
   private void swapVoter(String group) throws RaftException {
     learner(group)
-        .ifPresent(
-            learner ->
-                writer.swapVoter(group, dice.pick(members(group, Member.Role.VOTER)), learner));
+        .ifPresent(learner ->
+            writer.swapVoter(group, dice.pick(members(group, Member.Role.VOTER)), learner));
   }
 
   private void beginToSwapVoter(String group) throws RaftException {
@@ -131,10 +130,9 @@ final class RandomHistory {
 
   private boolean mayStop(String node) {
     return topology.groups().stream()
-        .allMatch(
-            group ->
-                running(group, Member.Role.VOTER).stream().filter(id -> !id.equals(node)).count()
-                    > members(group, Member.Role.VOTER).size() / 2);
+        .allMatch(group ->
+            running(group, Member.Role.VOTER).stream().filter(id -> !id.equals(node)).count()
+                > members(group, Member.Role.VOTER).size() / 2);
   }
 
   private List<String> running(String group, Member.Role role) {

@@ -36,7 +36,8 @@ final class MetadataTables {
         """
         CREATE TABLE identity(cluster TEXT, raft_group TEXT, node TEXT, incarnation TEXT,
           members BLOB, bootstrap_state TEXT, bootstrap_record BLOB,
-          boot_counter INTEGER, boot_nonces TEXT, joined INTEGER, fence TEXT)""");
+          boot_counter INTEGER, boot_nonces TEXT, joined INTEGER, fence TEXT)\
+        """);
     database.execute("CREATE TABLE ballot(term INTEGER, node TEXT, incarnation TEXT)");
     database.execute("CREATE TABLE peers(incarnation TEXT UNIQUE, counter INTEGER, nonce INTEGER)");
     save(identity);

@@ -113,13 +113,12 @@ final class SqliteStorage implements RaftStorage {
         peers.containsKey(of) || peers.size() < MAX_REMEMBERED_PEERS
             ? null
             : peers.keySet().stream().filter(isMember.negate()).findFirst().orElseThrow();
-    database.write(
-        () -> {
-          if (evicted != null) {
-            metadata.deletePeer(evicted);
-          }
-          metadata.savePeer(of, bootId);
-        });
+    database.write(() -> {
+      if (evicted != null) {
+        metadata.deletePeer(evicted);
+      }
+      metadata.savePeer(of, bootId);
+    });
     peers = metadata.peers();
     return evicted;
   }

@@ -103,36 +103,33 @@ public final class SqliteStorageProvider implements StorageProvider {
   }
 
   private RaftStorage create(Identity identity) throws StorageException {
-    return open(
-        (database, snapshots) -> {
-          if (database.hasTables() || !snapshots.stored().isEmpty()) {
-            throw new StorageException(
-                directory + " already holds data: resume it, or choose an empty directory");
-          }
-          // One transaction, so that a crash leaves either a whole replica or none.
-          database.write(
-              () -> {
-                new MetadataTables(database).create(identity);
-                new LogTable(database).create();
-              });
-          disk.syncDirectory(directory);
-        });
+    return open((database, snapshots) -> {
+      if (database.hasTables() || !snapshots.stored().isEmpty()) {
+        throw new StorageException(
+            directory + " already holds data: resume it, or choose an empty directory");
+      }
+      // One transaction, so that a crash leaves either a whole replica or none.
+      database.write(() -> {
+        new MetadataTables(database).create(identity);
+        new LogTable(database).create();
+      });
+      disk.syncDirectory(directory);
+    });
   }
 
   @Override
   public RaftStorage resume(ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
       throws StorageException {
     owner().requireOwner(directory.toString(), cluster, group, node);
-    return open(
-        (database, snapshots) -> {
-          // Read the identity again, because another process may have held the lock until now.
-          MetadataTables metadata = new MetadataTables(database);
-          Identity found = metadata.identity();
-          found.requireNotFenced(directory.toString());
-          // This commit fsyncs the whole write-ahead log, and thus also makes durable whatever a
-          // killed process left in the page cache.
-          database.write(() -> metadata.save(found.nextStart(random.nextLong())));
-        });
+    return open((database, snapshots) -> {
+      // Read the identity again, because another process may have held the lock until now.
+      MetadataTables metadata = new MetadataTables(database);
+      Identity found = metadata.identity();
+      found.requireNotFenced(directory.toString());
+      // This commit fsyncs the whole write-ahead log, and thus also makes durable whatever a
+      // killed process left in the page cache.
+      database.write(() -> metadata.save(found.nextStart(random.nextLong())));
+    });
   }
 
   /** Records the identity of this start, while the directory is locked. */

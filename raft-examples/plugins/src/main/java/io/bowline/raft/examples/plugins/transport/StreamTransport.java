@@ -160,19 +160,17 @@ public final class StreamTransport implements Transport, ClientTransportProvider
     Map<NodeId, List<String>> peers =
         routes.isOpen(group) ? peersByGroup.getOrDefault(group, Map.of()) : Map.of();
     Map.copyOf(dialers)
-        .forEach(
-            (hello, dialer) -> {
-              if (hello.group().equals(group)
-                  && !dialer.updateAddresses(peers.getOrDefault(hello.to(), List.of()))) {
-                dialer.stop();
-                dialers.remove(hello);
-              }
-            });
-    peers.forEach(
-        (peer, addresses) -> {
-          startDialer(group, peer, addresses, /* bulk= */ false);
-          startDialer(group, peer, addresses, /* bulk= */ true);
+        .forEach((hello, dialer) -> {
+          if (hello.group().equals(group)
+              && !dialer.updateAddresses(peers.getOrDefault(hello.to(), List.of()))) {
+            dialer.stop();
+            dialers.remove(hello);
+          }
         });
+    peers.forEach((peer, addresses) -> {
+      startDialer(group, peer, addresses, /* bulk= */ false);
+      startDialer(group, peer, addresses, /* bulk= */ true);
+    });
   }
 
   private void startDialer(GroupId group, NodeId peer, List<String> addresses, boolean bulk) {

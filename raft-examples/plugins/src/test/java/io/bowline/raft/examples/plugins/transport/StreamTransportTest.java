@@ -83,10 +83,8 @@ class StreamTransportTest {
       stream.write(request, 0, request.length);
 
       assertThatIOException()
-          .isThrownBy(
-              () ->
-                  new Connection(stream, new WarningLog(), Runnable::run)
-                      .read(Frame.MAX_TEXT_BYTES))
+          .isThrownBy(() ->
+              new Connection(stream, new WarningLog(), Runnable::run).read(Frame.MAX_TEXT_BYTES))
           .withMessageContaining("check that both ends use this transport");
     }
   }

@@ -25,12 +25,11 @@ final class ChildMain {
   public static void main(String[] args) throws Exception {
     // A system's threads would otherwise keep a failed process alive.
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              LoggerFactory.getLogger(ChildMain.class).error("the process failed", failure);
-              System.out.println("error=1"); // Ends the parent's wait for an answer.
-              System.exit(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          LoggerFactory.getLogger(ChildMain.class).error("the process failed", failure);
+          System.out.println("error=1"); // Ends the parent's wait for an answer.
+          System.exit(1);
+        });
     Endpoints endpoints = Endpoints.parse(args[1]);
     Certificates certificates = new Certificates(Path.of(args[4]));
     Adapter adapter =
@@ -72,19 +71,18 @@ final class ChildMain {
   }
 
   private static void serve(Adapter adapter, Function<Report, String> handler) throws IOException {
-    ParentLink.serve(
-        line -> {
-          Report command = Report.parse(line);
-          if (command.text("do").equals("rest")) {
-            adapter.setResting(command.number("resting") == 1);
-            return "ready=1";
-          }
-          if (command.text("do").equals("stall")) {
-            StallingDisk.setEnabled(command.flag("enabled"));
-            return "ready=1";
-          }
-          return handler.apply(command);
-        });
+    ParentLink.serve(line -> {
+      Report command = Report.parse(line);
+      if (command.text("do").equals("rest")) {
+        adapter.setResting(command.number("resting") == 1);
+        return "ready=1";
+      }
+      if (command.text("do").equals("stall")) {
+        StallingDisk.setEnabled(command.flag("enabled"));
+        return "ready=1";
+      }
+      return handler.apply(command);
+    });
   }
 
   private static void closeAtExit(AutoCloseable resource) {

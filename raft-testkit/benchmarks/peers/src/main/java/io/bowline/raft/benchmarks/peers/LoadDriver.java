@@ -200,12 +200,11 @@ final class LoadDriver {
     mixedWritesStarted.increment();
     return write
         .get()
-        .whenComplete(
-            (outcome, failure) -> {
-              if (outcome instanceof Outcome.Committed) {
-                mixedWritesAcknowledged.increment();
-              }
-            });
+        .whenComplete((outcome, failure) -> {
+          if (outcome instanceof Outcome.Committed) {
+            mixedWritesAcknowledged.increment();
+          }
+        });
   }
 
   /** A read must see every write acknowledged before it began, and none that began after it. */
@@ -213,14 +212,13 @@ final class LoadDriver {
     long lowest = initialCount + mixedWritesAcknowledged.sum();
     return caller
         .read()
-        .whenComplete(
-            (outcome, failure) -> {
-              long highest = initialCount + mixedWritesStarted.sum();
-              if (outcome instanceof Outcome.Committed<Long> done
-                  && (done.reply() < lowest || done.reply() > highest)) {
-                wrongReads.increment();
-              }
-            });
+        .whenComplete((outcome, failure) -> {
+          long highest = initialCount + mixedWritesStarted.sum();
+          if (outcome instanceof Outcome.Committed<Long> done
+              && (done.reply() < lowest || done.reply() > highest)) {
+            wrongReads.increment();
+          }
+        });
   }
 
   private String measureThreads(
@@ -230,13 +228,12 @@ final class LoadDriver {
     AtomicBoolean running = new AtomicBoolean(true);
     CountDownLatch stopped = new CountDownLatch(count);
     for (int i = 0; i < count; i++) {
-      THREADS.execute(
-          () -> {
-            while (running.get()) {
-              callAndWait(call, latencies);
-            }
-            stopped.countDown();
-          });
+      THREADS.execute(() -> {
+        while (running.get()) {
+          callAndWait(call, latencies);
+        }
+        stopped.countDown();
+      });
     }
     Sleeper.seconds(LEAD_IN * seconds);
     latencies.reset();
@@ -290,11 +287,10 @@ final class LoadDriver {
               for (int i = 0; i < due; i++) {
                 var unused =
                     call.get()
-                        .whenComplete(
-                            (outcome, failure) -> {
-                              latencies.recordValue(System.nanoTime() - dueAt);
-                              (outcome instanceof Outcome.Committed ? acknowledged : failed).add(1);
-                            });
+                        .whenComplete((outcome, failure) -> {
+                          latencies.recordValue(System.nanoTime() - dueAt);
+                          (outcome instanceof Outcome.Committed ? acknowledged : failed).add(1);
+                        });
               }
             })) {
       pacer.rate(perSecond);

@@ -147,14 +147,13 @@ final class Results {
         .filter(cell -> cell.workload().shape == Workload.Shape.ONE_CLIENT)
         .filter(cell -> !cell.ratios().isEmpty())
         .min(Comparator.comparing(cell -> PerformanceTargetChecker.median(cell.ratios())))
-        .ifPresent(
-            worst ->
-                printTarget(
-                    "Bowline / the best peer, worst cell with one client (%s, %s)"
-                        .formatted(worst.peer().title, worst.workload().title),
-                    worst.ratios(),
-                    1.5,
-                    true));
+        .ifPresent(worst ->
+            printTarget(
+                "Bowline / the best peer, worst cell with one client (%s, %s)"
+                    .formatted(worst.peer().title, worst.workload().title),
+                worst.ratios(),
+                1.5,
+                true));
   }
 
   private void printRateTarget(Peer system, Peer other, Workload workload, double min) {

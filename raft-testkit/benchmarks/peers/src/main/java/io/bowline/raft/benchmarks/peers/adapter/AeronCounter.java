@@ -241,11 +241,10 @@ public final class AeronCounter implements Adapter {
                           .collect(Collectors.joining(",")))
                   .egressChannel(LARGE_UDP + ANY_PORT)
                   .messageTimeoutNs(TimeUnit.MINUTES.toNanos(1))
-                  .egressListener(
-                      (session, time, in, offset, length, header) -> {
-                        count = in.getLong(offset);
-                        sent.remove().result().complete(SUCCESS);
-                      }));
+                  .egressListener((session, time, in, offset, length, header) -> {
+                    count = in.getLong(offset);
+                    sent.remove().result().complete(SUCCESS);
+                  }));
     }
 
     private void poll() {

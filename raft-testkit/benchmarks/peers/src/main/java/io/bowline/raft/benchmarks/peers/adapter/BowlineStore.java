@@ -103,11 +103,10 @@ public record BowlineStore(KeySpace keys) implements Adapter {
     public CompletableFuture<Outcome<Long>> read() {
       return client
           .read(MetadataApi.GET, keys.randomKey())
-          .thenApply(
-              outcome -> {
-                String value = outcome.orElseThrow().value();
-                return require(value != null && value.length() == keys.valueBytes(), outcome);
-              });
+          .thenApply(outcome -> {
+            String value = outcome.orElseThrow().value();
+            return require(value != null && value.length() == keys.valueBytes(), outcome);
+          });
     }
 
     @Override

@@ -128,11 +128,10 @@ public final class PlainReplication implements Adapter {
   }
 
   private static Consumer<byte[]> follow(Log log, StreamObserver<byte[]> replies) {
-    return startBatching(
-        batches -> {
-          log.appendAndSync(batches);
-          replies.onNext(encode(ByteBuffer.wrap(batches.get(batches.size() - 1)).getLong()));
-        });
+    return startBatching(batches -> {
+      log.appendAndSync(batches);
+      replies.onNext(encode(ByteBuffer.wrap(batches.get(batches.size() - 1)).getLong()));
+    });
   }
 
   /** Returns the input of a queue, whose thread passes all waiting messages to the handler. */
