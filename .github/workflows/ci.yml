@@ -27,7 +27,7 @@ jobs:
           && '["fast", "slow", "checks", "race"]' || '["long", "seeds"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ matrix.stage == 'long' && 330 || 90 }}
-    # .ci/run installs Debian's JDK 17, Maven and test tools, but only as root.
+    # .ci/run installs Debian's test tools, but only as root.
     container:
       image: debian:12
       # --init reaps the tests' processes, Chromium needs the shared memory, and strace counts a
@@ -39,10 +39,12 @@ jobs:
       LANG: C.UTF-8
     steps:
       # Without git, the checkout would be an archive with no history.
-      - name: Install git and JDK 17
+      - name: Install git and Maven
         run: |
           apt-get update -qq
-          apt-get install -y -qq ca-certificates git openjdk-17-jdk-headless
+          apt-get install -y -qq ca-certificates curl git
+          curl -fsSL https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/3.10.3/apache-maven-3.10.3-bin.tar.gz | tar -xzC /opt
+          echo /opt/apache-maven-3.10.3/bin >> "$GITHUB_PATH"
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
 
       - uses: actions/checkout@v4
@@ -50,22 +52,12 @@ jobs:
           fetch-depth: 0 # The compatibility tests build earlier releases.
           persist-credentials: false
 
-      - name: Install JDK 25 for the race tests, and to compare simulations across JDKs
-        if: matrix.stage == 'race' || matrix.stage == 'long'
-        id: jdk25
-        uses: actions/setup-java@v4
+      - uses: actions/setup-java@v4
         with:
           distribution: temurin
           java-version: "25"
 
-      # The previous step made JDK 25 the default, but the build runs on JDK 17.
-      - name: Run .ci/run
-        env:
-          JDK25_HOME: ${{ steps.jdk25.outputs.path }}
-        run: |
-          export JAVA_HOME=/usr/lib/jvm/java-17-openjdk-amd64
-          export PATH="$JAVA_HOME/bin:$PATH"
-          .ci/run ${{ matrix.stage }}
+      - run: .ci/run ${{ matrix.stage }}
 
       - name: Keep the test reports
         if: failure()

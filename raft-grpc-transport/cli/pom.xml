@@ -31,7 +31,7 @@
   </dependencies>
   <build><plugins>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId></plugin>
-    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version>
+    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.8.0</version>
       <executions><execution><phase>package</phase><goals><goal>single</goal></goals><configuration>
         <descriptors><descriptor>src/assembly/bin.xml</descriptor></descriptors>
         <tarLongFileMode>posix</tarLongFileMode>

@@ -84,7 +84,7 @@
     <id>dist</id>
     <activation><property><name>dist</name></property></activation>
     <build><plugins>
-      <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.6.2</version>
+      <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.9.1</version>
         <executions><execution><phase>package</phase><goals><goal>attach-artifact</goal></goals><configuration><artifacts>
           <artifact><file>../target/raft-grpc-transport-${project.version}-sources.jar</file><classifier>sources</classifier></artifact>
           <artifact><file>../target/raft-grpc-transport-${project.version}-javadoc.jar</file><classifier>javadoc</classifier></artifact>

@@ -22,7 +22,7 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
   <profiles><profile>
-    <!-- Fray runs the tests on an instrumented copy of JDK 25. This profile links that copy itself, because Fray's own
+    <!-- Fray runs the tests on an instrumented copy of the JDK. This profile links that copy itself, because Fray's own
          Maven plugin needs jmod files, which Temurin lacks, and downloads a JDK if it is given none. -->
     <id>fray</id>
     <properties>
@@ -35,18 +35,13 @@
       <dependency><groupId>org.pastalab.fray.instrumentation</groupId><artifactId>fray-instrumentation-jdk</artifactId><version>${fray.version}</version><scope>test</scope></dependency>
     </dependencies>
     <build><plugins>
-      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId>
-        <executions><execution><id>jdk25</id><goals><goal>enforce</goal></goals><configuration><rules><requireFilesExist>
-          <files><file>${env.JDK25_HOME}/bin/jlink</file></files>
-          <message>Set JDK25_HOME to the directory of a JDK 25.</message>
-        </requireFilesExist></rules></configuration></execution></executions></plugin>
       <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId>
         <!-- jlink refuses to overwrite its output. -->
         <executions><execution><id>delete-jdk</id><phase>initialize</phase><goals><goal>clean</goal></goals><configuration>
           <excludeDefaultDirectories>true</excludeDefaultDirectories>
           <filesets><fileset><directory>${fray.directory}</directory></fileset></filesets>
         </configuration></execution></executions></plugin>
-      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version>
+      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
         <configuration><stripVersion>true</stripVersion></configuration>
         <executions>
           <execution><id>jlink-plugin</id><phase>generate-test-resources</phase><goals><goal>copy-dependencies</goal></goals><configuration>
@@ -66,7 +61,7 @@
       <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId>
         <executions><execution><id>instrument-jdk</id><phase>process-test-classes</phase><goals><goal>exec</goal></goals><configuration>
           <skip>false</skip>
-          <executable>${env.JDK25_HOME}/bin/jlink</executable>
+          <executable>${java.home}/bin/jlink</executable>
           <arguments>
             <argument>-J-XX:TieredStopAtLevel=1</argument>
             <argument>-J-XX:+UseSerialGC</argument>

@@ -1,7 +1,7 @@
 #!/bin/bash
 # The way of somebody new, timed: clone, install, a Maven project of his own, three processes, the first write.
 # Exit code 1 if a step fails, or all of them take five minutes. Uses the ports 7401 to 7403 and 8401 to 8403.
-# Needs JDK 17, Maven, git, curl; installs the last commit of this checkout into the local repository.
+# Needs JDK 25, Maven, git, curl; installs the last commit of this checkout into the local repository.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../../.." && pwd)
 work=$(mktemp -d)

@@ -6,12 +6,12 @@
   <artifactId>store</artifactId>
   <version>1</version>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <micrometer.version>1.17.2</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <opentelemetry.version>1.69.1</opentelemetry.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <junit.version>5.14.4</junit.version>
+    <junit.version>6.1.3</junit.version>
   </properties>
   <dependencyManagement><dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>bowline-bom</artifactId><version>0.1.0-SNAPSHOT</version><type>pom</type><scope>import</scope></dependency>
@@ -32,10 +32,10 @@
     <plugins>
       <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
       <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version></plugin>
-      <plugin><artifactId>maven-enforcer-plugin</artifactId><version>3.7.0</version>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
+      <plugin><artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version>
         <executions><execution><goals><goal>enforce</goal></goals><configuration><rules><dependencyConvergence/></rules></configuration></execution></executions></plugin>
-      <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version>
+      <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
         <executions><execution><phase>package</phase><goals><goal>copy-dependencies</goal></goals>
           <configuration><includeScope>runtime</includeScope><outputDirectory>${project.build.directory}/lib</outputDirectory></configuration></execution></executions></plugin>
       <plugin><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version>
@@ -65,8 +65,6 @@
       <properties>
         <grpc.version>1.86.0</grpc.version>
         <protobuf.version>4.37.1</protobuf.version>
-        <micrometer.version>1.18.1</micrometer.version>
-        <junit.version>6.1.3</junit.version>
       </properties>
       <dependencyManagement><dependencies>
         <dependency><groupId>io.grpc</groupId><artifactId>grpc-bom</artifactId><version>${grpc.version}</version><type>pom</type><scope>import</scope></dependency>

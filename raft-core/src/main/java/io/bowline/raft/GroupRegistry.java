@@ -87,7 +87,7 @@ final class GroupRegistry implements OpenGroups {
       for (RaftNode<?, ?> group : nodes) {
         group.warnUnclosed(timeout);
         // The host stops its timers next, and a leadership transfer would then never time out.
-        CompletableFuture<?> unused = group.runtime().close(0);
+        var _ = group.runtime().close(0);
       }
     }
     return all;

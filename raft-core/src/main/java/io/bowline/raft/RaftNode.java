@@ -444,7 +444,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   public <Q, A> Flow.Publisher<A> follow(
       QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next, Duration refresh) {
     return new WatchPublisher<>(
-        type, first, next, refresh, (request, unused) -> await(type, request, refresh));
+        type, first, next, refresh, (request, _) -> await(type, request, refresh));
   }
 
   /**
@@ -796,7 +796,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public CompletableFuture<@Nullable Void> closeAsync() {
     CompletableFuture<@Nullable Void> result = new CompletableFuture<>();
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         beginClose(CLOSE_TIMEOUT)
             .thenRun(() -> runtime.callbacks().execute(() -> result.complete(null)));
     return result;

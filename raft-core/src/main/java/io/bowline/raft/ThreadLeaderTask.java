@@ -103,7 +103,7 @@ final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
     private void awaitRetry(Throwable failure, long nanos) {
       // An interrupt that the body left behind must not skip the delay. One from close() is not
       // lost, because that method sets its flag first.
-      boolean unused = Thread.interrupted();
+      var _ = Thread.interrupted();
       GuardedLogger log =
           environment == null ? LOG : LOG.withContext(environment.guard().logContext());
       if (!isWanted()) {

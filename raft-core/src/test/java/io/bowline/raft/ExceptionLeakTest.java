@@ -55,7 +55,7 @@ class ExceptionLeakTest {
   void haltTellsTheStatusAndLaterCallersOnlyTheClass() throws RaftException {
     RaftNode<String, Long> node = group.open(group.builder(machine), true);
     machine.setHook("StateMachine.apply", ExceptionLeakTest::fail);
-    var unused = node.propose("fatal");
+    var _ = node.propose("fatal");
     group.environment.advance(MILLI);
 
     assertRedacted(node.status());

@@ -84,7 +84,7 @@ class HealthReportingTest {
           .filter(other -> !other.equals(id))
           .forEach(other -> three.machine(other).removeHook("apply block"));
       blocked = true;
-      var unused = three.node(three.leader()).propose("block");
+      var _ = three.node(three.leader()).propose("block");
 
       awaitUnhealthy(id, 1);
       blocked = false;
@@ -130,7 +130,7 @@ class HealthReportingTest {
     try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
       disk(id).fault = BreakableDisk.Fault.STALLS;
-      var unused = three.node(three.leader()).propose("x");
+      var _ = three.node(three.leader()).propose("x");
 
       awaitUnhealthy(id, 1);
       disk(id).fault = BreakableDisk.Fault.NONE;
@@ -160,7 +160,7 @@ class HealthReportingTest {
     try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
       disk(id).fault = BreakableDisk.Fault.FAILS;
-      var unused = three.node(three.leader()).propose("x");
+      var _ = three.node(three.leader()).propose("x");
 
       awaitUnhealthy(id, 0);
       await()
@@ -175,7 +175,7 @@ class HealthReportingTest {
     try (ThreeNodeFixture three = open()) {
       NodeId id = pickNode(three, leads);
       three.machine(id).setHook("StateMachine.apply", HealthReportingTest::fail);
-      var unused = three.node(three.leader()).propose("x");
+      var _ = three.node(three.leader()).propose("x");
 
       awaitUnhealthy(id, 0);
       await()

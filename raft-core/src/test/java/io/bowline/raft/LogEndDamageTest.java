@@ -169,7 +169,7 @@ class LogEndDamageTest {
     try (CrashingReplica replica = new CrashingReplica(layout, hanging)) {
       replica.write(100);
       hangs.set(true);
-      var unused = replica.node.propose("never durable");
+      var _ = replica.node.propose("never durable");
       replica.environment.advance(6 * SECOND);
     }
 

@@ -198,7 +198,7 @@ final class LoopbackNetwork implements AutoCloseable {
 
     void retryHandshake(LoopbackLink link) {
       if (!inbox.isShutdown()) {
-        ScheduledFuture<?> unused =
+        ScheduledFuture<?> _ =
             inbox.schedule(
                 () -> {
                   if (links.contains(link)) {

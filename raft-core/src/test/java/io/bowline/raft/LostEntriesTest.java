@@ -23,7 +23,7 @@ class LostEntriesTest {
       members.bootstrapWithStableLeader();
       RaftNode<String, Long> leader = members.leader();
       List<RaftEvent> events = new CopyOnWriteArrayList<>();
-      var unused = leader.runtime().observer().events().subscribe(events::add);
+      var _ = leader.runtime().observer().events().subscribe(events::add);
       awaitStoredOnN3(leader, "first");
       members.close("n3");
       members.copy("n3", "snapshot");

@@ -245,7 +245,7 @@ class NodeAndHostShutdownTest {
             all.countDown();
             blockUntilReleased();
           };
-      var unused = node.propose("stuck");
+      var _ = node.propose("stuck");
     }
     await(all);
     return host;

@@ -99,7 +99,7 @@ class OverloadTest {
     RaftConfig config = config().maxCommandBytes(8 << 10).maxUncommittedBytes(64 << 10).build();
     try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("apply stop", this::block);
-      CompletableFuture<?> unused = one.node.propose("stop");
+      var _ = one.node.propose("stop");
       reached.await();
       String large = "x".repeat(4 << 10);
 
@@ -128,7 +128,7 @@ class OverloadTest {
     RaftConfig config = config().maxCommandBytes(8 << 10).maxUncommittedBytes(64 << 10).build();
     try (SingleNodeFixture one = new SingleNodeFixture(config, directory, disk)) {
       stalls.set(true);
-      CompletableFuture<?> unused = one.node.propose("x");
+      var _ = one.node.propose("x");
       reached.await();
       String large = "x".repeat(4 << 10);
 
@@ -147,7 +147,7 @@ class OverloadTest {
     RaftConfig config = config().maxWaitingReads(100).build();
     try (SingleNodeFixture one = new SingleNodeFixture(config)) {
       one.machine.setHook("apply stop", this::block);
-      CompletableFuture<?> unused = one.node.propose("stop");
+      var _ = one.node.propose("stop");
       reached.await();
 
       List<CompletableFuture<Outcome<Long>>> calls = times(2_000, () -> one.node.read("q"));
@@ -229,7 +229,7 @@ class OverloadTest {
       CompletableFuture<Outcome<Long>> applying = one.node.propose("stop");
       reached.await();
 
-      CompletableFuture<?> unused = one.node.closeAsync();
+      var _ = one.node.closeAsync();
 
       assertThat(outcome(applying)).isInstanceOf(Outcome.Unknown.class);
       release.countDown();

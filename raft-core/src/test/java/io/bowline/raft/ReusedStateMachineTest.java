@@ -72,7 +72,7 @@ class ReusedStateMachineTest {
       await().until(old::isLeader);
       try {
         blocks.set(true);
-        var unused = old.propose("blocks");
+        var _ = old.propose("blocks");
         await().until(entered::isDone);
         old.close(Duration.ZERO);
         await().until(() -> host.groups().isEmpty());

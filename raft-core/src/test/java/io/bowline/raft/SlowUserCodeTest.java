@@ -55,7 +55,7 @@ class SlowUserCodeTest {
             NodeId slow = three.leader();
             for (int i = outstanding.get(); i < 100; i++) {
               outstanding.incrementAndGet();
-              var unused =
+              var _ =
                   three
                       .node(slow)
                       .read("slow", ReadMode.linearizable())
@@ -101,7 +101,7 @@ class SlowUserCodeTest {
       try {
         three.commit("first");
         three.machine(three.leader()).setHook("query block", this::blockInUserCode);
-        var unused = three.node(three.leader()).read("block", ReadMode.linearizable());
+        var _ = three.node(three.leader()).read("block", ReadMode.linearizable());
         assertThat(log.awaitLine("a RaftListener has been blocked")).startsWith("WARN");
         assertThat(log.awaitLine("the state machine has been blocked")).startsWith("WARN");
         assertThat(log.events)

@@ -243,7 +243,7 @@ class StateMachineFailureTest {
     CompletableFuture<Void> chained = new CompletableFuture<>();
     CompletableFuture<Outcome<Long>> result = new CompletableFuture<>();
     one.machine.setHook("apply x", chained::join);
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         one.node
             .propose("x")
             .thenAccept(outcome -> {

@@ -187,7 +187,7 @@ class TimedStateMachineTest {
     RaftNode<String, Long> node = openWithTimers(10);
     environment.advance(2 * SECOND);
 
-    var unused = node.propose("60000");
+    var _ = node.propose("60000");
     environment.run();
 
     assertThat(alarms.fired).containsExactly("10");

@@ -200,6 +200,7 @@ class TransportFailureTest {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // compares identities
   private <T> T faulty(Class<T> type, T delegate) {
     return type.cast(
         Proxy.newProxyInstance(

@@ -88,6 +88,7 @@ final class CapacityWaitQueue {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // compares identities
   private synchronized boolean withdraw(PendingCall call) {
     return waiters.removeIf(waiter -> waiter.call == call);
   }

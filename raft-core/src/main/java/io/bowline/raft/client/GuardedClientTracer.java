@@ -31,7 +31,7 @@ final class GuardedClientTracer {
       if (span == null) {
         return null;
       }
-      CompletableFuture<?> unused = outcome.thenAccept(span::ended);
+      CompletableFuture<?> _ = outcome.thenAccept(span::ended);
       return span.context();
     } catch (Exception | Error thrown) {
       if (!hasThrown) {

@@ -101,7 +101,7 @@ final class ThreadClientEnvironment implements ClientEnvironment {
           && !workers.getQueue().isEmpty()
           && resizeScheduled.compareAndSet(false, true)) {
         long done = workers.getCompletedTaskCount();
-        ScheduledFuture<?> unused =
+        ScheduledFuture<?> _ =
             timers.schedule(() -> resizePool(done), STUCK_MILLIS, TimeUnit.MILLISECONDS);
       }
     }

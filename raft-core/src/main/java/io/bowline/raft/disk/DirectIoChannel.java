@@ -1,6 +1,5 @@
 package io.bowline.raft.disk;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import io.bowline.raft.logging.GuardedLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,7 +41,7 @@ record DirectIoChannel(FileChannel channel, int unit, FileStore store) {
       long unit = store.getBlockSize();
       if (unit <= MAX_UNIT && Long.bitCount(unit) == 1) {
         Set<OpenOption> options = new HashSet<>(Set.of(modes));
-        options.add(ExtendedOpenOption.DIRECT);
+        options.add(directOption());
         options.add(LinkOption.NOFOLLOW_LINKS);
         FileChannel opened = FileChannel.open(path, options);
         return new DirectIoChannel(opened, (int) unit, store);
@@ -52,6 +51,16 @@ record DirectIoChannel(FileChannel channel, int unit, FileStore store) {
       logFallback(path, e.toString());
     }
     return null;
+  }
+
+  /** Uses reflection, because javac's warning about this supported class cannot be suppressed. */
+  private static OpenOption directOption() {
+    try {
+      return (OpenOption)
+          Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("direct I/O needs the JDK module jdk.unsupported", e);
+    }
   }
 
   static FileStore storeOf(Path directory) throws IOException {

@@ -100,7 +100,7 @@ final class GroupLocator {
       CompletableFuture<Void> othersDue = votersDenied.copy();
       after(HEAD_START_NANOS, () -> othersDue.complete(null));
       after(TIMEOUT_NANOS, () -> finish(Optional.empty()));
-      var unused =
+      var _ =
           othersDue
               .thenCompose(due -> result.isDone() ? votersDenied : ask(others))
               .runAfterBoth(votersDenied, () -> finish(Optional.empty()));
@@ -113,7 +113,7 @@ final class GroupLocator {
         CompletableFuture<HostMessage.Reply> reply =
             requests.send(
                 id, number -> new HostMessage.CheckReplica(number, group, true), TIMEOUT_NANOS);
-        var unused = result.thenRun(() -> reply.complete(NO_LONGER_NEEDED));
+        var _ = result.thenRun(() -> reply.complete(NO_LONGER_NEEDED));
         answers.add(reply.thenAccept(answer -> onAnswer(id, answer)));
       }
       return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new));
@@ -126,7 +126,7 @@ final class GroupLocator {
     }
 
     private void after(long nanos, Runnable task) {
-      var unused = result.thenRun(environment.schedule(environment.nanoTime() + nanos, task));
+      var _ = result.thenRun(environment.schedule(environment.nanoTime() + nanos, task));
     }
 
     private void finish(Optional<String> address) {

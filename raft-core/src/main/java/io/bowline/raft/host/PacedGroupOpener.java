@@ -93,10 +93,10 @@ public final class PacedGroupOpener {
       startedAt.put(group, now);
       electing++;
       elections.add(group, now);
-      var unused = opening.apply(group).thenAccept(result -> onFinished(group, result));
+      var _ = opening.apply(group).thenAccept(result -> onFinished(group, result));
     }
     if (!waiting.isEmpty()) {
-      Runnable unused = environment.schedule(now + POLL_INTERVAL_NANOS, this::tick);
+      Runnable _ = environment.schedule(now + POLL_INTERVAL_NANOS, this::tick);
     }
   }
 

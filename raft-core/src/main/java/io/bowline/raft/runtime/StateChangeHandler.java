@@ -50,44 +50,44 @@ final class StateChangeHandler {
   }
 
   void handle(Effect effect) {
-    if (effect instanceof Effect.RoleChanged change) {
-      observer.onRoleChanged(change, peers.addressOf(change.leader()));
-      health.setLeaderKnown(change.leader() != null);
-      leaderServices.onRoleChanged();
-    } else if (effect instanceof Effect.MembershipChanged change) {
-      peers.setMembership(change.membership());
-      observer.onMembershipChanged(change.index(), change.membership());
-      handshake.onMembershipChanged();
-      observer.setLeaderAddress(peers.addressOf(observer.view().leader()));
-    } else if (effect instanceof Effect.MembershipCommitted committed) {
-      onMembershipCommitted(committed.index(), committed.membership());
-    } else if (effect instanceof Effect.ConnectTo prospective) {
-      peers.setProspectiveMembers(prospective.nodes());
-    } else if (effect instanceof Effect.CatchingUp catchUp) {
-      adminRequests.reportProgress(catchUp.ticket(), catchUp.progress());
-    } else if (effect instanceof Effect.MembersAnswered result) {
-      adminRequests.completeChange(result.ticket(), result.outcome());
-    } else if (effect instanceof Effect.Transferred result) {
-      adminRequests.completeTransfer(result.ticket(), result.outcome());
-    } else if (effect instanceof Effect.TransferInProgress transfer) {
-      if (transfer.why() != null) {
-        observer.onTransferStarted(transfer.why());
+    switch (effect) {
+      case Effect.RoleChanged change -> {
+        observer.onRoleChanged(change, peers.addressOf(change.leader()));
+        health.setLeaderKnown(change.leader() != null);
+        leaderServices.onRoleChanged();
       }
-    } else if (effect instanceof Effect.SlowEntry slow) {
-      observer.onSlowEntry(slow);
-    } else if (effect instanceof Effect.EntriesLost loss) {
-      observer.onEntriesLost(loss);
-    } else if (effect instanceof Effect.MinSnapshotIndexDropped dropped) {
-      observer.onMinSnapshotIndexDropped(dropped);
-    } else if (effect instanceof Effect.Reset reset) {
-      observer.resetStreams(reset);
-    } else if (effect instanceof Effect.Unhealthy unhealthy) {
-      if (unhealthy.reason() != null) {
-        observer.onContradiction(unhealthy.reason());
+      case Effect.MembershipChanged change -> {
+        peers.setMembership(change.membership());
+        observer.onMembershipChanged(change.index(), change.membership());
+        handshake.onMembershipChanged();
+        observer.setLeaderAddress(peers.addressOf(observer.view().leader()));
       }
-      health.setContradicted(unhealthy.reason() != null);
-    } else {
-      throw new AssertionError("no handler exists for this effect of the Raft core: " + effect);
+      case Effect.MembershipCommitted committed ->
+          onMembershipCommitted(committed.index(), committed.membership());
+      case Effect.ConnectTo prospective -> peers.setProspectiveMembers(prospective.nodes());
+      case Effect.CatchingUp catchUp ->
+          adminRequests.reportProgress(catchUp.ticket(), catchUp.progress());
+      case Effect.MembersAnswered result ->
+          adminRequests.completeChange(result.ticket(), result.outcome());
+      case Effect.Transferred result ->
+          adminRequests.completeTransfer(result.ticket(), result.outcome());
+      case Effect.TransferInProgress transfer -> {
+        if (transfer.why() != null) {
+          observer.onTransferStarted(transfer.why());
+        }
+      }
+      case Effect.SlowEntry slow -> observer.onSlowEntry(slow);
+      case Effect.EntriesLost loss -> observer.onEntriesLost(loss);
+      case Effect.MinSnapshotIndexDropped dropped -> observer.onMinSnapshotIndexDropped(dropped);
+      case Effect.Reset reset -> observer.resetStreams(reset);
+      case Effect.Unhealthy unhealthy -> {
+        if (unhealthy.reason() != null) {
+          observer.onContradiction(unhealthy.reason());
+        }
+        health.setContradicted(unhealthy.reason() != null);
+      }
+      default ->
+          throw new AssertionError("no handler exists for this effect of the Raft core: " + effect);
     }
   }
 

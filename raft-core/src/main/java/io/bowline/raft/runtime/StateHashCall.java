@@ -64,7 +64,7 @@ public final class StateHashCall {
 
   /** Nobody waits for the outcome, so only the comparator and the node's status receive it. */
   private StateHasher.Request dailyRequest() {
-    var unused = outcome.thenAccept(this::report);
+    var _ = outcome.thenAccept(this::report);
     var unusedFailure = outcome.thenAccept(this::trackFailure);
     return new StateHasher.Request(
         Objects.requireNonNull(runtime.bootstrapId()), Long.MAX_VALUE, progress, outcome);
@@ -82,7 +82,7 @@ public final class StateHashCall {
     long now = setup.environment().nanoTime();
     Runnable cancelTimer =
         setup.environment().schedule(now + timeoutNanos, () -> onTimeout(afterIndex));
-    var unused = outcome.whenComplete((done, failure) -> cancelTimer.run());
+    var _ = outcome.whenComplete((done, failure) -> cancelTimer.run());
     var unusedReport = outcome.thenAccept(this::trackFailure);
     return runtime.view().role() == NodeRole.LEADER
         ? runtime.propose(List.of(new NoOp(now + setup.config().callTimeoutNanos())), false)

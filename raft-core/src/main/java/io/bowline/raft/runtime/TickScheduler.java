@@ -188,7 +188,7 @@ public final class TickScheduler implements LeaderServices.Service {
     } catch (RuntimeException | Error e) {
       outcome = CompletableFuture.failedFuture(e);
     }
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         outcome.whenComplete((result, failure) ->
             runtime.mailbox().execute(() -> onTickEnded(tickDeadline, result, failure)));
   }

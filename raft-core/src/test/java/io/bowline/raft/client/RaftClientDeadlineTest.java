@@ -54,7 +54,7 @@ class RaftClientDeadlineTest {
   private CompletableFuture<Boolean> submitAndBlock(RaftClient<String, String> client) {
     CompletableFuture<Boolean> started = new CompletableFuture<>();
     Thread caller = Thread.currentThread();
-    var unused =
+    var _ =
         client
             .submit("x")
             .thenRun(() -> {
@@ -104,7 +104,7 @@ class RaftClientDeadlineTest {
     Thread caller = Thread.currentThread();
     while (blocked.get() < 12) {
       CompletableFuture<Boolean> started = new CompletableFuture<>();
-      var unused =
+      var _ =
           client
               .submit("x")
               .thenRun(() -> {

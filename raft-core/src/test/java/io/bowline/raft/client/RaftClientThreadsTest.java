@@ -94,7 +94,7 @@ class RaftClientThreadsTest {
           client
               .submit("1")
               .thenApply(outcome -> {
-                CompletableFuture<?> unused = client.submit("2").thenRun(released::countDown);
+                CompletableFuture<?> _ = client.submit("2").thenRun(released::countDown);
                 return isReleased(released);
               });
       Outcome<String> beside = client.submit("3").get(60, TimeUnit.SECONDS);

@@ -88,7 +88,7 @@ class StartupElectionTrackerTest {
     open(2);
 
     for (int second = 1; second <= 5; second++) {
-      boolean unused = second % 2 == 1 ? withLeader.add(group(0)) : withLeader.remove(group(0));
+      var _ = second % 2 == 1 ? withLeader.add(group(0)) : withLeader.remove(group(0));
       assertThat(tracker.countLeaderless(second * SECOND)).isPositive();
     }
 

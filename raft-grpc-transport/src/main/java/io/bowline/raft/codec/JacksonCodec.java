@@ -246,6 +246,7 @@ public final class JacksonCodec<T> implements Codec<T> {
    * @throws IllegalArgumentException if the type is checked, and an omitted null would not read
    *     back
    */
+  @SuppressWarnings("ReferenceEquality") // compares identities
   public JacksonCodec<T> omittingNulls() {
     JsonTypeChecker.Check check = typeCheck;
     if (check != null && mapper == DEFAULT_MAPPER) {

@@ -67,6 +67,7 @@ final class StateComparison {
   }
 
   /** Returns the path to the first difference, its cause and a remedy, or null if there is none. */
+  @SuppressWarnings("ReferenceEquality") // compares identities
   @Nullable String difference(@Nullable Object written, @Nullable Object restored) {
     reserve.require();
     if (written == restored) {
@@ -124,14 +125,13 @@ final class StateComparison {
   /** Returns the class of a sorted collection's comparator, or null for any other value. */
   private static @Nullable Class<?> comparatorType(Object value) {
     Comparator<?> comparator;
-    if (value instanceof SortedMap<?, ?> map) {
-      comparator = map.comparator();
-    } else if (value instanceof SortedSet<?> set) {
-      comparator = set.comparator();
-    } else if (value instanceof PriorityQueue<?> queue) {
-      comparator = queue.comparator();
-    } else {
-      return null;
+    switch (value) {
+      case SortedMap<?, ?> map -> comparator = map.comparator();
+      case SortedSet<?> set -> comparator = set.comparator();
+      case PriorityQueue<?> queue -> comparator = queue.comparator();
+      default -> {
+        return null;
+      }
     }
     return (comparator == null ? Comparator.naturalOrder() : comparator).getClass();
   }
@@ -195,6 +195,7 @@ final class StateComparison {
         .toList();
   }
 
+  @SuppressWarnings("ReferenceEquality") // compares identities
   private @Nullable String compareInstances(Object written, Object restored) {
     Strategy strategy = strategies.computeIfAbsent(written.getClass(), this::strategyFor);
     if (strategy.fields() != null) {

@@ -240,8 +240,8 @@ public record Survey(List<Answer> answers) {
     Comparator<GroupView> byAuthority =
         Comparator.comparing(GroupView::hasMayFail)
             .thenComparing(view -> replicasById.getOrDefault(view.getFounding(), 0L))
-            .thenComparing(GroupView::getTerm)
-            .thenComparing(GroupView::getCommitIndex);
+            .thenComparingLong(GroupView::getTerm)
+            .thenComparingLong(GroupView::getCommitIndex);
     reports.sort(Comparator.comparing(Seen::group, byAuthority.reversed()));
   }
 }

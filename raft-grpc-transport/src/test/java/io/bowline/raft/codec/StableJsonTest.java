@@ -55,7 +55,7 @@ class StableJsonTest {
 
   // JDK 17 prints these two numbers as 1.9999999999999998E23 and 1.23456792E8.
   private static final double WIDE = Double.parseDouble("2e23");
-  private static final float NARROW = 123_456_792f;
+  private static final float NARROW = Float.parseFloat("123456792");
 
   private static final String GOLDEN =
       """

@@ -189,7 +189,7 @@ class AdminTest {
     GrpcAdmin admin = adminAs("admin/ann");
     Queue<AdminEvent> events = new ConcurrentLinkedQueue<>();
     RaftNode<String, Long> leads = group.nodes.get(group.leader());
-    Future<?> unused =
+    Future<?> _ =
         ForkJoinPool.commonPool()
             .submit(() ->
                 admin.ask(

@@ -162,7 +162,7 @@ class CommandValidationTest {
   }
 
   private static boolean transferred(LocalCluster<?, ?> cluster, NodeId to) {
-    var unused = cluster.node(cluster.leader()).admin().transfer(to).join();
+    var _ = cluster.node(cluster.leader()).admin().transfer(to).join();
     return cluster.leader().equals(to);
   }
 

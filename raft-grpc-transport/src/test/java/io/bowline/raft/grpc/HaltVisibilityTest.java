@@ -114,7 +114,7 @@ class HaltVisibilityTest {
     var loops = new NettyEventLoops(new ThrottledWarnings(GuardedLogger.of(getClass()), () -> 0));
     try {
       assertThat(liveness()).isEqualTo(ServingStatus.SERVING);
-      var unused = loops.acceptor.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+      var _ = loops.acceptor.shutdownGracefully(0, 0, TimeUnit.SECONDS);
       await().until(() -> liveness() == ServingStatus.NOT_SERVING);
     } finally {
       loops.close();

@@ -77,7 +77,7 @@ class HostHealthTest {
                   .replies(Codec.int64())
                   .config(StableLeader.config().build())
                   .directory(directory));
-      var unused = node.propose("a command");
+      var _ = node.propose("a command");
       stuck.reached.await();
 
       closing.start();

@@ -61,7 +61,7 @@ final class SlowTunnel implements AutoCloseable {
         queued.add(Arrays.copyOf(buffer, count));
         acceptedBytes.addAndGet(count);
         dueNanos = Math.max(dueNanos, System.nanoTime()) + count * 1_000_000_000L / bytesPerSecond;
-        Future<?> unused =
+        Future<?> _ =
             link.schedule(
                 () -> deliver(queued.remove(), to),
                 dueNanos - System.nanoTime(),
@@ -87,7 +87,7 @@ final class SlowTunnel implements AutoCloseable {
   /** Runs a task until one of its sockets is closed. */
   private static void start(Callable<?> task) {
     var thread = Executors.newSingleThreadExecutor();
-    Future<?> unused = thread.submit(task);
+    var _ = thread.submit(task);
     thread.shutdown();
   }
 

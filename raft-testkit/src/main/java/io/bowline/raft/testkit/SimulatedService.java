@@ -216,7 +216,7 @@ public final class SimulatedService<C, R> {
           call.setTimeout(endpoint.timeoutNanos);
           CompletableFuture<Outcome<R>> future = call.send(endpoint.commands, endpoint.queries);
           history.sent(call);
-          var unused =
+          var _ =
               future.whenComplete((outcome, thrown) -> {
                 if (!endpoint.life.isDead()) {
                   history.returned(call, outcome, thrown);

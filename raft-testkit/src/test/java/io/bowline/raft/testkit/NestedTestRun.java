@@ -32,7 +32,7 @@ public final class NestedTestRun implements TestExecutionListener {
           List.of(
               "org.junit.platform.engine.DiscoverySelector",
               "org.junit.platform.launcher.Launcher")) {
-        Module unused = NestedTestRun.class.getModule().addReads(Class.forName(name).getModule());
+        var _ = NestedTestRun.class.getModule().addReads(Class.forName(name).getModule());
       }
     } catch (ClassNotFoundException e) {
       throw new LinkageError("the JUnit Platform launcher is missing", e);

@@ -122,7 +122,7 @@ class SnapshotRoundTripTest {
         case READ_ALL_BYTES -> bytes = in.readAllBytes();
         case READ_AVAILABLE -> bytes = in.readNBytes(in.available());
         case SINGLE_READ, SINGLE_BUFFERED_READ -> {
-          int unused = in.read(bytes);
+          var _ = in.read(bytes);
         }
         case TRANSFER_TO -> {
           ByteArrayOutputStream out = new ByteArrayOutputStream();

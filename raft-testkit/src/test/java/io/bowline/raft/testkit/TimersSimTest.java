@@ -59,7 +59,7 @@ class TimersSimTest {
     }
 
     void expire(long now) {
-      var unused = leases.removeDue(now);
+      var _ = leases.removeDue(now);
     }
 
     final void execute(CommittedBatch<String, Long> batch) {
@@ -151,7 +151,7 @@ class TimersSimTest {
 
   /** Proposes without end, as a publisher would. */
   private static void report(Leadership<String, Long> lead) {
-    var unused =
+    var _ =
         lead.propose("report")
             .thenAccept(outcome -> {
               if (outcome instanceof Outcome.Committed) {

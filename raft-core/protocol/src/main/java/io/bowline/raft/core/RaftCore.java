@@ -83,34 +83,31 @@ public final class RaftCore {
     if (state.config.mayQuiesce() && Quiescence.isEndedBy(input)) {
       role.unquiesce(Quiescence.isClientRequest(input));
     }
-    if (input instanceof Input.Receive in) {
-      if (!state.disk.hasFailed()) {
-        receive(in.message(), new Peer(in.message().from(), in.sender()));
+    switch (input) {
+      case Input.Receive in -> {
+        if (!state.disk.hasFailed()) {
+          receive(in.message(), new Peer(in.message().from(), in.sender()));
+        }
       }
-    } else if (input instanceof Input.Sent in) {
-      role.onSent(in);
-    } else if (input instanceof Input.Durable in) {
-      if (!state.disk.hasFailed()) {
-        state.onDurable(in.write());
-        become(role.onDurable());
+      case Input.Sent in -> role.onSent(in);
+      case Input.Durable in -> {
+        if (!state.disk.hasFailed()) {
+          state.onDurable(in.write());
+          become(role.onDurable());
+        }
       }
-    } else if (input instanceof Input.Propose in) {
-      requests.propose(in, role);
-    } else if (input instanceof Input.Read in) {
-      requests.read(in, role);
-    } else if (input instanceof Input.LeaseRead in) {
-      requests.read(in, role);
-    } else if (input instanceof Input.MemberRead in) {
-      readIndexRequests.add(in);
-    } else if (input instanceof Input.Applied in) {
-      state.applied(in.index());
-    } else if (input instanceof Input.Wake) {
-      state.onTimerFired();
-      if (!state.disk.hasFailed()) {
-        become(role.onTimer());
+      case Input.Propose in -> requests.propose(in, role);
+      case Input.Read in -> requests.read(in, role);
+      case Input.LeaseRead in -> requests.read(in, role);
+      case Input.MemberRead in -> readIndexRequests.add(in);
+      case Input.Applied in -> state.applied(in.index());
+      case Input.Wake _ -> {
+        state.onTimerFired();
+        if (!state.disk.hasFailed()) {
+          become(role.onTimer());
+        }
       }
-    } else {
-      handleRareInput(input);
+      default -> handleRareInput(input);
     }
     state.transfer.checkOutcome(role);
     state.persistTermAndVote();
@@ -124,84 +121,82 @@ public final class RaftCore {
 
   /** Handles the less frequent inputs: snapshots, connections, disk problems and administration. */
   private void handleRareInput(Input input) {
-    if (input instanceof Input.Compacted in) {
-      state.log.terms().forgetTo(in.index());
-    } else if (input instanceof Input.ChunkSent in) {
-      role.onChunkSent(in);
-    } else if (input instanceof Input.SnapshotStored in) {
-      onChunkStored(in);
-    } else if (input instanceof Input.SnapshotReceived in) {
-      // only followers install snapshots
-      if (role instanceof Follower follower && !state.disk.hasFailed()) {
-        follower.onSnapshotReceived(in);
+    switch (input) {
+      case Input.Compacted in -> state.log.terms().forgetTo(in.index());
+      case Input.ChunkSent in -> role.onChunkSent(in);
+      case Input.SnapshotStored in -> onChunkStored(in);
+      case Input.SnapshotReceived in -> {
+        // only followers install snapshots
+        if (role instanceof Follower follower && !state.disk.hasFailed()) {
+          follower.onSnapshotReceived(in);
+        }
       }
-    } else if (input instanceof Input.StateLost in) {
-      state.setStateLost(in);
-      if (in.lost() && !(role instanceof Follower)) {
-        // a node that has lost its state machine's data cannot lead
+      case Input.StateLost in -> {
+        state.setStateLost(in);
+        if (in.lost() && !(role instanceof Follower)) {
+          // a node that has lost its state machine's data cannot lead
+          become(new Follower(state, null));
+        }
+      }
+      case Input.DatabaseDamaged in -> state.setDatabaseDamage(in);
+      case Input.Outvoted in -> {
+        state.setOutvoted(in.outvoted());
+        if (!in.outvoted() && role instanceof Leader) {
+          become(new Follower(state, null)); // timers and leader tasks start only with a new term
+        }
+      }
+      case Input.PeerSnapshotFailed _ -> {
+        if (role instanceof Leader leader) {
+          leader.onPeerSnapshotFailed();
+        }
+      }
+      case Input.Connected in -> {
+        state.connections.connected(in.peer(), state.now());
+        role.onConnected(in.peer());
+      }
+      case Input.SendFailed in -> role.onSendFailed(in);
+      case Input.DiskSpace in -> {
+        state.disk.setSpaceAvailable(in.available(), state.now());
+        become(role.onDiskSpace(in.available()));
+      }
+      case Input.WriteFailed _ -> {
+        state.disk.fail(); // no more acknowledgements, votes or commits (durability D-e)
         become(new Follower(state, null));
       }
-    } else if (input instanceof Input.DatabaseDamaged in) {
-      state.setDatabaseDamage(in);
-    } else if (input instanceof Input.Outvoted in) {
-      state.setOutvoted(in.outvoted());
-      if (!in.outvoted() && role instanceof Leader) {
-        become(new Follower(state, null)); // timers and leader tasks start only with a new term
+      case Input.ChangeMembers in -> requests.change(in, role);
+      case Input.Transfer in -> requests.transfer(in, role);
+      case Input.Watch in -> requests.watch(in, role);
+      case Input.LeaderGone in -> role.onLeaderExitHint(in);
+      case Input.CoalescedHeartbeat in -> role.onCoalescedHeartbeat(in);
+      case Input.Unquiesce _ -> role.unquiesce(false);
+      case Input.StartupElection in -> maybeCampaignAtStartup(in.lot());
+      case Input.StateMachineOverloaded in -> {
+        state.setStateMachineOverloaded(in.overloaded());
+        if (in.overloaded() && role instanceof Leader leader) {
+          leader.onStateMachineOverloaded();
+        }
       }
-    } else if (input instanceof Input.PeerSnapshotFailed) {
-      if (role instanceof Leader leader) {
-        leader.onPeerSnapshotFailed();
+      case Input.StoredCommit in -> {
+        if (in.index() > state.commitIndex() && in.index() <= state.log.lastIndex()) {
+          state.commitTo(in.index());
+        }
       }
-    } else if (input instanceof Input.Connected in) {
-      state.connections.connected(in.peer(), state.now());
-      role.onConnected(in.peer());
-    } else if (input instanceof Input.SendFailed in) {
-      role.onSendFailed(in);
-    } else if (input instanceof Input.DiskSpace in) {
-      state.disk.setSpaceAvailable(in.available(), state.now());
-      become(role.onDiskSpace(in.available()));
-    } else if (input instanceof Input.WriteFailed) {
-      state.disk.fail(); // no more acknowledgements, votes or commits (durability D-e)
-      become(new Follower(state, null));
-    } else if (input instanceof Input.ChangeMembers in) {
-      requests.change(in, role);
-    } else if (input instanceof Input.Transfer in) {
-      requests.transfer(in, role);
-    } else if (input instanceof Input.Watch in) {
-      requests.watch(in, role);
-    } else if (input instanceof Input.LeaderGone in) {
-      role.onLeaderExitHint(in);
-    } else if (input instanceof Input.CoalescedHeartbeat in) {
-      role.onCoalescedHeartbeat(in);
-    } else if (input instanceof Input.Unquiesce) {
-      role.unquiesce(false);
-    } else if (input instanceof Input.StartupElection in) {
-      maybeCampaignAtStartup(in.lot());
-    } else if (input instanceof Input.StateMachineOverloaded in) {
-      state.setStateMachineOverloaded(in.overloaded());
-      if (in.overloaded() && role instanceof Leader leader) {
-        leader.onStateMachineOverloaded();
+      case Input.RecordTime _ -> {
+        if (role instanceof Leader leader) {
+          leader.recordTime();
+        }
       }
-    } else if (input instanceof Input.StoredCommit in) {
-      if (in.index() > state.commitIndex() && in.index() <= state.log.lastIndex()) {
-        state.commitTo(in.index());
+      case Input.Drain in -> state.willingness.setDrained(in.drained());
+      case Input.CancelChange _ -> role.cancelChange();
+      case Input.ReplicaIdentified in -> {
+        state.connections.setConnectedReplica(in.id(), in.directory(), state.now());
+        role.onReplicaChanged();
       }
-    } else if (input instanceof Input.RecordTime) {
-      if (role instanceof Leader leader) {
-        leader.recordTime();
+      case Input.Removed _ -> {
+        state.members.markSelfRemoved();
+        become(new Follower(state, null));
       }
-    } else if (input instanceof Input.Drain in) {
-      state.willingness.setDrained(in.drained());
-    } else if (input instanceof Input.CancelChange) {
-      role.cancelChange();
-    } else if (input instanceof Input.ReplicaIdentified in) {
-      state.connections.setConnectedReplica(in.id(), in.directory(), state.now());
-      role.onReplicaChanged();
-    } else if (input instanceof Input.Removed) {
-      state.members.markSelfRemoved();
-      become(new Follower(state, null));
-    } else {
-      throw new AssertionError("unhandled input " + input);
+      default -> throw new AssertionError("unhandled input " + input);
     }
   }
 
@@ -297,25 +292,19 @@ public final class RaftCore {
       return;
     }
     // From here on, the message belongs to the current term.
-    if (message instanceof Message.AppendEntries append) {
-      follow(sender).onAppendEntries(append, sender);
-    } else if (message instanceof Message.SnapshotChunk chunk) {
-      follow(sender).onSnapshotChunk(chunk, sender);
-    } else if (message instanceof Message.Heartbeat heartbeat) {
-      follow(sender).onHeartbeat(heartbeat, sender);
-    } else if (message instanceof Message.RequestVote request) {
-      onRequestVote(request, sender);
-    } else if (message instanceof Message.Quiesce offer) {
-      follow(sender).onQuiesceOffer(offer, sender);
-    } else if (message instanceof Message.TimeoutNow) {
-      become(follow(sender).onTimeoutNow());
-    } else if (message instanceof Message.Release) {
-      follow(sender).onLeaseRelease(sender);
-    } else if (message instanceof Message.ReadIndexReply reply) {
-      follow(sender).onReadIndexConfirmed(reply.index());
-      readIndexRequests.onReply(reply);
-    } else {
-      become(role.receive(message, sender));
+    switch (message) {
+      case Message.AppendEntries append -> follow(sender).onAppendEntries(append, sender);
+      case Message.SnapshotChunk chunk -> follow(sender).onSnapshotChunk(chunk, sender);
+      case Message.Heartbeat heartbeat -> follow(sender).onHeartbeat(heartbeat, sender);
+      case Message.RequestVote request -> onRequestVote(request, sender);
+      case Message.Quiesce offer -> follow(sender).onQuiesceOffer(offer, sender);
+      case Message.TimeoutNow _ -> become(follow(sender).onTimeoutNow());
+      case Message.Release _ -> follow(sender).onLeaseRelease(sender);
+      case Message.ReadIndexReply reply -> {
+        follow(sender).onReadIndexConfirmed(reply.index());
+        readIndexRequests.onReply(reply);
+      }
+      default -> become(role.receive(message, sender));
     }
   }
 

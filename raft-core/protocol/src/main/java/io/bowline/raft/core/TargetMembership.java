@@ -105,33 +105,29 @@ final class TargetMembership {
   }
 
   private void apply(MemberChange change) {
-    if (change instanceof MemberChange.AddVoter add) {
-      add(add.id(), add.address(), Role.VOTER);
-    } else if (change instanceof MemberChange.AddLearner add) {
-      add(add.id(), add.address(), Role.LEARNER);
-    } else if (change instanceof MemberChange.Promote promote) {
-      change(promote.id(), member -> member.as(Role.VOTER));
-    } else if (change instanceof MemberChange.Demote demote) {
-      change(demote.id(), this::demoted);
-    } else if (change instanceof MemberChange.Remove remove) {
-      remove(remove.id(), Role.VOTER, "a learner: use removeLearner");
-    } else if (change instanceof MemberChange.RemoveLearner remove) {
-      remove(remove.id(), Role.LEARNER, "a voter: use remove");
-    } else if (change instanceof MemberChange.Replace replace) {
-      replace(replace);
-    } else if (change instanceof MemberChange.Move move) {
-      change(move.id(), member -> moved(member, move.address()));
-      moves.add(move);
-    } else if (change instanceof MemberChange.Describe as) {
-      change(as.id(), member -> member.described(as.priority(), as.attributes()));
-    } else if (change instanceof MemberChange.Settings to) {
-      applySettings(to.settings().withLevels(settings.featureLevel(), settings.applicationLevel()));
-    } else if (change instanceof MemberChange.RaiseFeatureLevel to) {
-      raiseLevels(settings.withLevels(to.level(), settings.applicationLevel()));
-    } else if (change instanceof MemberChange.RaiseApplicationLevel to) {
-      raiseLevels(settings.withLevels(settings.featureLevel(), to.level()));
-    } else {
-      throw new AssertionError("unhandled membership change " + change);
+    switch (change) {
+      case MemberChange.AddVoter add -> add(add.id(), add.address(), Role.VOTER);
+      case MemberChange.AddLearner add -> add(add.id(), add.address(), Role.LEARNER);
+      case MemberChange.Promote promote -> change(promote.id(), member -> member.as(Role.VOTER));
+      case MemberChange.Demote demote -> change(demote.id(), this::demoted);
+      case MemberChange.Remove remove ->
+          remove(remove.id(), Role.VOTER, "a learner: use removeLearner");
+      case MemberChange.RemoveLearner remove ->
+          remove(remove.id(), Role.LEARNER, "a voter: use remove");
+      case MemberChange.Replace replace -> replace(replace);
+      case MemberChange.Move move -> {
+        change(move.id(), member -> moved(member, move.address()));
+        moves.add(move);
+      }
+      case MemberChange.Describe as ->
+          change(as.id(), member -> member.described(as.priority(), as.attributes()));
+      case MemberChange.Settings to ->
+          applySettings(
+              to.settings().withLevels(settings.featureLevel(), settings.applicationLevel()));
+      case MemberChange.RaiseFeatureLevel to ->
+          raiseLevels(settings.withLevels(to.level(), settings.applicationLevel()));
+      case MemberChange.RaiseApplicationLevel to ->
+          raiseLevels(settings.withLevels(settings.featureLevel(), to.level()));
     }
   }
 

@@ -49,6 +49,7 @@ record StorageCodec<T>(Codec<T> codec, List<UnaryOperator<Codec<T>>> variants) i
     return Codec.withReplyFallback(codec);
   }
 
+  @SuppressWarnings("ReferenceEquality") // compares identities
   private @Nullable T decodeWith(UnaryOperator<Codec<T>> variantOf, ByteBuffer bytes) {
     if (Proxy.isProxyClass(codec.getClass())) {
       return null; // Its target's variant would bypass whatever the proxy does to the bytes.

@@ -70,7 +70,7 @@ final class EntryValidator {
 
   /** Throws {@link IllegalArgumentException} if the payload cannot be decoded. */
   private static @Nullable String checkSessionOpen(byte[] bytes, int at) {
-    SessionOpening unused = SessionOpening.decode(payload(bytes, at));
+    var _ = SessionOpening.decode(payload(bytes, at));
     return null;
   }
 

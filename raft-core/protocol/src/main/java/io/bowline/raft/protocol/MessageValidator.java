@@ -15,37 +15,31 @@ final class MessageValidator {
     if (!EntryValidator.isInRange(message.term())) {
       return "term out of range: " + message.term();
     }
-    if (message instanceof Message.PreVote request) {
-      return checkLastEntry(request.last(), request.term());
-    } else if (message instanceof Message.RequestVote request) {
-      return checkLastEntry(request.last(), request.term());
-    } else if (message instanceof Message.AppendEntries append) {
-      return checkAppend(append);
-    } else if (message instanceof Message.AppendReply reply) {
-      return checkAppendReply(reply);
-    } else if (message instanceof Message.Heartbeat beat) {
-      return checkReplication(beat.replication(), beat.round(), beat.commit(), beat.leaseNanos());
-    } else if (message instanceof Message.HeartbeatReply reply) {
-      return checkReplication(
-          reply.replication(), reply.round(), reply.applied(), reply.promisedNanos());
-    } else if (message instanceof Message.Quiesce quiesce) {
-      return checkReplication(quiesce.replication(), quiesce.round(), quiesce.commit());
-    } else if (message instanceof Message.QuiesceReply reply) {
-      return checkRange(reply.round());
-    } else if (message instanceof Message.ReadIndex request) {
-      return checkRange(request.question());
-    } else if (message instanceof Message.ReadIndexReply reply) {
-      return reply.index() == 0
-          ? "the read index must not be 0"
-          : checkRange(reply.question(), reply.index());
-    } else if (message instanceof Message.SnapshotReply reply) {
-      return checkReplication(reply.replication(), reply.offset(), reply.window());
-    } else if (message instanceof Message.StateLostReply reply) {
-      return checkReplication(reply.replication(), reply.atLeast());
-    } else if (message instanceof Message.SnapshotChunk chunk) {
-      return checkChunk(chunk);
-    }
-    return null; // vote replies and leadership transfer messages have no other numbers
+    return switch (message) {
+      case Message.PreVote request -> checkLastEntry(request.last(), request.term());
+      case Message.RequestVote request -> checkLastEntry(request.last(), request.term());
+      case Message.AppendEntries append -> checkAppend(append);
+      case Message.AppendReply reply -> checkAppendReply(reply);
+      case Message.Heartbeat beat ->
+          checkReplication(beat.replication(), beat.round(), beat.commit(), beat.leaseNanos());
+      case Message.HeartbeatReply reply ->
+          checkReplication(
+              reply.replication(), reply.round(), reply.applied(), reply.promisedNanos());
+      case Message.Quiesce quiesce ->
+          checkReplication(quiesce.replication(), quiesce.round(), quiesce.commit());
+      case Message.QuiesceReply reply -> checkRange(reply.round());
+      case Message.ReadIndex request -> checkRange(request.question());
+      case Message.ReadIndexReply reply ->
+          reply.index() == 0
+              ? "the read index must not be 0"
+              : checkRange(reply.question(), reply.index());
+      case Message.SnapshotReply reply ->
+          checkReplication(reply.replication(), reply.offset(), reply.window());
+      case Message.StateLostReply reply -> checkReplication(reply.replication(), reply.atLeast());
+      case Message.SnapshotChunk chunk -> checkChunk(chunk);
+      // vote replies and leadership transfer messages have no other numbers
+      default -> null;
+    };
   }
 
   private static @Nullable String checkLastEntry(EntryId last, long term) {

@@ -128,7 +128,7 @@ public record WatchPublisher<Q, A>(
       }
       if (!ended && pending == null && demand.get() > 0) {
         pending = await.apply(request, sincePrevious);
-        var unused = pending.thenRun(this::onEvent);
+        var _ = pending.thenRun(this::onEvent);
       }
     }
 

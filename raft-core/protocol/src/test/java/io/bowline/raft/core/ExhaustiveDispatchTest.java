@@ -16,8 +16,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the core handles every input and message, because Java 17 cannot verify that an
- * instanceof chain is exhaustive.
+ * Checks that the core handles every input and message, because its dispatch is split over several
+ * switches, which the compiler cannot check together.
  */
 class ExhaustiveDispatchTest {
   private static final List<String> INITIAL_STATES =

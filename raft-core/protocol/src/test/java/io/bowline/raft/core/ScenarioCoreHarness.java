@@ -98,18 +98,17 @@ final class ScenarioCoreHarness {
 
   /** Returns the effect with times and write numbers relative to the start of the scenario. */
   Effect relative(Effect effect) {
-    if (effect instanceof Effect.WakeAt e) {
-      return new Effect.WakeAt(e.deadlineNanos() - timeBase);
-    } else if (effect instanceof Effect.SaveBallot e) {
-      return new Effect.SaveBallot(e.write() - writeBase, e.term(), e.votedFor());
-    } else if (effect instanceof Effect.Append e) {
-      return new Effect.Append(e.write() - writeBase, e.first(), e.count(), e.replicatedTime());
-    } else if (effect instanceof Effect.AppendOwn e) {
-      return new Effect.AppendOwn(
-          e.write() - writeBase, e.id(), e.membership(), e.replicatedTime());
-    } else if (effect instanceof Effect.Send e) {
-      return new Effect.Send(e.to(), e.message(), Math.max(0, e.afterWrite() - writeBase));
-    }
-    return effect;
+    return switch (effect) {
+      case Effect.WakeAt e -> new Effect.WakeAt(e.deadlineNanos() - timeBase);
+      case Effect.SaveBallot e ->
+          new Effect.SaveBallot(e.write() - writeBase, e.term(), e.votedFor());
+      case Effect.Append e ->
+          new Effect.Append(e.write() - writeBase, e.first(), e.count(), e.replicatedTime());
+      case Effect.AppendOwn e ->
+          new Effect.AppendOwn(e.write() - writeBase, e.id(), e.membership(), e.replicatedTime());
+      case Effect.Send e ->
+          new Effect.Send(e.to(), e.message(), Math.max(0, e.afterWrite() - writeBase));
+      default -> effect;
+    };
   }
 }

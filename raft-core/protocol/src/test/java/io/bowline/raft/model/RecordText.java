@@ -87,41 +87,30 @@ public final class RecordText {
   }
 
   private static void writeValue(StringBuilder out, @Nullable Object value) {
-    if (value == null) {
-      out.append("none");
-    } else if (value instanceof String text) {
-      out.append('\'').append(text.replace("\\", "\\\\").replace("'", "\\'")).append('\'');
-    } else if (value instanceof Enum<?> constant) {
-      out.append(nameOf(constant));
-    } else if (value instanceof List<?> list) {
-      writeList(out, list);
-    } else if (value instanceof TermRun run) {
-      writeRun(out, run);
-    } else if (value instanceof EntryBatch batch) {
-      writeEntries(out, batch);
-    } else if (value instanceof Membership membership) {
-      writeMembership(out, membership);
-    } else if (value instanceof Member member) {
-      writeMember(out, member);
-    } else if (value instanceof Incarnation incarnation) {
-      writeIncarnation(out, incarnation);
-    } else if (value instanceof Peer peer) {
-      writeIncarnation(out.append(peer.id()).append('#'), peer.incarnation());
-    } else if (value instanceof Payload payload) {
-      writeBytes(out, payload);
-    } else if (value instanceof EntryId || value instanceof NodeId) {
-      out.append(value);
-    } else if (value instanceof GroupId || value instanceof ClusterId) {
-      out.append(value);
-    } else if (value instanceof Record) {
-      RecordReflection shape = RecordReflection.of(value.getClass());
-      out.append(shape.name());
-      if (!shape.components().isEmpty()) {
-        writeComponents(out.append('{'), shape, value, "");
-        out.append('}');
+    switch (value) {
+      case String text ->
+          out.append('\'').append(text.replace("\\", "\\\\").replace("'", "\\'")).append('\'');
+      case Enum<?> constant -> out.append(nameOf(constant));
+      case List<?> list -> writeList(out, list);
+      case TermRun run -> writeRun(out, run);
+      case EntryBatch batch -> writeEntries(out, batch);
+      case Membership membership -> writeMembership(out, membership);
+      case Member member -> writeMember(out, member);
+      case Incarnation incarnation -> writeIncarnation(out, incarnation);
+      case Peer peer -> writeIncarnation(out.append(peer.id()).append('#'), peer.incarnation());
+      case Payload payload -> writeBytes(out, payload);
+      case EntryId _, NodeId _ -> out.append(value);
+      case GroupId _, ClusterId _ -> out.append(value);
+      case Record _ -> {
+        RecordReflection shape = RecordReflection.of(value.getClass());
+        out.append(shape.name());
+        if (!shape.components().isEmpty()) {
+          writeComponents(out.append('{'), shape, value, "");
+          out.append('}');
+        }
       }
-    } else {
-      out.append(value);
+      case null -> out.append("none");
+      default -> out.append(value);
     }
   }
 

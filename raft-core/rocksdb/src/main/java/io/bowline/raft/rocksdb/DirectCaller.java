@@ -95,7 +95,7 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
     commandFailure = null;
     timerFailure = null;
     index++;
-    var unused =
+    var _ =
         unchecked(() -> {
           machine.apply(this);
           return reply;

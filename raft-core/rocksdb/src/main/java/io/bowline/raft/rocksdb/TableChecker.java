@@ -119,7 +119,7 @@ final class TableChecker {
 
   private static boolean isValidUnicode(Object value) {
     StringBuilder text = new StringBuilder();
-    Throwable unused = UserCodeGuard.attempt(() -> text.append(value)); // toString is user code
+    Throwable _ = UserCodeGuard.attempt(() -> text.append(value)); // toString is user code
     return UTF_8.newEncoder().canEncode(text);
   }
 

@@ -414,7 +414,7 @@ class RocksStateMachineTest {
         Scripts.apply(source, tx -> tx.put(NAMES, id, new BigInteger(16_000, random).toString(16)));
       }
       state.restore(new ByteArrayInputStream(Scripts.snapshot(source)));
-      var unused = Scripts.snapshot(state);
+      var _ = Scripts.snapshot(state);
 
       File tables =
           Stream.of(directory.toFile().listFiles((parent, name) -> name.endsWith(".sst")))

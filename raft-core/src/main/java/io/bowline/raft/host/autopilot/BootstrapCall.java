@@ -59,8 +59,7 @@ public final class BootstrapCall {
     } else if (environment.nanoTime() - deadlineNanos >= 0) {
       giveUp(status.text());
     } else if (!result.isDone()) {
-      Runnable unused =
-          environment.schedule(environment.nanoTime() + CHECK_INTERVAL_NANOS, this::check);
+      Runnable _ = environment.schedule(environment.nanoTime() + CHECK_INTERVAL_NANOS, this::check);
     }
   }
 

@@ -184,8 +184,7 @@ final class MissingReplicaTracker {
             ATTEMPT_NANOS,
             progress -> {});
     attempts.put(replica.group, attempt);
-    var unused =
-        attempt.result().thenAccept(end -> host.execute(() -> onAttemptEnded(replica, end)));
+    var _ = attempt.result().thenAccept(end -> host.execute(() -> onAttemptEnded(replica, end)));
   }
 
   private void onAttemptEnded(MissingReplica replica, HostReplacement result) {

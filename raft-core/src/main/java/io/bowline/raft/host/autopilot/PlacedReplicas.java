@@ -108,7 +108,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
 
   private void join(GroupId group, boolean isNew, Consumer<String> onFailure) {
     if (!host.isPaused() && beingCreated.add(group)) {
-      var unused =
+      var _ =
           store
               .joinUnlessDestroyed(group, host.now() - ReplicaStore.DESTROY_SILENCE_NANOS)
               .thenAccept(result -> host.execute(() -> onCreated(group, isNew, result, onFailure)));
@@ -262,7 +262,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
   }
 
   private void destroy(GroupId group, @Nullable FoundingId bootstrapId, Incarnation incarnation) {
-    var unused =
+    var _ =
         store
             .destroy(group, bootstrapId, incarnation)
             .thenAccept(

@@ -146,30 +146,32 @@ public final class ClientRequestBatch {
     List<RemoteProposal> proposals = new ArrayList<>(batch.size());
     List<RemoteQuery> queries = new ArrayList<>(0);
     for (ClientRequest request : batch) {
-      if (request instanceof ClientRequest.Command command) {
-        Refusal invalid = validate(command.command(), handshakes.submitter());
-        if (invalid != null) {
-          refuse(command.id(), invalid);
-        } else {
-          RemoteProposal proposal =
-              proposal(command, EntryType.SESSION_COMMAND, command.session(), command.command());
-          traces.startTrace(proposal, command.trace());
-          if (validator.checkLevel(command.command()) == null) {
-            proposals.add(proposal);
+      switch (request) {
+        case ClientRequest.Command command -> {
+          Refusal invalid = validate(command.command(), handshakes.submitter());
+          if (invalid != null) {
+            refuse(command.id(), invalid);
           } else {
-            validator.proposeIfLevelAllows(
-                proposal, command.command(), deadline(command), proposal::refused);
+            RemoteProposal proposal =
+                proposal(command, EntryType.SESSION_COMMAND, command.session(), command.command());
+            traces.startTrace(proposal, command.trace());
+            if (validator.checkLevel(command.command()) == null) {
+              proposals.add(proposal);
+            } else {
+              validator.proposeIfLevelAllows(
+                  proposal, command.command(), deadline(command), proposal::refused);
+            }
           }
         }
-      } else if (request instanceof ClientRequest.Query query) {
-        queries.add(new RemoteQuery(query));
-      } else if (request instanceof ClientRequest.OpenSession open) {
-        Payload opening = new SessionOpening(open.key(), handshakes.name()).payload();
-        proposals.add(proposal(open, EntryType.SESSION_OPEN, null, opening));
-      } else if (request instanceof ClientRequest.CloseSession close) {
-        proposals.add(proposal(request, EntryType.SESSION_CLOSE, close.session(), Payload.EMPTY));
-      } else {
-        throw new AssertionError("unhandled request type: " + request);
+        case ClientRequest.Query query -> queries.add(new RemoteQuery(query));
+        case ClientRequest.OpenSession open -> {
+          Payload opening = new SessionOpening(open.key(), handshakes.name()).payload();
+          proposals.add(proposal(open, EntryType.SESSION_OPEN, null, opening));
+        }
+        case ClientRequest.CloseSession close ->
+            proposals.add(
+                proposal(request, EntryType.SESSION_CLOSE, close.session(), Payload.EMPTY));
+        default -> throw new AssertionError("unhandled request type: " + request);
       }
     }
     UserCodeGuard.clearInterrupt("the command codec");

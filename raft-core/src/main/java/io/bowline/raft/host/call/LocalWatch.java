@@ -75,7 +75,7 @@ public final class LocalWatch<A> {
     }
     waitUntilNanos = environment.nanoTime() + waitNanos;
     nextMode = firstMode == null ? nextMode : firstMode;
-    var unused = outcome.whenComplete((result, cancellation) -> release());
+    var _ = outcome.whenComplete((result, cancellation) -> release());
     read();
     return outcome;
   }
@@ -106,7 +106,7 @@ public final class LocalWatch<A> {
           }
         };
     read.isWatch = true;
-    var unused = read.outcome().thenAccept(this::onRead);
+    var _ = read.outcome().thenAccept(this::onRead);
     Refusal refusal = runtime.read(List.of(read), false);
     if (refusal != null) {
       read.refused(refusal);

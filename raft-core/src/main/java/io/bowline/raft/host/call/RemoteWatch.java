@@ -88,7 +88,7 @@ final class RemoteWatch {
         }
       } catch (Exception | Error e) {
         // This reports a damaged database, and rethrows a fatal error.
-        var unused = UserCodeRefusals.queryFailure(runtime, e);
+        var _ = UserCodeRefusals.queryFailure(runtime, e);
       }
       return new Answer(RemoteWatch.this::sendPlainNotice, 0);
     }

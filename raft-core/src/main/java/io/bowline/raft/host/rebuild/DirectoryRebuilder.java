@@ -304,7 +304,7 @@ public final class DirectoryRebuilder {
                         now.groups()));
     Rebuild rebuild = new Rebuild(groups(lost), replacer);
     rebuilds.put(target.path(), rebuild);
-    var unused =
+    var _ =
         replacer
             .result()
             .thenAccept(result -> {

@@ -291,6 +291,6 @@ public final class MembershipPoll {
   }
 
   void whenStopped(Runnable action) {
-    var unused = stopped.thenRun(action);
+    var _ = stopped.thenRun(action);
   }
 }

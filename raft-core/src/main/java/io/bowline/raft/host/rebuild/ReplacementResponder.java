@@ -100,7 +100,7 @@ final class ReplacementResponder {
     if (end == all.size()) {
       peersBeingAnswered.remove(to);
     } else {
-      Runnable unused =
+      Runnable _ =
           environment.schedule(
               environment.nanoTime() + SLICE_INTERVAL_NANOS,
               () -> reportSlice(to, query, all, isOpening, end));

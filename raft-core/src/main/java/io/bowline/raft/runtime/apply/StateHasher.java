@@ -245,7 +245,7 @@ public final class StateHasher {
           }
         };
     // An abandoned task fails at once, so it need not wait for the work of other groups.
-    var unused = request.outcome().whenComplete((any, failure) -> runIfQueued.accept(Stage.APPLY));
+    var _ = request.outcome().whenComplete((any, failure) -> runIfQueued.accept(Stage.APPLY));
     request.progress().accept(0);
     if (queue == null) {
       runIfQueued.accept(Stage.STATE);
@@ -372,7 +372,7 @@ public final class StateHasher {
     if (request != null && !isIdle()) {
       request.refuse(new Refusal.NotServed("the node is restoring the leader's snapshot"));
     }
-    var unused = viewClosed.thenRun(then);
+    var _ = viewClosed.thenRun(then);
   }
 
   /** Refuses the current request and all later ones. Thread-safe. */

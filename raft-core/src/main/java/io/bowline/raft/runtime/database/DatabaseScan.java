@@ -77,7 +77,7 @@ public final class DatabaseScan {
     }
     Applier.Captured view;
     try {
-      var unused = database.stored();
+      var _ = database.stored();
       view = applier.scrubbingView();
     } catch (Exception | Error e) {
       onFailure(e);
@@ -124,7 +124,7 @@ public final class DatabaseScan {
       // The task now fails at once, so it need not wait for the snapshots of other groups.
       environment.executor(Stage.APPLY).execute(this::runQueuedTask);
     }
-    var unused = ended.thenRun(then);
+    var _ = ended.thenRun(then);
   }
 
   /** Discards the bytes, and pauses to keep the rate. */

@@ -117,6 +117,7 @@ public abstract class Actor implements Runnable {
   /** Runs after an iteration has been counted, possibly while the next one runs. */
   protected void afterIteration() {}
 
+  @SuppressWarnings("ReferenceEquality") // compares identities
   private void fail(Throwable cause) {
     try {
       onFailure(cause);

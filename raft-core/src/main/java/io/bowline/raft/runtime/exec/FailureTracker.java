@@ -187,7 +187,7 @@ public final class FailureTracker {
   /** Describes an exception and its causes, even if their {@code getMessage} throws. */
   public static String describe(Throwable thrown) {
     StringBuilder text = new StringBuilder();
-    Throwable unused =
+    Throwable _ =
         UserCodeGuard.attempt(() -> {
           text.append(thrown);
           List<Throwable> causes = CauseChain.of(thrown.getCause());

@@ -107,7 +107,7 @@ public final class RealEnvironment implements NodeEnvironment {
   }
 
   private void scheduleScaleUp(Runnable task) {
-    Runnable unused = schedule(nanoTime() + SCALE_UP_DELAY_NANOS, task);
+    var _ = schedule(nanoTime() + SCALE_UP_DELAY_NANOS, task);
   }
 
   @Override

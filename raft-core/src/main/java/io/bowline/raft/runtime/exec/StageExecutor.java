@@ -221,6 +221,7 @@ final class StageExecutor implements Executor {
    * Whether the given task is the one running on this thread. A task resubmits itself only as its
    * last action, so this thread is about to be free to run it again.
    */
+  @SuppressWarnings("ReferenceEquality") // compares identities
   private boolean isResubmittingItself(Runnable task) {
     return Thread.currentThread() instanceof Worker own
         && own.belongsTo(this)

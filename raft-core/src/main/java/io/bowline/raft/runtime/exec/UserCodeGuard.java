@@ -142,7 +142,7 @@ public final class UserCodeGuard {
    */
   public static void clearInterrupt(boolean interruptedBefore) {
     if (!interruptedBefore && Thread.currentThread().isInterrupted()) {
-      boolean unused = Thread.interrupted();
+      var _ = Thread.interrupted();
     }
   }
 

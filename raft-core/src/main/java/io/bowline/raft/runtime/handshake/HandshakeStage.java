@@ -355,7 +355,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
       return;
     }
     retryScheduled = true;
-    Runnable unused =
+    Runnable _ =
         environment.schedule(
             environment.nanoTime() + WRITE_RETRY_NANOS, () -> post(this::retryWrites));
   }
@@ -448,25 +448,25 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private final class ResultHandler implements HandshakeProtocol.Listener {
     @Override
     public void perform(BootstrapEffect action) {
-      if (action instanceof BootstrapEffect.Write write) {
-        saveBootstrapState(write.next());
-      } else if (action instanceof BootstrapEffect.Completed completed) {
-        cancelProgressLog.run();
-        publishStatus();
-        onBootstrapped.accept(completed.record());
-        protocol.onBootstrapped();
-      } else if (action instanceof BootstrapEffect.Excluded out) {
-        reportFailure(config.self(), out.reason());
-      } else if (action instanceof BootstrapEffect.DuplicateNodeId twins) {
-        reportFailure(
-            twins.id(), "two replicas with the same node ID are connected: " + twins.addresses());
-      } else if (action instanceof BootstrapEffect.WakeAt at) {
-        cancelBootstrapTimer =
-            environment.schedule(
-                at.deadlineNanos(),
-                () -> post(() -> protocol.perform(bootstrap.onTimer(environment.nanoTime()))));
-      } else {
-        throw new AssertionError("unhandled bootstrap action " + action);
+      switch (action) {
+        case BootstrapEffect.Write write -> saveBootstrapState(write.next());
+        case BootstrapEffect.Completed completed -> {
+          cancelProgressLog.run();
+          publishStatus();
+          onBootstrapped.accept(completed.record());
+          protocol.onBootstrapped();
+        }
+        case BootstrapEffect.Excluded out -> reportFailure(config.self(), out.reason());
+        case BootstrapEffect.DuplicateNodeId twins ->
+            reportFailure(
+                twins.id(),
+                "two replicas with the same node ID are connected: " + twins.addresses());
+        case BootstrapEffect.WakeAt at ->
+            cancelBootstrapTimer =
+                environment.schedule(
+                    at.deadlineNanos(),
+                    () -> post(() -> protocol.perform(bootstrap.onTimer(environment.nanoTime()))));
+        default -> throw new AssertionError("unhandled bootstrap action " + action);
       }
     }
 

@@ -86,7 +86,7 @@ public final class RefusalCounters {
   private void publishEvent(int kind) {
     if (events.hasSubscribers()
         && throttles
-                .computeIfAbsent(kind, unused -> new LogThrottle(EVENT_INTERVAL_NANOS))
+                .computeIfAbsent(kind, _ -> new LogThrottle(EVENT_INTERVAL_NANOS))
                 .acquire(clock.getAsLong())
             != LogThrottle.SUPPRESSED) {
       events.publish(

@@ -105,7 +105,7 @@ final class SnapshotSender {
    */
   synchronized Message.@Nullable SnapshotChunk nextChunk(Effect.SendSnapshot request)
       throws IOException {
-    boolean unused = closeIdleTransfers();
+    var _ = closeIdleTransfers();
     Backoff failed = backoffs.get(request.to());
     if (failed != null && environment.nanoTime() - failed.retryAt() < 0) {
       return null;
@@ -261,7 +261,7 @@ final class SnapshotSender {
    * @return the peer, or null if there is no such transfer
    */
   synchronized @Nullable NodeId abortTransfer(long index) {
-    boolean unused = closeIdleTransfers();
+    var _ = closeIdleTransfers();
     for (Map.Entry<Peer, OpenTransfer> one : transfers.entrySet()) {
       SnapshotReader reader = one.getValue().reader();
       if (reader.meta().last().index() <= index) {

@@ -127,7 +127,7 @@ public final class SnapshotTransfer {
           if (pause == 0) {
             raftStage.accept(result);
           } else {
-            Runnable unused =
+            Runnable _ =
                 environment.schedule(
                     environment.nanoTime() + pause, () -> raftStage.accept(result));
           }
@@ -383,7 +383,7 @@ public final class SnapshotTransfer {
   public long compactableIndex(SnapshotFiles files, LongUnaryOperator logBytesAfter) {
     SnapshotSender open = sender;
     if (open != null) {
-      boolean unused = open.closeIdleTransfers();
+      var _ = open.closeIdleTransfers();
     }
     // The pinned log grows with the time that a transfer takes, and so with the state. A fixed
     // limit would therefore allow a large state no pinned log at all.

@@ -41,7 +41,7 @@ public final class ProposalTracer {
               () -> {
                 Tracer.Span span = configured.submitted(group);
                 if (span != null) {
-                  CompletableFuture<?> unused = outcome.thenAccept(span::ended);
+                  CompletableFuture<?> _ = outcome.thenAccept(span::ended);
                   startTrace(proposal, span.context());
                 }
               });

@@ -3,7 +3,6 @@ package io.bowline.raft.storage.shared;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.protocol.CorruptFrameException;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.shared.format.BlockHeader;
@@ -86,7 +85,7 @@ final class SharedLogReplayer {
               .group();
       try {
         // Decode the vote now, so that a malformed one is reported like any other record.
-        Ballot unused = MetadataCodec.ballot(values.get(owner, RecordKind.BALLOT));
+        var _ = MetadataCodec.ballot(values.get(owner, RecordKind.BALLOT));
         contents.add(
             id,
             replayerFor(owner)

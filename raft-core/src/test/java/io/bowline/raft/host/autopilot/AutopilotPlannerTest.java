@@ -169,30 +169,31 @@ class AutopilotPlannerTest {
 
     /** Takes a change as far as its first entry, as if a new leader then planned again. */
     void apply(Action action, MemberChange change) {
-      if (change instanceof MemberChange.AddLearner add) {
-        boolean invites = action == Action.INVITE;
-        hosts.put(
-            add.id(),
-            invites ? new Host(null, Condition.EMPTY) : new Host(Role.LEARNER, Condition.ABLE));
-      } else if (change instanceof MemberChange.Replace replace) {
-        Host lost = host(replace.id());
-        boolean begins = lost.role() == Role.VOTER && !lost.isBeingReplaced();
-        hosts.put(
-            replace.id(), new Host(lost.role(), begins ? Condition.SUCCEEDED : Condition.ABLE));
-      } else if (change instanceof MemberChange.Promote promote) {
-        setRole(promote.id(), Role.VOTER);
-      } else if (change instanceof MemberChange.Demote demote) {
-        setRole(demote.id(), Role.LEARNER);
-      } else if (change instanceof MemberChange.Remove remove) {
-        setRole(remove.id(), null);
-      } else {
-        NodeId id = ((MemberChange.RemoveLearner) change).id();
-        boolean isSuccessor = host(id).isBeingReplaced();
-        hosts.put(
-            id,
-            isSuccessor
-                ? new Host(Role.VOTER, Condition.SILENT)
-                : new Host(null, host(id).condition()));
+      switch (change) {
+        case MemberChange.AddLearner add -> {
+          boolean invites = action == Action.INVITE;
+          hosts.put(
+              add.id(),
+              invites ? new Host(null, Condition.EMPTY) : new Host(Role.LEARNER, Condition.ABLE));
+        }
+        case MemberChange.Replace replace -> {
+          Host lost = host(replace.id());
+          boolean begins = lost.role() == Role.VOTER && !lost.isBeingReplaced();
+          hosts.put(
+              replace.id(), new Host(lost.role(), begins ? Condition.SUCCEEDED : Condition.ABLE));
+        }
+        case MemberChange.Promote promote -> setRole(promote.id(), Role.VOTER);
+        case MemberChange.Demote demote -> setRole(demote.id(), Role.LEARNER);
+        case MemberChange.Remove remove -> setRole(remove.id(), null);
+        default -> {
+          NodeId id = ((MemberChange.RemoveLearner) change).id();
+          boolean isSuccessor = host(id).isBeingReplaced();
+          hosts.put(
+              id,
+              isSuccessor
+                  ? new Host(Role.VOTER, Condition.SILENT)
+                  : new Host(null, host(id).condition()));
+        }
       }
     }
 

@@ -44,7 +44,7 @@ public final class PauseSkippingEnvironment extends ForwardingEnvironment {
 
   private void tick() {
     long unusedTime = nanoTime();
-    Runnable unused = real.schedule(real.nanoTime() + TICK_NANOS, this::tick);
+    Runnable _ = real.schedule(real.nanoTime() + TICK_NANOS, this::tick);
   }
 
   @Override

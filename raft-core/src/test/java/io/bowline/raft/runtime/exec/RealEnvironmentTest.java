@@ -23,7 +23,7 @@ class RealEnvironmentTest {
 
       long deadline = now + TimeUnit.MILLISECONDS.toNanos(50);
       CompletableFuture<Long> firedAt = new CompletableFuture<>();
-      Runnable unused = real.schedule(deadline, () -> firedAt.complete(real.nanoTime()));
+      Runnable _ = real.schedule(deadline, () -> firedAt.complete(real.nanoTime()));
       assertThat(firedAt.get(30, TimeUnit.SECONDS)).isGreaterThanOrEqualTo(deadline);
     }
   }

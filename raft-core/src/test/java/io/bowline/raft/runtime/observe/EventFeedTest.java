@@ -22,7 +22,7 @@ class EventFeedTest {
 
   @Test
   void slowSubscriberLosesTheOldestEventsAndIsToldHowMany() {
-    Runnable unused = feed.subscribe(event -> texts.add(event.text()));
+    Runnable _ = feed.subscribe(event -> texts.add(event.text()));
     for (int i = 0; i < 1_026; i++) {
       feed.publish(RaftEvent.Kind.DISK, "event " + i);
     }
@@ -62,7 +62,7 @@ class EventFeedTest {
           counters.publishMetrics(metrics);
         };
     refuse.run();
-    Runnable unused = feed.subscribe(event -> texts.add(event.text()));
+    Runnable _ = feed.subscribe(event -> texts.add(event.text()));
     refuse.run();
     refuse.run();
     environment.advance(SECOND);

@@ -11,7 +11,7 @@ public final class EventFeeds {
   /** Returns a feed that adds its events to the list. */
   public static EventFeed recordingTo(List<RaftEvent> events, GuardedEnvironment environment) {
     EventFeed feed = new EventFeed(environment);
-    Runnable unused = feed.subscribe(events::add);
+    Runnable _ = feed.subscribe(events::add);
     return feed;
   }
 }

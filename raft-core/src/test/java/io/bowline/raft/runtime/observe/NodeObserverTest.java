@@ -33,7 +33,7 @@ class NodeObserverTest {
     node = ManuallySteppedNode.startLeader(environment);
     observer = node.runtime.observer();
     metrics = node.metrics.values;
-    Runnable unused =
+    Runnable _ =
         observer.events().subscribe(event -> events.add(event.kind() + " " + event.text()));
   }
 

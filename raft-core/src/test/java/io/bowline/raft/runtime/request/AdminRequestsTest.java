@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -109,7 +108,7 @@ class AdminRequestsTest {
     environment.run();
 
     submitChange(requests, ADD); // still queued when the node closes
-    CompletableFuture<?> unused = node.runtime.close(0);
+    var _ = node.runtime.close(0);
     environment.run();
 
     assertThat(environment.timers()).isZero();

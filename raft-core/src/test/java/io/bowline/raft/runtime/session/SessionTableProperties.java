@@ -43,24 +43,29 @@ class SessionTableProperties {
     for (Step step : script) {
       index++;
       time += TimeUnit.SECONDS.toNanos(step.elapsed());
-      if (step.kind() == Kind.OPEN) {
-        boolean opened =
-            table.open(index, new SessionOpening(SessionTableTest.key(index), ""), time) == null;
-        assertThat(opened).isEqualTo(model.open(index, time));
-      } else if (step.kind() == Kind.SETTINGS) {
-        GroupSettings settings = step.sequence() % 2 == 0 ? WIDE : TIGHT;
-        table.settings(settings);
-        model.settings(settings);
-      } else if (step.kind() == Kind.CLOSE) {
-        SessionHeader header = model.header(step, index);
-        assertThat(table.close(header, time)).isEqualTo(model.close(header, time));
-      } else {
-        SessionHeader header = model.header(step, index);
-        Verdict verdict = table.lookup(header, time);
-        assertThat(verdict).isEqualTo(model.lookup(header, time));
-        if (verdict == Verdict.Plain.FRESH) {
-          table.record(header, index, step.reply());
-          model.record(header, index, step.reply());
+      switch (step.kind()) {
+        case Kind.OPEN -> {
+          boolean opened =
+              table.open(index, new SessionOpening(SessionTableTest.key(index), ""), time) == null;
+          assertThat(opened).isEqualTo(model.open(index, time));
+        }
+        case Kind.SETTINGS -> {
+          GroupSettings settings = step.sequence() % 2 == 0 ? WIDE : TIGHT;
+          table.settings(settings);
+          model.settings(settings);
+        }
+        case Kind.CLOSE -> {
+          SessionHeader header = model.header(step, index);
+          assertThat(table.close(header, time)).isEqualTo(model.close(header, time));
+        }
+        default -> {
+          SessionHeader header = model.header(step, index);
+          Verdict verdict = table.lookup(header, time);
+          assertThat(verdict).isEqualTo(model.lookup(header, time));
+          if (verdict == Verdict.Plain.FRESH) {
+            table.record(header, index, step.reply());
+            model.record(header, index, step.reply());
+          }
         }
       }
       assertThat(table.size()).isEqualTo(model.sessions.size());

@@ -46,7 +46,6 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -479,7 +478,7 @@ class ArchiveCommandTest {
 
   private void submit(Callable<Integer> task) {
     archiver = Executors.newSingleThreadExecutor();
-    Future<?> unused = archiver.submit(task);
+    var _ = archiver.submit(task);
   }
 
   private void stopArchiver() throws InterruptedException {

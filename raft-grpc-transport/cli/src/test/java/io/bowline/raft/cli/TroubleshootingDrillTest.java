@@ -346,7 +346,7 @@ class TroubleshootingDrillTest {
         .atMost(PATIENCE)
         .untilAsserted(() -> {
           for (int i = 0; i < 100; i++) {
-            var unused = leader().node.propose("x".repeat(200));
+            var _ = leader().node.propose("x".repeat(200));
           }
           assertion.run();
         });

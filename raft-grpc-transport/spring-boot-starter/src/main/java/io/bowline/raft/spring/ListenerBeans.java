@@ -86,6 +86,7 @@ final class ListenerBeans implements SmartInitializingSingleton {
     catchUp.start();
   }
 
+  @SuppressWarnings("ReferenceEquality") // compares identities
   private void deliverWaitingEvents(List<RaftListener> beans) {
     List<RaftListener> late =
         beans.stream().filter(bean -> early.stream().noneMatch(other -> other == bean)).toList();

@@ -218,7 +218,7 @@ final class CounterProcess {
     }
     HostDirectory shared = null;
     if (number % 2 == 1) {
-      shared = host.directory(data, STORAGE, (unused, id) -> describe(host));
+      shared = host.directory(data, STORAGE, (_, id) -> describe(host));
       group.storage(shared.place(GROUP));
     } else {
       group.directory(data);

@@ -126,7 +126,7 @@ class DeclaredServiceTest {
   }
 
   private String haltAfterBan() {
-    var unused = cluster.client().submit(BAN, "mallory");
+    var _ = cluster.client().submit(BAN, "mallory");
     return await().until(() -> status().haltedBecause(), Objects::nonNull);
   }
 

@@ -132,7 +132,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
               .snapshots(SnapshotConfig.defaults().withEveryLogBytes(50_000));
       if (id.equals("n1")) {
         group.storage(
-            host.directory(directory.resolve(id), STORAGE, (unused, name) -> group).place(GROUP));
+            host.directory(directory.resolve(id), STORAGE, (_, name) -> group).place(GROUP));
       } else {
         group.directory(directory.resolve(id));
       }

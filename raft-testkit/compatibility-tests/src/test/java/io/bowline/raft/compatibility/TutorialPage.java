@@ -36,7 +36,7 @@ record TutorialPage(String text) {
     Map<String, String> ports = new HashMap<>();
     return new TutorialPage(
         PORT.matcher(text)
-            .replaceAll(port -> ports.computeIfAbsent(port.group(), unused -> freePort())));
+            .replaceAll(port -> ports.computeIfAbsent(port.group(), _ -> freePort())));
   }
 
   private static String freePort() {

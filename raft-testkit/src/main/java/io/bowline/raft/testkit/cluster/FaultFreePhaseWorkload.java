@@ -145,7 +145,7 @@ final class FaultFreePhaseWorkload<C, R> {
     call.setTimeout(NodeSettings.PROPOSAL_TIMEOUT.toNanos());
     CompletableFuture<Outcome<R>> future = call.send(propose, node::read);
     history.sent(call);
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         future.whenComplete((outcome, thrown) -> {
           if (!life.isDead()) {
             history.returned(call, outcome, thrown);
@@ -168,7 +168,7 @@ final class FaultFreePhaseWorkload<C, R> {
 
   private void openSession() {
     FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.OPENING, slot);
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         node.openSession()
             .whenComplete((outcome, thrown) -> {
               if (!life.isDead() && asked != null) {
@@ -216,7 +216,7 @@ final class FaultFreePhaseWorkload<C, R> {
       return;
     }
     FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.REPEATED, slot);
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         call.send(value -> in.propose(sequence, value), node::read)
             .whenComplete((outcome, thrown) -> {
               in.forget(sequence);

@@ -110,7 +110,7 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     Transfer transfer = new Transfer(machine, life, to);
     open.add(transfer);
     simulation.run(() -> {
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           (to == null ? node.admin().transfer() : node.admin().transfer(to))
               .whenComplete((reported, thrown) -> {
                 if (!life.isDead()) {

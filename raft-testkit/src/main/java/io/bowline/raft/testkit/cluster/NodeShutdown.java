@@ -40,7 +40,7 @@ final class NodeShutdown {
 
   void begin() {
     simulation.run(() -> {
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           process
               .close()
               .thenRun(

@@ -189,7 +189,7 @@ public final class OperatorRequest {
     change.recordSentTo(leader);
     trace(leader, "operator requests " + change);
     simulation.run(() -> {
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           submit(node.admin())
               .whenComplete((reported, thrown) -> {
                 if (!life.isDead()) {

@@ -159,6 +159,7 @@ public final class ServedGroup<C, R> {
             random.split("in calm"));
   }
 
+  @SuppressWarnings("ReferenceEquality") // compares identities
   private Codec<C> commandCodec(Served<C, R> version) {
     Codec<C> current = service.leaderCommands().codec(machine.slot());
     if (version == service.application()) {
@@ -168,7 +169,7 @@ public final class ServedGroup<C, R> {
     return Codec.of(
         current::encode,
         bytes -> {
-          C unused = old.decode(bytes.duplicate());
+          var _ = old.decode(bytes.duplicate());
           return current.decode(bytes);
         });
   }

@@ -176,7 +176,7 @@ public final class SimulatedClient<C, R> {
     call.setTimeout(settings.timeoutNanos());
     CompletableFuture<Outcome<R>> future = call.send(current::submit, current::query);
     history.sent(call);
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         future.whenComplete((outcome, thrown) -> {
           if (!process.isDead()) {
             inFlight--;

@@ -66,7 +66,7 @@ public final class Simulation {
 
   /** The latest logged exception for each redacted text. A text precedes those that it contains. */
   private final Map<String, Throwable> loggedExceptions =
-      new TreeMap<>(Comparator.comparing(String::length).reversed().thenComparing(text -> text));
+      new TreeMap<>(Comparator.comparingInt(String::length).reversed().thenComparing(text -> text));
 
   private boolean capturingLogs;
 
@@ -120,6 +120,7 @@ public final class Simulation {
   }
 
   /** Returns whether an observer is set. Without one, callers can skip formatting descriptions. */
+  @SuppressWarnings("ReferenceEquality") // compares identities
   public boolean isObserved() {
     return observer != RunObserver.NONE;
   }

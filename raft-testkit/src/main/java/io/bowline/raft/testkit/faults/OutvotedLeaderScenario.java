@@ -72,7 +72,7 @@ final class OutvotedLeaderScenario {
       cluster
           .simulation()
           .run(() -> {
-            var unused = node.status().thenAccept(this::onStatus);
+            var _ = node.status().thenAccept(this::onStatus);
           });
       injector.schedule(POLL_NANOS, this::awaitVerdict);
     }

@@ -107,6 +107,7 @@ final class CounterexampleMinimizer<S, I, O> {
    * Returns whether the list contains this very object. {@code equals} would not do, because a
    * history may contain distinct but equal operations.
    */
+  @SuppressWarnings("ReferenceEquality") // compares identities
   private static <T> boolean containsInstance(List<T> some, T one) {
     for (T each : some) {
       if (each == one) {

@@ -125,8 +125,7 @@ final class PeerDialer {
     }
     SimulatedTransport other = network.endpoint(targetSlot);
     boolean reached =
-        targetSlot != null
-            && other != null
+        other != null
             && targetSlot != transport.slot()
             && !network.refuses(targetSlot)
             && !network.isBlocked(transport.slot(), targetSlot)

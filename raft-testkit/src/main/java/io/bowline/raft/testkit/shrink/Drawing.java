@@ -2,7 +2,6 @@ package io.bowline.raft.testkit.shrink;
 
 import io.bowline.raft.testkit.Application;
 import io.bowline.raft.testkit.RunPlan;
-import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.picture.RunPicture;
 import java.io.IOException;
@@ -32,7 +31,7 @@ public final class Drawing {
             plan.nodes() == 0 ? RunPlan.MAX_NODES : plan.nodes(),
             plan.clients() == 0 ? RunPlan.MAX_CLIENTS : plan.clients());
     try {
-      RunReport unused = new SimulatedRun(plan, picture, application).run();
+      var _ = new SimulatedRun(plan, picture, application).run();
     } catch (RuntimeException | AssertionError thrown) {
       // The replayed run is expected to fail. Ignore the exception and draw the events that led up
       // to it.

@@ -26,7 +26,7 @@ final class LedgerTask implements LeaderTask<LedgerOp, LedgerAnswer> {
 
   private static void propose(Leadership<LedgerOp, LedgerAnswer> leadership, int count) {
     if (count > 0) {
-      var unused = leadership.propose(COMMAND).thenRun(() -> propose(leadership, count - 1));
+      var _ = leadership.propose(COMMAND).thenRun(() -> propose(leadership, count - 1));
     }
   }
 }

@@ -79,7 +79,7 @@ class ClusterEdgeCasesTest {
     SimulatedNode node = idleFollower(startCluster());
     SimulatedEnvironment environment = environment(node);
     node.stop();
-    Runnable unused = environment.schedule(environment.nanoTime() + 3_600_000_000_000L, () -> {});
+    Runnable _ = environment.schedule(environment.nanoTime() + 3_600_000_000_000L, () -> {});
 
     assertViolation("CLOSED_IS_STILL", () -> simulation.run(Duration.ofSeconds(2)));
   }

@@ -110,7 +110,7 @@ class IdleGroupCatchUpTest {
             ((RaftNode<LedgerOp, LedgerAnswer>) node)::propose,
             ((RaftNode<LedgerOp, LedgerAnswer>) node)::read);
     history.sent(call);
-    var unused =
+    var _ =
         future.whenComplete((outcome, thrown) -> {
           committed += outcome instanceof Outcome.Committed ? 1 : 0;
           history.returned(call, outcome, thrown);

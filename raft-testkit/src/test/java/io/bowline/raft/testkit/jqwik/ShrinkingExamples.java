@@ -191,7 +191,7 @@ final class ShrinkingExamples {
       ServiceUnderTest<Long, Long, EchoStateMachine> service =
           ServiceUnderTest.of(
                   () -> {
-                    int unused = starts.incrementAndGet();
+                    var _ = starts.incrementAndGet();
                     return new EchoStateMachine();
                   },
                   Codec.int64(),

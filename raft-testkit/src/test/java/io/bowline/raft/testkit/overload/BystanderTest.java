@@ -18,7 +18,7 @@ class BystanderTest {
   private final List<Outcome<Integer>> jobOutcomes = new ArrayList<>();
 
   private void submitForEver(RaftClient<Integer, Integer> job) {
-    var unused =
+    var _ =
         job.submit(1)
             .thenAccept(outcome -> {
               jobOutcomes.add(outcome);
@@ -27,7 +27,7 @@ class BystanderTest {
   }
 
   private void submitOnce(RaftClient<Integer, Integer> job) {
-    var unused = job.submit(1).thenAccept(jobOutcomes::add);
+    var _ = job.submit(1).thenAccept(jobOutcomes::add);
   }
 
   /** Starts three clients that together ask for twice the capacity. */

@@ -74,7 +74,7 @@ final class Callers {
 
   private void attempt(
       Supplier<CompletableFuture<Outcome<Integer>>> call, Period counted, int triesLeft) {
-    var unused =
+    var _ =
         call.get()
             .thenAccept(outcome -> {
               if (outcome.hasReply()) {

@@ -164,7 +164,7 @@ final class MessageTargets {
 
     @Override
     public void run(byte[] input) {
-      HostMessage unused = HostMessageCodec.decode(Payload.of(input));
+      var _ = HostMessageCodec.decode(Payload.of(input));
     }
   }
 }

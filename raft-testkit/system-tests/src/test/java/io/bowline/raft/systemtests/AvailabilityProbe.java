@@ -28,7 +28,7 @@ final class AvailabilityProbe implements AutoCloseable {
 
   private void probe() {
     CounterHistory.PendingCall pendingCall = history.beginAdd(clientId, COUNTER, 1);
-    var unused =
+    var _ =
         client
             .submit(new Command(COUNTER, 1))
             .whenComplete((outcome, failure) -> {

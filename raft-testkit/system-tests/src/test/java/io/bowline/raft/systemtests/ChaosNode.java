@@ -160,7 +160,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
       case "snapshot" -> {
         // Do not wait for the snapshot. The test process polls this node's status to see when it
         // is complete.
-        var unused = node.snapshot();
+        var _ = node.snapshot();
       }
       default -> {} // any other request only returns the status
     }

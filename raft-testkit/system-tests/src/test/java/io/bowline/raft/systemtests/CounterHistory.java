@@ -53,7 +53,7 @@ final class CounterHistory {
     }
 
     void completeFrom(CompletableFuture<ClientReply> answer) {
-      var unused =
+      var _ =
           answer.thenAccept(reply -> {
             if (reply instanceof ClientReply.Done done) {
               returned(SingleNodeClient.value(done));

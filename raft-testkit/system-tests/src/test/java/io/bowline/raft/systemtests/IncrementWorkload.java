@@ -98,7 +98,7 @@ final class IncrementWorkload implements AutoCloseable {
     return client
         .submit(new Command(name, amount))
         .exceptionally(failure -> new Outcome.Unknown<>(failure.toString()))
-        .whenComplete((outcome, unused) -> {
+        .whenComplete((outcome, _) -> {
           pendingCall.complete(outcome);
           long end = System.nanoTime();
           calls.add(new Call(name, amount, sent, end, outcome));

@@ -83,6 +83,7 @@ class MetadataChaosTest {
   private final List<ResourceTrend> trends = List.of(heap, threads, descriptors, disk);
 
   /** Runs the test without JUnit. The exit code is 1 if it fails. */
+  @SuppressWarnings("JUnitMethodInvoked") // runs a test outside JUnit on purpose
   public static void main(String[] args) throws IOException {
     new MetadataChaosTest().serviceStaysCorrectUnderAllFaults();
   }

@@ -309,7 +309,7 @@ final class MetadataCluster implements AutoCloseable {
     responsive.add(host);
     monitor.count("process starts");
     NodeProcess process = nodes.process(host);
-    var unused =
+    var _ =
         ProcessHandle.of(process.pid())
             .map(ProcessHandle::onExit)
             .orElseGet(() -> CompletableFuture.completedFuture(null))

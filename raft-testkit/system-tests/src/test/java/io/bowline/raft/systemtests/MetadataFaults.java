@@ -177,7 +177,7 @@ final class MetadataFaults {
             .filter(one -> !kind.restartsHost() || one != MetadataCluster.LONG_LIVED_HOST)
             .findFirst()
             .orElseThrow();
-    spared.remove((Integer) host);
+    spared.remove(/* element */ (Integer) host);
     // A host can lose its replica of a placed group at any time during a move.
     String group =
         pick(
@@ -196,7 +196,7 @@ final class MetadataFaults {
       case KILL -> kill(host);
       case PAUSE -> pause(host);
       case PARTITION ->
-          partition(random.nextBoolean() ? Set.of(host) : Set.of(host, spared.remove(0)));
+          partition(random.nextBoolean() ? Set.of(host) : Set.of(host, spared.removeFirst()));
       case LONG_ROUND_TRIPS -> delayTraffic();
       case FLIP_BIT_WHILE_RUNNING -> flipBitWhileRunning(host);
       case FLIP_BIT_WHILE_STOPPED -> flipBitWhileStopped(host);

@@ -61,8 +61,7 @@ final class PowerCutHost {
       RocksService.withoutSafeguards()
           .command(WRITE, PowerCutHost::write)
           .scan(
-              APPLIED,
-              (view, unused) -> view.scan(IDS).map(Map.Entry::getValue).collect(joining(" ")));
+              APPLIED, (view, _) -> view.scan(IDS).map(Map.Entry::getValue).collect(joining(" ")));
 
   private PowerCutHost() {}
 

@@ -121,7 +121,7 @@ final class ReleaseHost {
         arguments.hostBuilder("shop").transport(transport).autopilot(hosts).open()) {
       Runtime.getRuntime().addShutdownHook(new Thread(host::close));
       transport.serveAdmin(host);
-      var unused =
+      var _ =
           host.group(GROUP, factory)
               .config(RaftConfig.builder().electionTimeout(Duration.ofSeconds(3)).build())
               .directory(arguments.data())

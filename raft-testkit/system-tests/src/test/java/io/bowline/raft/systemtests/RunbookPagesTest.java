@@ -259,7 +259,7 @@ class RunbookPagesTest {
   void droppingACommandKeepsTheEarlierWrites() throws Exception {
     bootstrap(/* hasHostDirectories= */ false);
     try (var client = cluster.root("n1").openClient()) {
-      var unused = client.submit(ShopCluster.APPEND, "");
+      var _ = client.submit(ShopCluster.APPEND, "");
       await().atMost(TIMEOUT).until(this::hasGroupHalted);
     }
     String entry = find("--stop-before (\\d+@\\d+)", haltMessages()).group(1);

@@ -35,7 +35,7 @@ final class StolenTime implements AutoCloseable {
   private long[] previousTicks = readTicks();
 
   StolenTime() {
-    var unused = sampler.scheduleAtFixedRate(this::sample, 1, 1, TimeUnit.SECONDS);
+    var _ = sampler.scheduleAtFixedRate(this::sample, 1, 1, TimeUnit.SECONDS);
   }
 
   private static long[] readTicks() {

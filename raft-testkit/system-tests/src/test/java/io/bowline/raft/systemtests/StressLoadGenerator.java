@@ -56,7 +56,7 @@ final class StressLoadGenerator implements AutoCloseable {
             TICK,
             perSecond,
             () -> {
-              var unused = propose(add);
+              var _ = propose(add);
             });
     stopLoad = pacer::close;
   }

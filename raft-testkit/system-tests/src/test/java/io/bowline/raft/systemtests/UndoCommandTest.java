@@ -188,7 +188,7 @@ class UndoCommandTest {
   private void writeUntilStopped(RaftClient<?, ?> client) {
     long key = lastKey.incrementAndGet();
     submitted.put(key, Instant.now());
-    var unused =
+    var _ =
         client
             .submit(RowsHost.ADD, key)
             .thenAcceptAsync(outcome -> {

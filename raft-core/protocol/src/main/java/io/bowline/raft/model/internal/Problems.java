@@ -23,6 +23,7 @@ public final class Problems {
   }
 
   /** Records a problem if the condition is false. The message is formatted only in that case. */
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would add a dependency
   public void unless(boolean holds, String format, @Nullable Object... values) {
     if (!holds) {
       found.add(String.format(Locale.ROOT, format, values));

@@ -149,7 +149,7 @@ public final class DatabaseOwnership {
     Optional<String> newest =
         disk.list(directory).stream()
             .filter(name -> name.matches("OPTIONS-[0-9]+"))
-            .max(Comparator.comparing(String::length).thenComparing(Comparator.naturalOrder()));
+            .max(Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()));
     return newest.isPresent()
         && Files.readString(directory.resolve(newest.get()), ISO_8859_1)
             .contains("[CFOptions \"" + FAMILY_PREFIX);

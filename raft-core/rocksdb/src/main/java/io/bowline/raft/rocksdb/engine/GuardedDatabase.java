@@ -162,7 +162,7 @@ final class GuardedDatabase {
   }
 
   private void run(Lock held, NativeAction action) {
-    var unused =
+    var _ =
         call(
             held,
             () -> {

@@ -49,6 +49,7 @@ public final class HeldRows {
   }
 
   /** Returns the heap that the other instances keep in addition to this one. */
+  @SuppressWarnings("ReferenceEquality") // compares identities
   long extraBytesOf(Collection<HeldRows> others) {
     return others.stream()
         .map(other -> other.mapBytes)

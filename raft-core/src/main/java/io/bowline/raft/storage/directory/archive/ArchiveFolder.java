@@ -44,7 +44,7 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
     return parseNames(".backup", 5).stream()
         .map(n -> backup(new EntryId(n[0], n[1]), n[2], (int) n[3], (int) n[4]))
         .sorted(
-            Comparator.comparing((ArchivedBackup b) -> b.last().index())
+            Comparator.comparingLong((ArchivedBackup b) -> b.last().index())
                 .thenComparing(ArchivedBackup::date))
         .toList();
   }

@@ -45,7 +45,7 @@ public final class ArchiveVerifier {
     int done = 0;
     List<String> problems = new ArrayList<>();
     Queue<EntryStamp> stamps =
-        new PriorityQueue<>(Comparator.comparing(stamp -> stamp.id().index()));
+        new PriorityQueue<>(Comparator.comparingLong(stamp -> stamp.id().index()));
     for (ArchivedBackup backup : backups) {
       check(backup.file(), () -> stamps.add(folder.verify(backup)), problems);
       progress.accept(++done / files);

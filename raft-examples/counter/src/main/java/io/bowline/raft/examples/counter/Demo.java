@@ -253,6 +253,7 @@ final class Demo implements Callable<Integer> {
         nodeReport.number("applied"));
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would add a dependency
   private static void print(String name, String format, Object... values) {
     System.out.printf("%-14s %s%n", name, String.format(Locale.ROOT, format, values));
   }

@@ -12,16 +12,15 @@ final class ErrorReporter implements CommandLine.IExecutionExceptionHandler {
   @Override
   public int handleExecutionException(
       Exception e, CommandLine command, CommandLine.ParseResult parsed) throws Exception {
-    if (e instanceof RaftException failedStart) {
-      return report(explain(failedStart));
-    } else if (e instanceof IllegalArgumentException) {
-      return report(e.getMessage() + ". See --help");
-    } else if (e instanceof NoSuchFileException missing) {
-      return report(missing.getFile() + " does not exist: check the path");
-    } else if (e instanceof FileSystemException unusable) {
-      return report("cannot use " + unusable.getMessage() + ": check the path and its permissions");
-    }
-    throw e;
+    return switch (e) {
+      case RaftException failedStart -> report(explain(failedStart));
+      case IllegalArgumentException _ -> report(e.getMessage() + ". See --help");
+      case NoSuchFileException missing ->
+          report(missing.getFile() + " does not exist: check the path");
+      case FileSystemException unusable ->
+          report("cannot use " + unusable.getMessage() + ": check the path and its permissions");
+      default -> throw e;
+    };
   }
 
   /** Prints the message, and returns the exit code of a failed command. */

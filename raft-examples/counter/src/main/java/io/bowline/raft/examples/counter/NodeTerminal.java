@@ -44,7 +44,7 @@ public final class NodeTerminal {
     while (lines.hasNextLine()) {
       String line = lines.nextLine();
       if (!line.isBlank()) {
-        var unused = console.execute(line).thenAccept(System.out::println);
+        var _ = console.execute(line).thenAccept(System.out::println);
       }
     }
   }

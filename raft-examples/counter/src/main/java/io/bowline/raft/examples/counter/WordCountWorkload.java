@@ -69,7 +69,7 @@ final class WordCountWorkload implements AutoCloseable {
   }
 
   private void send(RaftClient<Command, List<Count>> client, int word) {
-    var unused =
+    var _ =
         client
             .submit(new Command(words.get(word), 1))
             .whenComplete((outcome, failure) -> onOutcome(client, word, outcome, failure));

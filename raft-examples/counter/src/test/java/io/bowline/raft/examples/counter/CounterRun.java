@@ -45,7 +45,7 @@ final class CounterRun {
             .asking((random, serial) -> increment(serial))
             .querying(random -> new Command("visits", 0))
             .endingWith(atEnd);
-    var unused = RaftProperty.run(plan, service);
+    var _ = RaftProperty.run(plan, service);
   }
 
   private static Command increment(long serial) {

@@ -107,7 +107,7 @@ final class WatchStream extends RequestStream<WatchRequest, WatchResponse> {
     if (slowest.isPresent() && call.isReady()) {
       long from = slowest.getAsLong();
       pendingRead = node.await(CHANGES, from, progressRequested ? Duration.ZERO : PROGRESS_WAIT);
-      var unused = pendingRead.thenAccept(outcome -> onRead(from, outcome));
+      var _ = pendingRead.thenAccept(outcome -> onRead(from, outcome));
     }
   }
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 /** The samples of docs/guide/timers-and-watches.md. */
 class BookingsTest {
   static AutoCloseable holdBestSeat(Leadership<Command, Reply> lead) {
-    var unused =
+    var _ =
         lead.propose(Bookings.HOLD, new Bookings.Claim("A1", "house"))
             .thenAccept(Outcome::orElseThrow)
             .exceptionally(failure -> {

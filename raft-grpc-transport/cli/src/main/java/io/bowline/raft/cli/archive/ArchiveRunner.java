@@ -23,7 +23,6 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -129,7 +128,7 @@ public final class ArchiveRunner implements Closeable {
           }
         };
     if (delayMillis >= 0) {
-      Future<?> unused = threads.schedule(step, delayMillis, TimeUnit.MILLISECONDS);
+      var _ = threads.schedule(step, delayMillis, TimeUnit.MILLISECONDS);
     }
   }
 

@@ -56,7 +56,7 @@ final class ArchiverOptions {
   int run(ConnectionOptions remote, Duration startTimeout, boolean isTimeoutGiven)
       throws IOException, InterruptedException {
     List<GroupId> groups = groups(remote);
-    List<String> unused = remote.nodes();
+    var _ = remote.nodes();
     if (backupAfterBytes < MIN_BACKUP_AFTER_BYTES) {
       throw remote.usageError(
           "--backup-after is " + backupAfterBytes + " bytes: give at least 1MiB");

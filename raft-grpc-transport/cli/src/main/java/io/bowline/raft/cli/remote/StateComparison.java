@@ -69,7 +69,7 @@ final class StateComparison {
       List<HashCall> followers = calls.subList(1, calls.size());
       followers.forEach(follower -> follower.thread.start());
       for (HashCall follower : followers) {
-        boolean unused = follower.accepted.await(ACCEPT_SECONDS, TimeUnit.SECONDS);
+        var _ = follower.accepted.await(ACCEPT_SECONDS, TimeUnit.SECONDS);
       }
       HashCall leader = calls.get(0);
       leader.thread.start();
@@ -106,7 +106,7 @@ final class StateComparison {
             .filter(HashCall::isHashed)
             .collect(Collectors.groupingBy(HashCall::position, TreeMap::new, Collectors.toList()));
     List<HashCall> compared =
-        byPosition.values().stream().max(Comparator.comparing(List::size)).orElse(List.of());
+        byPosition.values().stream().max(Comparator.comparingInt(List::size)).orElse(List.of());
     List<String> omitted =
         calls.stream().filter(call -> !compared.contains(call)).map(HashCall::explain).toList();
     boolean wasBusy = calls.stream().anyMatch(HashCall::wasBusy);

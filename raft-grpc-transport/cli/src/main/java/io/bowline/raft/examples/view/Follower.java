@@ -57,7 +57,7 @@ public final class Follower implements AutoCloseable {
     this.group = group;
     this.surveys = surveys;
     this.events = events;
-    Future<?> unused = scheduler.scheduleWithFixedDelay(this::poll, 0, 1, TimeUnit.SECONDS);
+    Future<?> _ = scheduler.scheduleWithFixedDelay(this::poll, 0, 1, TimeUnit.SECONDS);
   }
 
   Survey latestSurvey() {

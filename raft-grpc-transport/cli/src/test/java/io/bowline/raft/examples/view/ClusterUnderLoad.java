@@ -79,7 +79,7 @@ final class ClusterUnderLoad implements AutoCloseable {
             Duration.ofMillis(20),
             500,
             () -> {
-              var unused = client.submit("one");
+              var _ = client.submit("one");
             });
   }
 

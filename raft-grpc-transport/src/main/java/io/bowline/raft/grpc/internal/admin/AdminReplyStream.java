@@ -52,7 +52,7 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
 
   /** Registers a task to run when the stream ends for any reason. */
   void onEnd(Runnable task) {
-    CompletableFuture<?> unused = ended.thenRun(task);
+    var _ = ended.thenRun(task);
   }
 
   /** Completes once gRPC has written or discarded all replies, which is after the stream ends. */

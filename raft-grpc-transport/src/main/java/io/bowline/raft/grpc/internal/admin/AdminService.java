@@ -279,7 +279,7 @@ public final class AdminService {
                 throw new IllegalArgumentException(
                     "unknown admin request: use a client of the same version as " + "this node");
           };
-      CompletableFuture<?> unused = outcome.thenAccept(stream::finish);
+      CompletableFuture<?> _ = outcome.thenAccept(stream::finish);
     }
 
     private CompletableFuture<AdminOutcome.Builder> backUp(RaftAdmin admin) {
@@ -344,7 +344,7 @@ public final class AdminService {
                 .thenCombine(
                     space, (status, usable) -> StatusCodec.toProto(group, status, usable)));
       });
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           CompletableFuture.allOf(views.toArray(CompletableFuture<?>[]::new))
               .thenRun(() -> {
                 HostView.Builder view = hostView().setInventory(inventory);

@@ -58,7 +58,7 @@ final class AppliedEntrySender {
         var read = next.admin().readApplied(next.expected(), next.firstIndex());
         replies++;
         var unusedEnd = read.runAfterBothAsync(next.stream().closed(), this::onReplyEnded, thread);
-        var unused = read.thenApply(this::toProto).thenAccept(next.stream()::finish);
+        var _ = read.thenApply(this::toProto).thenAccept(next.stream()::finish);
       } catch (IllegalArgumentException e) {
         next.stream().finish(AdminCodec.refused("INVALID", String.valueOf(e.getMessage())));
       }

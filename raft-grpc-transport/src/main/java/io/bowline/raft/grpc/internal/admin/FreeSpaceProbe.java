@@ -40,7 +40,7 @@ final class FreeSpaceProbe implements AutoCloseable {
     if (earlier != null) {
       return earlier;
     }
-    var unused =
+    var _ =
         CompletableFuture.supplyAsync(usableBytes::getAsLong, threads)
             .whenComplete((bytes, failure) -> {
               outstanding.remove(group);

@@ -37,8 +37,7 @@ final class HostOperationRunner {
             timeout(request),
             now -> stream.offer(progress(now.replaced(), now.groups())));
     stream.onEnd(() -> call.cancel(false));
-    CompletableFuture<?> unused =
-        call.thenAccept(result -> stream.finish(outcome(host.node(), result)));
+    CompletableFuture<?> _ = call.thenAccept(result -> stream.finish(outcome(host.node(), result)));
   }
 
   static void setDrained(RaftHost host, AdminRequest request, AdminReplyStream stream) {
@@ -50,8 +49,7 @@ final class HostOperationRunner {
     CompletableFuture<HostDrain> call =
         host.drain(timeout(request), now -> stream.offer(progress(now.drained(), now.groups())));
     stream.onEnd(() -> call.cancel(false));
-    CompletableFuture<?> unused =
-        call.thenAccept(result -> stream.finish(outcome(host.node(), result)));
+    CompletableFuture<?> _ = call.thenAccept(result -> stream.finish(outcome(host.node(), result)));
   }
 
   static void setPaused(RaftHost host, boolean paused, AdminReplyStream stream) {
@@ -65,7 +63,7 @@ final class HostOperationRunner {
 
   static void destroy(RaftHost host, AdminRequest request, AdminReplyStream stream) {
     GroupId group = GroupId.of(request.getGroup());
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         GroupAdmin.of(host, timeout(request))
             .destroy(group, FoundingId.parse(request.getDestroy()), List.of(host.node()))
             .thenAccept(result ->

@@ -23,7 +23,7 @@ public final class DependencyCheck {
       requireGrpcModules(loader);
       requireMergedServices(LoadBalancerRegistry.getDefaultRegistry());
       // An older protobuf than the stated minimum may work, so try it instead of its version.
-      byte[] unused = MemberAddresses.getDefaultInstance().toByteArray();
+      var _ = MemberAddresses.getDefaultInstance().toByteArray();
       // Guava's futures are in a jar of their own, which gRPC first needs for a connection.
       Object unusedFuture = SettableFuture.create();
     } catch (LinkageError | UnsupportedOperationException e) {

@@ -96,6 +96,7 @@ final class GroupStreamBinding implements GroupLink {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // compares identities
   public void admit(Peer peer) {
     if (!peer.id().equals(peer())) {
       throw new IllegalArgumentException(

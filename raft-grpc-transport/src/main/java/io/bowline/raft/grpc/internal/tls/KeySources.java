@@ -66,7 +66,7 @@ public final class KeySources {
   /** Copies the key at once, because a key store is not safe to read while its owner changes it. */
   public CredentialSource<CertifiedKey> store(KeyStore store, Problems problems) {
     CertifiedKey key = collect("keyStore", problems, () -> fromStore(store, new char[0]));
-    return () -> new Content<>(List.of(), unused -> key);
+    return () -> new Content<>(List.of(), _ -> key);
   }
 
   public CredentialSource<CertifiedKey> manager(Supplier<? extends X509KeyManager> supplier) {

@@ -49,7 +49,7 @@ public final class TrustSources {
   /** Copies the CAs at once, because a key store is not safe to read while its owner changes it. */
   public static CredentialSource<Trust> store(KeyStore store, Problems problems) {
     Trust trust = collect("trustStore", problems, () -> fromStore(store));
-    return () -> new Content<>(List.of(), unused -> trust);
+    return () -> new Content<>(List.of(), _ -> trust);
   }
 
   public static CredentialSource<Trust> manager(Supplier<? extends X509TrustManager> supplier) {

@@ -168,41 +168,31 @@ public final class ClientReplyCodec {
       out.setLeaderAddress(address);
     }
     Refusal refusal = reply.refusal();
-    if (refusal instanceof Refusal.Overloaded over) {
-      out.setOverloaded(
-          Overloaded.newBuilder()
-              .setLimit(over.limit())
-              .setAllowed(over.allowed())
-              .setNow(over.now()));
-    } else if (refusal instanceof Refusal.NotLeader) {
-      out.setNotLeader(true);
-    } else if (refusal instanceof Refusal.Overwritten) {
-      out.setOverwritten(true);
-    } else if (refusal instanceof Refusal.DiskFull full) {
-      out.setDiskFull(full.detail());
-    } else if (refusal instanceof Refusal.TimedOut late) {
-      out.setTimedOut(late.detail());
-    } else if (refusal instanceof Refusal.SessionExpired expired) {
-      out.setSessionExpired(expired.session());
-    } else if (refusal instanceof Refusal.Closed closed) {
-      out.setClosed(closed.detail());
-    } else if (refusal instanceof Refusal.Invalid invalid) {
-      out.setInvalid(invalid.detail());
-    } else if (refusal instanceof Refusal.NotServed not) {
-      out.setNotServed(not.detail());
-    } else if (refusal instanceof Refusal.NotFounded not) {
-      out.setNotFounded(not.detail());
-    } else if (refusal instanceof Refusal.NotYet not) {
-      out.setNotYet(NotYet.newBuilder().setIndex(not.index()).setApplied(not.applied()));
-    } else if (refusal instanceof Refusal.Unconfirmed unconfirmed) {
-      out.setUnconfirmed(unconfirmed.detail());
-    } else if (refusal instanceof Refusal.OtherFounding other) {
-      out.setOtherFounding(
-          OtherFounding.newBuilder()
-              .setAsked(convertBootstrapId(other.asked()))
-              .setHere(convertBootstrapId(other.here())));
-    } else {
-      throw new AssertionError("cannot encode " + refusal);
+    switch (refusal) {
+      case Refusal.Overloaded over ->
+          out.setOverloaded(
+              Overloaded.newBuilder()
+                  .setLimit(over.limit())
+                  .setAllowed(over.allowed())
+                  .setNow(over.now()));
+      case Refusal.NotLeader _ -> out.setNotLeader(true);
+      case Refusal.Overwritten _ -> out.setOverwritten(true);
+      case Refusal.DiskFull full -> out.setDiskFull(full.detail());
+      case Refusal.TimedOut late -> out.setTimedOut(late.detail());
+      case Refusal.SessionExpired expired -> out.setSessionExpired(expired.session());
+      case Refusal.Closed closed -> out.setClosed(closed.detail());
+      case Refusal.Invalid invalid -> out.setInvalid(invalid.detail());
+      case Refusal.NotServed not -> out.setNotServed(not.detail());
+      case Refusal.NotFounded not -> out.setNotFounded(not.detail());
+      case Refusal.NotYet not ->
+          out.setNotYet(NotYet.newBuilder().setIndex(not.index()).setApplied(not.applied()));
+      case Refusal.Unconfirmed unconfirmed -> out.setUnconfirmed(unconfirmed.detail());
+      case Refusal.OtherFounding other ->
+          out.setOtherFounding(
+              OtherFounding.newBuilder()
+                  .setAsked(convertBootstrapId(other.asked()))
+                  .setHere(convertBootstrapId(other.here())));
+      default -> throw new AssertionError("cannot encode " + refusal);
     }
     return out.build();
   }

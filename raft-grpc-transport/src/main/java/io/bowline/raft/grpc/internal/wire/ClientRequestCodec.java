@@ -197,22 +197,20 @@ public final class ClientRequestCodec {
       out.writeFixed64(KEY_HIGH, key.high());
       out.writeFixed64(KEY_LOW, key.low());
     }
-    if (request instanceof ClientRequest.Command command) {
-      PeerBatchCodec.write(out, COMMAND, command.command());
-      if (command.trace() != null) {
-        out.writeMessage(TRACE, trace(command.trace()));
+    switch (request) {
+      case ClientRequest.Command command -> {
+        PeerBatchCodec.write(out, COMMAND, command.command());
+        if (command.trace() != null) {
+          out.writeMessage(TRACE, trace(command.trace()));
+        }
       }
-    } else if (request instanceof ClientRequest.Query query) {
-      PeerBatchCodec.write(out, QUERY, query.query());
-      writeReadMode(out, query.mode());
-    } else if (request instanceof ClientRequest.OpenSession) {
-      out.writeBool(OPEN, true);
-    } else if (request instanceof ClientRequest.CloseSession) {
-      out.writeBool(CLOSE, true);
-    } else if (request instanceof ClientRequest.Greet greet) {
-      out.writeMessage(GREET, greet(greet));
-    } else {
-      throw new AssertionError("cannot encode " + request);
+      case ClientRequest.Query query -> {
+        PeerBatchCodec.write(out, QUERY, query.query());
+        writeReadMode(out, query.mode());
+      }
+      case ClientRequest.OpenSession _ -> out.writeBool(OPEN, true);
+      case ClientRequest.CloseSession _ -> out.writeBool(CLOSE, true);
+      case ClientRequest.Greet greet -> out.writeMessage(GREET, greet(greet));
     }
   }
 

@@ -32,66 +32,64 @@ final class ControlMessageCodec {
   private ControlMessageCodec() {}
 
   static PacketBody encode(Message message) {
-    if (message instanceof Message.AppendReply reply && !reply.runs().isEmpty()) {
-      return PacketBody.of(PeerPacket.APPEND_REPLY_FIELD_NUMBER, withRuns(reply));
-    } else if (message instanceof Message.AppendReply reply) {
-      return new Body(PeerPacket.APPEND_REPLY_FIELD_NUMBER)
-          .set(AppendReply.REPLICATION_FIELD_NUMBER, reply.replication())
-          .set(AppendReply.MATCHED_FIELD_NUMBER, reply.matched())
-          .set(AppendReply.MATCH_INDEX_FIELD_NUMBER, reply.matchIndex())
-          .set(AppendReply.LAST_INDEX_FIELD_NUMBER, reply.lastIndex());
-    } else if (message instanceof Message.Heartbeat heartbeat) {
-      return new Body(PeerPacket.HEARTBEAT_FIELD_NUMBER)
-          .set(Heartbeat.REPLICATION_FIELD_NUMBER, heartbeat.replication())
-          .set(Heartbeat.ROUND_FIELD_NUMBER, heartbeat.round())
-          .set(Heartbeat.COMMIT_FIELD_NUMBER, heartbeat.commit())
-          .set(Heartbeat.LEASE_NANOS_FIELD_NUMBER, heartbeat.leaseNanos());
-    } else if (message instanceof Message.HeartbeatReply reply) {
-      return new Body(PeerPacket.HEARTBEAT_REPLY_FIELD_NUMBER)
-          .set(HeartbeatReply.REPLICATION_FIELD_NUMBER, reply.replication())
-          .set(HeartbeatReply.ROUND_FIELD_NUMBER, reply.round())
-          .set(HeartbeatReply.APPLIED_FIELD_NUMBER, reply.applied())
-          .set(HeartbeatReply.FULL_FIELD_NUMBER, reply.full())
-          .set(HeartbeatReply.PROMISED_NANOS_FIELD_NUMBER, reply.promisedNanos())
-          .set(HeartbeatReply.DECLINES_LEADERSHIP_FIELD_NUMBER, reply.declinesLeadership());
-    } else if (message instanceof Message.ReadIndex request) {
-      return new Body(PeerPacket.READ_INDEX_FIELD_NUMBER)
-          .set(ReadIndex.QUESTION_FIELD_NUMBER, request.question());
-    } else if (message instanceof Message.ReadIndexReply reply) {
-      return new Body(PeerPacket.READ_INDEX_REPLY_FIELD_NUMBER)
-          .set(ReadIndexReply.QUESTION_FIELD_NUMBER, reply.question())
-          .set(ReadIndexReply.INDEX_FIELD_NUMBER, reply.index());
-    } else if (message instanceof Message.Quiesce offer) {
-      return new Body(PeerPacket.QUIESCE_FIELD_NUMBER)
-          .set(Quiesce.REPLICATION_FIELD_NUMBER, offer.replication())
-          .set(Quiesce.ROUND_FIELD_NUMBER, offer.round())
-          .set(Quiesce.COMMIT_FIELD_NUMBER, offer.commit());
-    } else if (message instanceof Message.QuiesceReply reply) {
-      return new Body(PeerPacket.QUIESCE_REPLY_FIELD_NUMBER)
-          .set(QuiesceReply.ROUND_FIELD_NUMBER, reply.round());
-    } else if (message instanceof Message.PreVote request) {
-      return new Body(PeerPacket.PRE_VOTE_FIELD_NUMBER)
-          .set(PreVote.LAST_INDEX_FIELD_NUMBER, request.last().index())
-          .set(PreVote.LAST_TERM_FIELD_NUMBER, request.last().term());
-    } else if (message instanceof Message.PreVoteReply reply) {
-      return new Body(PeerPacket.PRE_VOTE_REPLY_FIELD_NUMBER)
-          .set(PreVoteReply.GRANTED_FIELD_NUMBER, reply.granted());
-    } else if (message instanceof Message.RequestVote request) {
-      return new Body(PeerPacket.REQUEST_VOTE_FIELD_NUMBER)
-          .set(RequestVote.LAST_INDEX_FIELD_NUMBER, request.last().index())
-          .set(RequestVote.LAST_TERM_FIELD_NUMBER, request.last().term())
-          .set(RequestVote.TRANSFER_FIELD_NUMBER, request.transfer());
-    } else if (message instanceof Message.VoteReply reply) {
-      return new Body(PeerPacket.VOTE_REPLY_FIELD_NUMBER)
-          .set(VoteReply.GRANTED_FIELD_NUMBER, reply.granted());
-    } else if (message instanceof Message.TimeoutNow) {
-      return new Body(PeerPacket.TIMEOUT_NOW_FIELD_NUMBER);
-    } else if (message instanceof Message.Release) {
-      return new Body(PeerPacket.RELEASE_FIELD_NUMBER);
-    } else if (message instanceof Message.ReleaseReply) {
-      return new Body(PeerPacket.RELEASE_REPLY_FIELD_NUMBER);
-    }
-    throw new AssertionError("cannot encode " + message);
+    return switch (message) {
+      case Message.AppendReply reply when !reply.runs().isEmpty() ->
+          PacketBody.of(PeerPacket.APPEND_REPLY_FIELD_NUMBER, withRuns(reply));
+      case Message.AppendReply reply ->
+          new Body(PeerPacket.APPEND_REPLY_FIELD_NUMBER)
+              .set(AppendReply.REPLICATION_FIELD_NUMBER, reply.replication())
+              .set(AppendReply.MATCHED_FIELD_NUMBER, reply.matched())
+              .set(AppendReply.MATCH_INDEX_FIELD_NUMBER, reply.matchIndex())
+              .set(AppendReply.LAST_INDEX_FIELD_NUMBER, reply.lastIndex());
+      case Message.Heartbeat heartbeat ->
+          new Body(PeerPacket.HEARTBEAT_FIELD_NUMBER)
+              .set(Heartbeat.REPLICATION_FIELD_NUMBER, heartbeat.replication())
+              .set(Heartbeat.ROUND_FIELD_NUMBER, heartbeat.round())
+              .set(Heartbeat.COMMIT_FIELD_NUMBER, heartbeat.commit())
+              .set(Heartbeat.LEASE_NANOS_FIELD_NUMBER, heartbeat.leaseNanos());
+      case Message.HeartbeatReply reply ->
+          new Body(PeerPacket.HEARTBEAT_REPLY_FIELD_NUMBER)
+              .set(HeartbeatReply.REPLICATION_FIELD_NUMBER, reply.replication())
+              .set(HeartbeatReply.ROUND_FIELD_NUMBER, reply.round())
+              .set(HeartbeatReply.APPLIED_FIELD_NUMBER, reply.applied())
+              .set(HeartbeatReply.FULL_FIELD_NUMBER, reply.full())
+              .set(HeartbeatReply.PROMISED_NANOS_FIELD_NUMBER, reply.promisedNanos())
+              .set(HeartbeatReply.DECLINES_LEADERSHIP_FIELD_NUMBER, reply.declinesLeadership());
+      case Message.ReadIndex request ->
+          new Body(PeerPacket.READ_INDEX_FIELD_NUMBER)
+              .set(ReadIndex.QUESTION_FIELD_NUMBER, request.question());
+      case Message.ReadIndexReply reply ->
+          new Body(PeerPacket.READ_INDEX_REPLY_FIELD_NUMBER)
+              .set(ReadIndexReply.QUESTION_FIELD_NUMBER, reply.question())
+              .set(ReadIndexReply.INDEX_FIELD_NUMBER, reply.index());
+      case Message.Quiesce offer ->
+          new Body(PeerPacket.QUIESCE_FIELD_NUMBER)
+              .set(Quiesce.REPLICATION_FIELD_NUMBER, offer.replication())
+              .set(Quiesce.ROUND_FIELD_NUMBER, offer.round())
+              .set(Quiesce.COMMIT_FIELD_NUMBER, offer.commit());
+      case Message.QuiesceReply reply ->
+          new Body(PeerPacket.QUIESCE_REPLY_FIELD_NUMBER)
+              .set(QuiesceReply.ROUND_FIELD_NUMBER, reply.round());
+      case Message.PreVote request ->
+          new Body(PeerPacket.PRE_VOTE_FIELD_NUMBER)
+              .set(PreVote.LAST_INDEX_FIELD_NUMBER, request.last().index())
+              .set(PreVote.LAST_TERM_FIELD_NUMBER, request.last().term());
+      case Message.PreVoteReply reply ->
+          new Body(PeerPacket.PRE_VOTE_REPLY_FIELD_NUMBER)
+              .set(PreVoteReply.GRANTED_FIELD_NUMBER, reply.granted());
+      case Message.RequestVote request ->
+          new Body(PeerPacket.REQUEST_VOTE_FIELD_NUMBER)
+              .set(RequestVote.LAST_INDEX_FIELD_NUMBER, request.last().index())
+              .set(RequestVote.LAST_TERM_FIELD_NUMBER, request.last().term())
+              .set(RequestVote.TRANSFER_FIELD_NUMBER, request.transfer());
+      case Message.VoteReply reply ->
+          new Body(PeerPacket.VOTE_REPLY_FIELD_NUMBER)
+              .set(VoteReply.GRANTED_FIELD_NUMBER, reply.granted());
+      case Message.TimeoutNow _ -> new Body(PeerPacket.TIMEOUT_NOW_FIELD_NUMBER);
+      case Message.Release _ -> new Body(PeerPacket.RELEASE_FIELD_NUMBER);
+      case Message.ReleaseReply _ -> new Body(PeerPacket.RELEASE_REPLY_FIELD_NUMBER);
+      default -> throw new AssertionError("cannot encode " + message);
+    };
   }
 
   private static AppendReply withRuns(Message.AppendReply reply) {

@@ -25,61 +25,62 @@ final class HandshakeCodec {
 
   static PacketBody encode(HandshakeMessage message) {
     String group = message.group().value();
-    if (message instanceof HandshakeMessage.Hello hello) {
-      return PacketBody.of(
-          PeerPacket.GROUP_HELLO_FIELD_NUMBER,
-          GroupHello.newBuilder()
-              .setGroup(group)
-              .setNumber(hello.number())
-              .setSelf(encodeReplica(hello.self()))
-              .setNamed(hello.named())
-              .build());
-    } else if (message instanceof HandshakeMessage.Answer answer) {
-      GroupAnswer.Builder builder =
-          GroupAnswer.newBuilder()
-              .setGroup(group)
-              .setNumber(answer.number())
-              .setSelf(encodeReplica(answer.self()))
-              .setNamed(answer.named());
-      BootId remembered = answer.remembered();
-      if (remembered != null) {
-        builder.setRemembered(encodeBootId(remembered));
+    return switch (message) {
+      case HandshakeMessage.Hello hello ->
+          PacketBody.of(
+              PeerPacket.GROUP_HELLO_FIELD_NUMBER,
+              GroupHello.newBuilder()
+                  .setGroup(group)
+                  .setNumber(hello.number())
+                  .setSelf(encodeReplica(hello.self()))
+                  .setNamed(hello.named())
+                  .build());
+      case HandshakeMessage.Answer answer -> {
+        GroupAnswer.Builder builder =
+            GroupAnswer.newBuilder()
+                .setGroup(group)
+                .setNumber(answer.number())
+                .setSelf(encodeReplica(answer.self()))
+                .setNamed(answer.named());
+        BootId remembered = answer.remembered();
+        if (remembered != null) {
+          builder.setRemembered(encodeBootId(remembered));
+        }
+        yield PacketBody.of(PeerPacket.GROUP_ANSWER_FIELD_NUMBER, builder.build());
       }
-      return PacketBody.of(PeerPacket.GROUP_ANSWER_FIELD_NUMBER, builder.build());
-    } else if (message instanceof HandshakeMessage.Confirm confirm) {
-      GroupConfirm.Builder builder =
-          GroupConfirm.newBuilder().setGroup(group).setNumber(confirm.number());
-      BootId remembered = confirm.remembered();
-      if (remembered != null) {
-        builder.setRemembered(encodeBootId(remembered));
+      case HandshakeMessage.Confirm confirm -> {
+        GroupConfirm.Builder builder =
+            GroupConfirm.newBuilder().setGroup(group).setNumber(confirm.number());
+        BootId remembered = confirm.remembered();
+        if (remembered != null) {
+          builder.setRemembered(encodeBootId(remembered));
+        }
+        yield PacketBody.of(PeerPacket.GROUP_CONFIRM_FIELD_NUMBER, builder.build());
       }
-      return PacketBody.of(PeerPacket.GROUP_CONFIRM_FIELD_NUMBER, builder.build());
-    } else if (message instanceof HandshakeMessage.Confirmed confirmed) {
-      return PacketBody.of(
-          PeerPacket.GROUP_CONFIRMED_FIELD_NUMBER,
-          GroupConfirmed.newBuilder().setGroup(group).setNumber(confirmed.number()).build());
-    } else if (message instanceof HandshakeMessage.TooOld old) {
-      return PacketBody.of(
-          PeerPacket.GROUP_TOO_OLD_FIELD_NUMBER,
-          GroupTooOld.newBuilder()
-              .setGroup(group)
-              .setNumber(old.number())
-              .setFeatureLevel(old.featureLevel())
-              .setApplicationLevel(old.applicationLevel())
-              .build());
-    } else if (message instanceof HandshakeMessage.Removed removed) {
-      return PacketBody.of(
-          PeerPacket.GROUP_REMOVED_FIELD_NUMBER,
-          GroupRemoved.newBuilder()
-              .setGroup(group)
-              .setNumber(removed.number())
-              .setIncarnationHigh(removed.directory().high())
-              .setIncarnationLow(removed.directory().low())
-              .setIndex(removed.index())
-              .build());
-    } else {
-      throw new AssertionError("cannot encode " + message);
-    }
+      case HandshakeMessage.Confirmed confirmed ->
+          PacketBody.of(
+              PeerPacket.GROUP_CONFIRMED_FIELD_NUMBER,
+              GroupConfirmed.newBuilder().setGroup(group).setNumber(confirmed.number()).build());
+      case HandshakeMessage.TooOld old ->
+          PacketBody.of(
+              PeerPacket.GROUP_TOO_OLD_FIELD_NUMBER,
+              GroupTooOld.newBuilder()
+                  .setGroup(group)
+                  .setNumber(old.number())
+                  .setFeatureLevel(old.featureLevel())
+                  .setApplicationLevel(old.applicationLevel())
+                  .build());
+      case HandshakeMessage.Removed removed ->
+          PacketBody.of(
+              PeerPacket.GROUP_REMOVED_FIELD_NUMBER,
+              GroupRemoved.newBuilder()
+                  .setGroup(group)
+                  .setNumber(removed.number())
+                  .setIncarnationHigh(removed.directory().high())
+                  .setIncarnationLow(removed.directory().low())
+                  .setIndex(removed.index())
+                  .build());
+    };
   }
 
   private static io.bowline.raft.grpc.proto.ReplicaState encodeReplica(ReplicaState state) {

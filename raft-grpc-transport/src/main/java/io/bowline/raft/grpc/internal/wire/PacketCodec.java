@@ -22,30 +22,31 @@ final class PacketCodec {
   private PacketCodec() {}
 
   static PacketBody encode(Packet packet) {
-    if (packet instanceof Packet.Raft raft) {
-      if (raft.message() instanceof Message.AppendEntries append) {
-        return new AppendEntriesCodec(append);
+    return switch (packet) {
+      case Packet.Raft raft -> {
+        if (raft.message() instanceof Message.AppendEntries append) {
+          yield new AppendEntriesCodec(append);
+        }
+        PacketBody snapshot = SnapshotCodec.encode(raft.message());
+        yield snapshot == null ? ControlMessageCodec.encode(raft.message()) : snapshot;
       }
-      PacketBody snapshot = SnapshotCodec.encode(raft.message());
-      return snapshot == null ? ControlMessageCodec.encode(raft.message()) : snapshot;
-    } else if (packet instanceof Packet.NodeHello hello) {
-      return PacketBody.of(PeerPacket.NODE_HELLO_FIELD_NUMBER, nodeHello(hello));
-    } else if (packet instanceof Packet.HostMessage content) {
-      return new PacketBody.Encoded(
-          PeerPacket.HOST_MESSAGE_FIELD_NUMBER, Payload.EMPTY, content.bytes());
-    } else if (packet instanceof Packet.Handshake handshake) {
-      return HandshakeCodec.encode(handshake.message());
-    } else if (packet instanceof Packet.Refused refused) {
-      GroupId group = refused.group();
-      return PacketBody.of(
-          PeerPacket.REFUSED_FIELD_NUMBER,
-          Refused.newBuilder()
-              .setGroup(group == null ? "" : group.value())
-              .setReason(refused.reason())
-              .setNotServed(refused.notServed())
-              .build());
-    }
-    throw new AssertionError("cannot encode " + packet);
+      case Packet.NodeHello hello ->
+          PacketBody.of(PeerPacket.NODE_HELLO_FIELD_NUMBER, nodeHello(hello));
+      case Packet.HostMessage content ->
+          new PacketBody.Encoded(
+              PeerPacket.HOST_MESSAGE_FIELD_NUMBER, Payload.EMPTY, content.bytes());
+      case Packet.Handshake handshake -> HandshakeCodec.encode(handshake.message());
+      case Packet.Refused refused -> {
+        GroupId group = refused.group();
+        yield PacketBody.of(
+            PeerPacket.REFUSED_FIELD_NUMBER,
+            Refused.newBuilder()
+                .setGroup(group == null ? "" : group.value())
+                .setReason(refused.reason())
+                .setNotServed(refused.notServed())
+                .build());
+      }
+    };
   }
 
   private static NodeHello nodeHello(Packet.NodeHello hello) {

@@ -52,6 +52,7 @@ class WireRoundTripProperties {
   }
 
   @Example
+  @SuppressWarnings("ReferenceEquality") // compares identities
   void smallAppendDoesNotRetainTheMessageThatItSharesWithALargeOne() throws IOException {
     NodeId from = NodeId.of("n1");
     List<Packet> packets = new ArrayList<>();

@@ -81,7 +81,7 @@ final class MultiGroupBenchNode {
           resume
               ? host.resumeDirectory(data, options, factory).resumeAll(count -> {})
               : host.directory(data, options, factory).bootstrapOrResumeAll(groups, count -> {});
-      var unused =
+      var _ =
           opening.thenAccept(
               outcome -> System.err.println("groups opened; failures: " + outcome.problems()));
       return;
@@ -105,7 +105,7 @@ final class MultiGroupBenchNode {
             new RaftListener() {
               @Override
               public void healthChanged(boolean serves) {
-                boolean unused = serves ? serving.add(group) : serving.remove(group);
+                var _ = serves ? serving.add(group) : serving.remove(group);
               }
 
               @Override

@@ -224,8 +224,7 @@ public final class HostileTrafficBenchmark extends Benchmark {
       throws IOException, InterruptedException {
     Window baseline = measureWindow(cluster, honest, seconds);
     String target = cluster.nodes.addresses().get(cluster.leader()).replace(':', ' ');
-    String unused =
-        attacker.ask(attack + " 127.1.0." + ++addresses + " " + target, TIMEOUT).orElseThrow();
+    var _ = attacker.ask(attack + " 127.1.0." + ++addresses + " " + target, TIMEOUT).orElseThrow();
     Window underAttack = measureWindow(cluster, honest, seconds);
     double extraSeconds = Math.min(LONG_SECONDS - seconds, MAX_EXTENSION_FACTOR * seconds);
     String first = "";

@@ -132,7 +132,7 @@ public final class OverloadBenchmark extends Benchmark {
     long begun = System.nanoTime();
     Runnable propose =
         () -> {
-          var unused = node.propose(payload).thenAccept(this::onCompletion);
+          var _ = node.propose(payload).thenAccept(this::onCompletion);
         };
     Pacer pacer = Pacer.repeating(Duration.ofNanos(TICK_NANOS), 10 * capacity, propose);
     try (pacer) {

@@ -1,6 +1,5 @@
 package io.bowline.raft.benchmarks.restart;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
@@ -163,7 +162,7 @@ public final class RecoveryBenchmark extends Benchmark {
       await(node::isLeader);
       for (long i = 0; i < count; i++) {
         window.acquire();
-        CompletableFuture<?> unused =
+        CompletableFuture<?> _ =
             node.propose(payload).thenAccept(outcome -> committed(outcome, window, bar));
       }
       window.acquire(WINDOW);
@@ -246,10 +245,20 @@ public final class RecoveryBenchmark extends Benchmark {
     dropCaches();
     double cached = readSeconds(StandardOpenOption.READ);
     dropCaches();
-    double direct = readSeconds(StandardOpenOption.READ, ExtendedOpenOption.DIRECT);
+    double direct = readSeconds(StandardOpenOption.READ, directOption());
     dropCaches();
     double scanned = scanSeconds(logs());
     return logMebibytes() / Math.min(scanned, Math.min(cached, direct));
+  }
+
+  /** Uses reflection, because javac's warning about this class cannot be suppressed. */
+  private static OpenOption directOption() {
+    try {
+      return (OpenOption)
+          Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("direct I/O needs the JDK module jdk.unsupported", e);
+    }
   }
 
   private double readSeconds(OpenOption... how) throws IOException {

@@ -70,7 +70,7 @@ public final class ManyClientsBenchmark extends Benchmark {
                 / 1e9);
         RaftClient<byte[], Long> client = cluster.clientBuilder().transport(transport).open();
         clients.add(client);
-        ScheduledFuture<?> unused =
+        ScheduledFuture<?> _ =
             scheduler.scheduleAtFixedRate(
                 () -> write(client), 0, intervalSeconds, TimeUnit.SECONDS);
         if (clients.size() % (10 * opensPerSecond) == 0 || clients.size() == count) {
@@ -97,7 +97,7 @@ public final class ManyClientsBenchmark extends Benchmark {
   private void write(RaftClient<byte[], Long> client) {
     long began = System.nanoTime();
     submitted.increment();
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         client
             .submit(new byte[32])
             .thenAccept(outcome -> {

@@ -18,7 +18,6 @@ import io.bowline.raft.testkit.workload.Ledger;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -88,7 +87,7 @@ class OperatorRequestChecksTest {
     assertSucceeds(describe());
     RaftAdmin admin = Objects.requireNonNull(cluster.node(leader).node()).admin();
     simulation.run(() -> {
-      CompletableFuture<?> unused = admin.add(NodeId.of("n9"), "nowhere:1");
+      var _ = admin.add(NodeId.of("n9"), "nowhere:1");
     });
     cluster.faultFreePhases().begin();
 

@@ -80,7 +80,7 @@ class BusySharedDiskTest {
     run(200);
 
     cluster.simulation.run(() -> {
-      var unused = leader.admin().transfer(successor.id);
+      var _ = leader.admin().transfer(successor.id);
     });
     run(1_400); // Each of the two votes takes two blocks, and the queue has seven.
 
@@ -144,7 +144,7 @@ class BusySharedDiskTest {
   private void propose(GroupId group, String command) {
     RaftNode<String, Long> leader = cluster.leader(group).node(group);
     cluster.simulation.run(() -> {
-      var unused = leader.propose(command);
+      var _ = leader.propose(command);
     });
   }
 

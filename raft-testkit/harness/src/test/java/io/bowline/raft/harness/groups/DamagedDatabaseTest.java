@@ -294,7 +294,7 @@ class DamagedDatabaseTest {
   }
 
   private static void keepWriting(RaftClient<String, Long> client) {
-    var unused = client.submit("load").thenRun(() -> keepWriting(client));
+    var _ = client.submit("load").thenRun(() -> keepWriting(client));
   }
 
   @Test
@@ -333,7 +333,7 @@ class DamagedDatabaseTest {
       long started = cluster.simulation.now();
       Outcome<Long> read =
           cluster.get(() -> {
-            var unused = cluster.leader(GROUP).node(GROUP).propose("one more");
+            var _ = cluster.leader(GROUP).node(GROUP).propose("one more");
             return damaged.node(GROUP).read("count", mode);
           });
 
@@ -739,7 +739,7 @@ class DamagedDatabaseTest {
 
     cluster.get(() -> {
       var hash = admin.hashState(applied, bytes -> {});
-      var unused = cluster.leader(GROUP).node(GROUP).admin().hashState(applied, bytes -> {});
+      var _ = cluster.leader(GROUP).node(GROUP).admin().hashState(applied, bytes -> {});
       return hash;
     });
     cluster.get(() -> admin.backup(OutputStream.nullOutputStream()));

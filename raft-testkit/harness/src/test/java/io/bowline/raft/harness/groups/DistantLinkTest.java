@@ -182,7 +182,7 @@ class DistantLinkTest {
     for (int i = 0; i < writes; i++) {
       long start = cluster.simulation.now();
       cluster.simulation.run(() -> {
-        CompletableFuture<?> unused =
+        CompletableFuture<?> _ =
             leader.propose("x").thenRun(() -> latencies.add(cluster.simulation.now() - start));
       });
       cluster.simulation.run(ROUND_TRIP.dividedBy(200));

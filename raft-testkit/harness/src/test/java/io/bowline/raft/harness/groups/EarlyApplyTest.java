@@ -139,7 +139,7 @@ class EarlyApplyTest {
     Map<String, Long> gauges = metrics.get(leader.id).values;
     stall();
     for (int i = 0; i < 3; i++) {
-      var unused = propose(GROUP, "x".repeat(3 * MIB));
+      var _ = propose(GROUP, "x".repeat(3 * MIB));
       run(50);
     }
     assertThat(gauges.get("bowline.log.cache.bytes")).isGreaterThan(9L * MIB);
@@ -203,7 +203,7 @@ class EarlyApplyTest {
     List<DatabaseContent> atUnlock = new ArrayList<>();
     onUnlock = () -> atUnlock.add(database());
 
-    var unused = call(leader.node(GROUP)::closeAsync);
+    var _ = call(leader.node(GROUP)::closeAsync);
     run(5_000);
     endStall();
 
@@ -399,7 +399,7 @@ class EarlyApplyTest {
     run(50);
 
     leadersDatabase().setFull(true);
-    var unused = call(() -> leader.node(GROUP).read("wakes the apply stage, which notices"));
+    var _ = call(() -> leader.node(GROUP).read("wakes the apply stage, which notices"));
     run(20);
     leader.disk.full(true);
     endStall();

@@ -363,7 +363,7 @@ class MetadataSnapshotTest {
 
     leader.disk.full(true);
     cluster.simulation.run(() -> {
-      var unused = leader.node(GROUP).propose("x".repeat(200_000));
+      var _ = leader.node(GROUP).propose("x".repeat(200_000));
     });
     cluster.simulation.run(Duration.ofSeconds(3));
 

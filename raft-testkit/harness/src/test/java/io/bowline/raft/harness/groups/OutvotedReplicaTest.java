@@ -189,7 +189,7 @@ class OutvotedReplicaTest {
     long after = cluster.get(cluster.leader(GROUP).node(GROUP)::status).lastIndex();
     cluster.simulation.run(() -> {
       for (Machine machine : cluster.machines) {
-        var unused = machine.node(GROUP).admin().hashState(after, bytes -> {});
+        var _ = machine.node(GROUP).admin().hashState(after, bytes -> {});
       }
     });
     run(2);
@@ -263,7 +263,7 @@ class OutvotedReplicaTest {
 
     for (int millis = 0; millis < 10_000 && !isOutvoted[0]; millis++) {
       cluster.simulation.run(() -> {
-        var unused =
+        var _ =
             node.propose("add")
                 .thenAccept(outcome -> {
                   if (isOutvoted[0]) {
@@ -301,7 +301,7 @@ class OutvotedReplicaTest {
     leader.crash();
     lagging.start();
     cluster.simulation.run(() -> {
-      var unused = lagging.host().drain(Duration.ofSeconds(1), progress -> {});
+      var _ = lagging.host().drain(Duration.ofSeconds(1), progress -> {});
     });
 
     cluster.await("the outvoted replica is elected", () -> isElected(odd));
@@ -440,7 +440,7 @@ class OutvotedReplicaTest {
                 .groups
                 .keySet()
                 .forEach(group -> {
-                  var unused = machine.node(group).propose("add");
+                  var _ = machine.node(group).propose("add");
                 })));
     run(60);
     assertThat(scans).isEqualTo(3 * 50);

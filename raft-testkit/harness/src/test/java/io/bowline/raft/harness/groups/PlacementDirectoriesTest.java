@@ -39,7 +39,7 @@ class PlacementDirectoriesTest {
   private void resume(int host, String directory) {
     Machine machine = cluster.host(host);
     machine.attempt(() -> {
-      var unused =
+      var _ =
           machine
               .host()
               .directory(Path.of("/data", directory), DamageCluster.OPTIONS, machine::describe)
@@ -94,7 +94,7 @@ class PlacementDirectoriesTest {
                 .host()
                 .directory(Path.of("/data", name), DamageCluster.OPTIONS, machine::describe));
       }
-      var unused = both.stream().map(one -> one.resumeAll(opened -> {})).toList();
+      var _ = both.stream().map(one -> one.resumeAll(opened -> {})).toList();
     });
     assertThat(both).hasSize(2).allMatch(one -> one.groups().contains(PLACED));
     return both;

@@ -14,7 +14,6 @@ import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.transport.Transport;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,7 +95,7 @@ class ReadAppliedTest {
     long applied = read(leader, 1).index();
     cluster.machines.stream().filter(other -> other != leader).forEach(Machine::crash);
     cluster.simulation.run(() -> {
-      CompletableFuture<?> unused = node.propose("never committed");
+      var _ = node.propose("never committed");
     });
     cluster.simulation.run(Duration.ofMillis(20));
 

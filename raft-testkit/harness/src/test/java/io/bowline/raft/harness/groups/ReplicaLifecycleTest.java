@@ -224,7 +224,7 @@ class ReplicaLifecycleTest {
       simulation.run(Duration.ofSeconds(3));
       cleanups = 0;
       target.process().disk.arm(step, target::cutPower);
-      var unused = destroy();
+      var _ = destroy();
       simulation.run(Duration.ofMillis(400));
       if (!target.process().life.isDead()) {
         break;
@@ -334,7 +334,7 @@ class ReplicaLifecycleTest {
             host.directory(Path.of("/data/host"), SimulatedMachine.STORAGE, this);
         process().host = host;
         process().directory = directory;
-        var unused =
+        var _ =
             directory.bootstrapOrResumeAll(
                 Map.of(SHARED, Membership.of(voter(0), voter(1))), count -> {});
       } catch (RaftException e) {

@@ -102,7 +102,7 @@ class SlowDiskTest {
     }
 
     cluster.simulation.run(() -> {
-      var unused = leader.node(GROUP).propose("x");
+      var _ = leader.node(GROUP).propose("x");
     });
     run(1_700);
 
@@ -251,7 +251,7 @@ class SlowDiskTest {
       for (GroupId group : cluster.groups.keySet()) {
         Machine leader = cluster.leader(group);
         cluster.simulation.run(() -> {
-          var unused = leader.node(group).propose("x".repeat(15_000));
+          var _ = leader.node(group).propose("x".repeat(15_000));
         });
         run(random.nextInt(10 * fsyncMillis));
       }
@@ -266,7 +266,7 @@ class SlowDiskTest {
       for (GroupId group : groups) {
         RaftNode<String, Long> leader = cluster.leader(group).node(group);
         cluster.simulation.run(() -> {
-          var unused = leader.propose("x");
+          var _ = leader.propose("x");
         });
       }
       run(200);

@@ -162,7 +162,7 @@ class StopBeforeTest {
     NodeStatus before = status(machine);
     poison = new EntryId(before.lastIndex() + 1, before.term());
     cluster.get(() -> {
-      var unused = leader.propose(POISON);
+      var _ = leader.propose(POISON);
       return leader.propose("later");
     });
     cluster.simulation.run(Duration.ofSeconds(10));
@@ -181,7 +181,7 @@ class StopBeforeTest {
     Outcome<Long> outcome =
         cluster.get(() -> {
           var first = leader.propose(POISON);
-          var unused = leader.propose("later");
+          var _ = leader.propose("later");
           return first;
         });
     cluster.simulation.run(Duration.ofMillis(500));

@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -66,7 +68,7 @@ class DeterminismTest {
   }
 
   /**
-   * Returns the JDK set by {@code bowline.otherJava}, or another version installed next to the
+   * Returns the JDK set by {@code bowline.otherJava}, or a newer version installed next to the
    * current one.
    */
   private static Path otherJava() throws IOException {
@@ -74,21 +76,24 @@ class DeterminismTest {
     Path beside = thisJava().toRealPath().resolveSibling("");
     Optional<Path> other = given == null ? newestOtherJdkIn(beside) : Optional.of(Path.of(given));
     assumeTrue(
-        other.isPresent(), "no second JDK found in " + beside + "; set -Dbowline.otherJava=DIR");
+        other.isPresent(), "no newer JDK found in " + beside + "; set -Dbowline.otherJava=DIR");
     return other.orElseThrow();
   }
 
   private static Optional<Path> newestOtherJdkIn(Path directory) throws IOException {
     try (Stream<Path> all = Files.list(directory)) {
-      return all.filter(DeterminismTest::isOtherVersion).max(Comparator.naturalOrder());
+      return all.filter(DeterminismTest::isNewerVersion).max(Comparator.naturalOrder());
     }
   }
 
-  private static boolean isOtherVersion(Path home) {
+  private static boolean isNewerVersion(Path home) {
     try {
+      Matcher version =
+          Pattern.compile("JAVA_VERSION=\"(\\d+)")
+              .matcher(Files.readString(home.resolve("release")));
       return Files.isExecutable(home.resolve("bin").resolve("java"))
-          && !Files.readString(home.resolve("release"))
-              .contains("JAVA_VERSION=\"" + Runtime.version().feature());
+          && version.find()
+          && Integer.parseInt(version.group(1)) > Runtime.version().feature();
     } catch (IOException e) {
       return false;
     }
@@ -105,8 +110,8 @@ class DeterminismTest {
   @Test
   @Tag("long")
   void anotherJdkWithAnotherCollectorGivesTheSameHashes() throws Exception {
-    assertThat(hashesInChildJvm(otherJava(), 2, "-XX:+UseParallelGC"))
-        .isEqualTo(hashesInThisJvm(2));
+    assertThat(hashesInChildJvm(otherJava(), 20, "-XX:+UseParallelGC"))
+        .isEqualTo(hashesInThisJvm(20));
   }
 
   @Test
@@ -116,7 +121,7 @@ class DeterminismTest {
 
     assertThat(hashesInChildJvm(thisJava(), 20, "-XX:+UseSerialGC")).isEqualTo(expected);
     assertThat(hashesInChildJvm(thisJava(), 20, "-XX:+UseG1GC")).isEqualTo(expected);
-    assertThat(hashesInChildJvm(otherJava(), 20)).isEqualTo(expected);
+    assertThat(hashesInChildJvm(thisJava(), 20, "-XX:+UseParallelGC")).isEqualTo(expected);
     assertThat(hashesInChildJvm(thisJava(), 4, "-Xint")).isEqualTo(expected.subList(0, 4));
   }
 

@@ -106,6 +106,7 @@ final class ClassLoaderBridge {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // compares identities
     public @Nullable Object invoke(Object proxy, Method called, Object @Nullable [] arguments)
         throws Throwable {
       if (called.getName().equals("equals") && arguments != null) {

@@ -120,7 +120,7 @@ final class EmbeddingApplication implements ApplicationProcess {
 
   @Override
   public void change(MemberChange change, OutcomeListener operator) {
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         node()
             .admin()
             .within(Duration.ofSeconds(5))

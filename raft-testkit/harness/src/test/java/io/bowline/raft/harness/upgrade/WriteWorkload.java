@@ -61,7 +61,7 @@ final class WriteWorkload {
       return;
     }
     long command = ++submitted;
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         client.submit(command).thenAccept(outcome -> onOutcome(command, outcome));
     simulation.world(
         simulation.now() + random.exponential(MEAN_PAUSE_NANOS), slot, "writes", this::write);

@@ -51,7 +51,7 @@ public final class HistoryLinearizabilityChecks {
     Path file = Path.of(System.getProperty("bowline.histories", "target/sim"), name);
     HistoryText<I, O> text = new HistoryText<>(TextForm.forReaders(), TextForm.forReaders());
     try {
-      long unused = checker.require(history, text, file);
+      var _ = checker.require(history, text, file);
     } catch (AssertionError bad) {
       throw FailureKind.SERVICE.mark(
           simulation.failure("HISTORY_LINEARIZABLE", String.valueOf(bad.getMessage())));

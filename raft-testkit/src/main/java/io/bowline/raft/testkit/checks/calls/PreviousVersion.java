@@ -39,7 +39,7 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, Comma
     return Codec.of(
         current.commands()::encode,
         encoded -> {
-          D unused = old.commands().decode(encoded.duplicate()); // Throws as the old node would.
+          var _ = old.commands().decode(encoded.duplicate()); // Throws as the old node would.
           return current.commands().decode(encoded);
         });
   }
@@ -184,7 +184,7 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, Comma
 
     @Override
     public D command() {
-      C unused = batch.command(); // Decodes the entry.
+      var _ = batch.command(); // Decodes the entry.
       return versions.old.commands().decode(versions.bytes.lastDecoded());
     }
 

@@ -222,7 +222,7 @@ public final class TypedQueryChecks {
       future = started;
       pending.add(this);
       CompletableFuture<Outcome<A>> checked = new CompletableFuture<>();
-      var unused =
+      var _ =
           started.whenComplete((outcome, thrown) -> {
             pending.remove(this);
             if (!caller.isDead() && !started.isCancelled()) {

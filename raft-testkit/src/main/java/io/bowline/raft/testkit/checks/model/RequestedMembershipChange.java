@@ -78,34 +78,22 @@ public final class RequestedMembershipChange {
   }
 
   private void recordChange(MemberChange change) {
-    if (change instanceof MemberChange.AddVoter add) {
-      added.put(add.id(), add.address());
-      roles.put(add.id(), Role.VOTER);
-    } else if (change instanceof MemberChange.AddLearner add) {
-      added.put(add.id(), add.address());
-    } else if (change instanceof MemberChange.Promote promote) {
-      roles.put(promote.id(), Role.VOTER);
-    } else if (change instanceof MemberChange.Demote demote) {
-      roles.put(demote.id(), Role.LEARNER);
-    } else if (change instanceof MemberChange.Remove remove) {
-      removed.put(remove.id(), Role.VOTER);
-    } else if (change instanceof MemberChange.RemoveLearner remove) {
-      removed.put(remove.id(), Role.LEARNER);
-    } else if (change instanceof MemberChange.Replace replace) {
-      recordChange(replace);
-    } else if (change instanceof MemberChange.Move move) {
-      moved.put(move.id(), move.address());
-    } else if (change instanceof MemberChange.Describe describe) {
-      described.put(describe.id(), describe);
-    } else if (change instanceof MemberChange.Settings set) {
-      settings = set.settings();
-    } else if (change instanceof MemberChange.RaiseFeatureLevel raise) {
-      featureLevel = raise.level();
-    } else if (change instanceof MemberChange.RaiseApplicationLevel raise) {
-      applicationLevel = raise.level();
-    } else {
-      throw new IllegalArgumentException(
-          "unsupported membership change in the simulator: " + change);
+    switch (change) {
+      case MemberChange.AddVoter add -> {
+        added.put(add.id(), add.address());
+        roles.put(add.id(), Role.VOTER);
+      }
+      case MemberChange.AddLearner add -> added.put(add.id(), add.address());
+      case MemberChange.Promote promote -> roles.put(promote.id(), Role.VOTER);
+      case MemberChange.Demote demote -> roles.put(demote.id(), Role.LEARNER);
+      case MemberChange.Remove remove -> removed.put(remove.id(), Role.VOTER);
+      case MemberChange.RemoveLearner remove -> removed.put(remove.id(), Role.LEARNER);
+      case MemberChange.Replace replace -> recordChange(replace);
+      case MemberChange.Move move -> moved.put(move.id(), move.address());
+      case MemberChange.Describe describe -> described.put(describe.id(), describe);
+      case MemberChange.Settings set -> settings = set.settings();
+      case MemberChange.RaiseFeatureLevel raise -> featureLevel = raise.level();
+      case MemberChange.RaiseApplicationLevel raise -> applicationLevel = raise.level();
     }
   }
 

@@ -77,7 +77,7 @@ public final class HealingChecks {
     RaftNode<?, ?> leader = slot < 0 ? null : cluster.node(slot).node();
     for (int i = 0; leader != null && i < WRITES_AT_ONCE; i++) {
       simulation.run(() -> {
-        CompletableFuture<?> unused = leader.openSession();
+        var _ = leader.openSession();
       });
     }
   }

@@ -82,7 +82,7 @@ public final class LocalNodeWorkload<C, R> {
 
   private void hashState() {
     pendingCallsWithTimers++;
-    var unused =
+    var _ =
         node.admin()
             .hashState(service.referenceLog().lastIndex(), bytes -> {})
             .thenAccept(outcome -> {
@@ -151,7 +151,7 @@ public final class LocalNodeWorkload<C, R> {
             simulation.run(() -> {
               submitPadded(count, paddingBytes);
               pendingCallsWithTimers++;
-              var unused = node.snapshot().thenRun(() -> pendingCallsWithTimers--);
+              var _ = node.snapshot().thenRun(() -> pendingCallsWithTimers--);
             }));
   }
 
@@ -167,7 +167,7 @@ public final class LocalNodeWorkload<C, R> {
     Reach reach = watchRandom.nextBoolean() ? Reach.MAJORITY : Reach.ALL_VOTERS;
     AppliedIndexWatchChecks.Watch watch =
         history.watches().started(slot, index, reach, NodeSettings.PROPOSAL_TIMEOUT.toNanos());
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         node.watch(index, reach)
             .whenComplete((outcome, thrown) -> {
               if (!life.isDead()) {
@@ -200,7 +200,7 @@ public final class LocalNodeWorkload<C, R> {
     history.sent(call);
     long startedAt = simulation.now();
     submitting = true;
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         future.whenComplete((outcome, thrown) -> {
           if (!life.isDead()) {
             history.returned(call, outcome, thrown);

@@ -180,7 +180,7 @@ public final class TypedQueryWorkload {
         next == null
             ? read(workload, request, checks.nextMode(random))
             : await(workload.type(), request, maxWait);
-    var unused =
+    var _ =
         call.thenAccept(outcome ->
             callLater(
                 workload,

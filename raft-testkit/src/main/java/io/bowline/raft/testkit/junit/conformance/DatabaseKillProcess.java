@@ -47,7 +47,7 @@ final class DatabaseKillProcess {
     boolean ready;
     try {
       // The timeout kills the child, which ends its output.
-      var unused =
+      var _ =
           child
               .onExit()
               .orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS)

@@ -107,7 +107,7 @@ final class TransportTestLoad implements AutoCloseable {
   private void propose(GroupId group, byte[] command) {
     for (Replica replica : cluster.replicas(group)) {
       if (replica.node().isLeader()) {
-        var unused = track(Kind.PROPOSAL, group, command, replica.node().propose(command));
+        var _ = track(Kind.PROPOSAL, group, command, replica.node().propose(command));
         return;
       }
     }
@@ -146,7 +146,7 @@ final class TransportTestLoad implements AutoCloseable {
               .open()) {
         for (int left = i == 0 ? FLOOD_QUERIES : 1; left > 0; left--) {
           byte[] query = nextPayload(Integer.BYTES);
-          var unused = track(Kind.QUERY, TRIO, query, client.query(query, ReadMode.anyMember()));
+          var _ = track(Kind.QUERY, TRIO, query, client.query(query, ReadMode.anyMember()));
         }
         awaitReplies();
       }

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks that {@link DurableStateConformance} and the simulator fail wrong ways to hold writes. */
 class HoldingDatabasesTest {
+  @SuppressWarnings("JUnitMethodInvoked") // runs a test outside JUnit on purpose
   private static void runHoldingTests(Fault fault, Path root) throws Exception {
     var kit =
         new DurableStateConformance<String, Long, HoldingDatabase>() {

@@ -60,6 +60,7 @@ final class LoopbackConnection {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // compares identities
   LoopbackTransport other(LoopbackTransport side) {
     return side == dialer ? acceptor : dialer;
   }

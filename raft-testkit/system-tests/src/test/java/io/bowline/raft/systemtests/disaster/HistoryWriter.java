@@ -213,7 +213,7 @@ final class HistoryWriter implements AutoCloseable {
         .until(() -> {
           long last = leadMinority(node, group, Set.of(node)).lastIndex() + entries;
           for (int i = 0; i < entries; i++) {
-            var unused = propose(leader);
+            var _ = propose(leader);
           }
           return reachesWhileLeading(leader, status -> status.durableIndex() >= last);
         });
@@ -235,7 +235,7 @@ final class HistoryWriter implements AutoCloseable {
     await("a joint membership of " + group)
         .until(() -> {
           leadMinority(leader, group, Set.of(leader, learner));
-          var unused = proposer.admin().forced().change(swap);
+          var _ = proposer.admin().forced().change(swap);
           return reachesWhileLeading(proposer, status -> status.membership().isJoint());
         });
     reachesWhileLeading(proposer, status -> joining.status().join().membership().isJoint());

@@ -67,7 +67,7 @@ final class ConnectionRunner {
       execute(task);
     } catch (IOException e) {
       if (!closed) {
-        Future<?> unused = timer.schedule(() -> executeWithRetry(task), 1, TimeUnit.SECONDS);
+        Future<?> _ = timer.schedule(() -> executeWithRetry(task), 1, TimeUnit.SECONDS);
       }
     }
   }

@@ -102,7 +102,6 @@ public final class TcpNetwork implements Network {
     }
   }
 
-  /** Avoids {@code Channels.newInputStream}, whose read blocks all writes on JDK 17. */
   private record TcpStream(SocketChannel channel, String remote) implements Stream {
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {

@@ -175,7 +175,7 @@ final class Deployment implements AutoCloseable {
     List<Work> servers = settle().workSince(before);
     Work leader =
         servers.stream()
-            .max(Comparator.comparing(Work::leads).thenComparing(Work::cpuSeconds))
+            .max(Comparator.comparing(Work::leads).thenComparingDouble(Work::cpuSeconds))
             .orElseThrow();
     double calls = (double) Math.max(1, result.number("calls"));
     suspend();

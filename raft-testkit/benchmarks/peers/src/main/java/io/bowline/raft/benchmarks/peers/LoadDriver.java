@@ -285,7 +285,7 @@ final class LoadDriver {
               long dueAt = System.nanoTime();
               sent.add(due);
               for (int i = 0; i < due; i++) {
-                var unused =
+                var _ =
                     call.get()
                         .whenComplete((outcome, failure) -> {
                           latencies.recordValue(System.nanoTime() - dueAt);

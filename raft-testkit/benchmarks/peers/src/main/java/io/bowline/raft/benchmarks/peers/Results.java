@@ -146,7 +146,7 @@ final class Results {
     cells.stream()
         .filter(cell -> cell.workload().shape == Workload.Shape.ONE_CLIENT)
         .filter(cell -> !cell.ratios().isEmpty())
-        .min(Comparator.comparing(cell -> PerformanceTargetChecker.median(cell.ratios())))
+        .min(Comparator.comparingDouble(cell -> PerformanceTargetChecker.median(cell.ratios())))
         .ifPresent(worst ->
             printTarget(
                 "Bowline / the best peer, worst cell with one client (%s, %s)"

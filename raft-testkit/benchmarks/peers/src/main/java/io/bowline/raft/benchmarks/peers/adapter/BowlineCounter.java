@@ -51,7 +51,7 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
     RaftHost host = hostBuilder(number, endpoints, certificates).open();
     Map<GroupId, Membership> all = new TreeMap<>();
     IntStream.range(0, groups).forEach(i -> all.put(group(i), members(endpoints)));
-    var unused =
+    var _ =
         host.directory(directory, StorageOptions.defaults(), BowlineCounter::counter)
             .bootstrapOrResumeAll(all, opened -> {});
     return host;
