@@ -55,7 +55,11 @@ public final class NettyEventLoops {
 
   private EventLoopGroup group(int size, ThreadFactory factory) {
     ThreadFactory threads = loop -> factory.newThread(() -> runLoop(loop));
-    return EPOLL ? new EpollEventLoopGroup(size, threads) : new NioEventLoopGroup(size, threads);
+    // A conditional expression would link to their common superclass, which Netty 4.1 lacks.
+    if (EPOLL) {
+      return new EpollEventLoopGroup(size, threads);
+    }
+    return new NioEventLoopGroup(size, threads);
   }
 
   private static ThreadFactory threads(String name, ThrottledWarnings warnings) {
