@@ -26,16 +26,14 @@ class MailboxLincheckTest {
       new RuntimeConfig(
           1, 1, 10_000, 1, 1, 1, 1_000_000_000, 0, 1, 1, 1, 1, 0, SnapshotCompression.NONE, 0);
 
-  /** Not a field, because Lincheck reads those and the protocol module is closed to it. */
-  private static Mailbox.Received message() {
-    return new Mailbox.Received(
-        new Message.AppendEntries(
-            NodeId.of("n1"), 1, 1, EntryId.ZERO, TailCacheTest.batch(1, 1, 1), 0),
-        new Incarnation(1, 1));
-  }
+  private final Mailbox.Received message =
+      new Mailbox.Received(
+          new Message.AppendEntries(
+              NodeId.of("n1"), 1, 1, EntryId.ZERO, TailCacheTest.batch(1, 1, 1), 0),
+          new Incarnation(1, 1));
 
   /** Drains a mailbox as the Raft stage does, on whichever thread wakes it. */
-  private static final class Loop extends Actor {
+  private final class Loop extends Actor {
     final Mailbox mailbox;
     final AtomicInteger accepted = new AtomicInteger();
     int handled;
@@ -53,7 +51,7 @@ class MailboxLincheckTest {
     }
 
     void offer() {
-      if (mailbox.offer(message())) {
+      if (mailbox.offer(message)) {
         accepted.incrementAndGet();
       }
     }
@@ -102,7 +100,7 @@ class MailboxLincheckTest {
               });
           assertEquals(loop.accepted.get() + 1, loop.handled);
           assertEquals(0, budget.usedBytes());
-          assertTrue(loop.mailbox.offer(message()));
+          assertTrue(loop.mailbox.offer(message));
         });
   }
 
@@ -124,7 +122,7 @@ class MailboxLincheckTest {
         () -> {
           ReceiveBudget budget = new ReceiveBudget(1);
           concurrently(new Loop(budget)::offer, new Loop(budget)::offer);
-          assertEquals(message().entryBytes(), budget.usedBytes());
+          assertEquals(message.entryBytes(), budget.usedBytes());
         });
   }
 

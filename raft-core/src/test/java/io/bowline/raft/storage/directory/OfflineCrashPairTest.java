@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 class OfflineCrashPairTest {
   /** The entry that a recovery appends, which skips a million terms. */
-  private static final EntryId RECOVERED_END = new EntryId(1_000_003, 4);
+  private static final EntryId RECOVERED_END = new EntryId(3, 1_000_003);
 
   private final HostFixture hosts = new HostFixture();
 

@@ -91,7 +91,15 @@ final class AdminRefusalScenarios {
   }
 
   private void divergedReplicas() {
+    // A group starts at its founders' level, so only an upgraded one has a level to raise.
+    tour.sendControlToAll("on split old-release");
     tour.bootstrap("split", 2);
+    tour.sendControlToAll("off split old-release");
+    for (int node = 1; node <= 2; node++) {
+      tour.sendControl(node, "close split");
+      tour.sendControl(node, "resume split");
+    }
+    tour.makeN1Leader("split");
     tour.note("n2 miscounts in group split");
     tour.sendControl(2, "on split miscounts");
     tour.sendControl(1, "write split word 1");

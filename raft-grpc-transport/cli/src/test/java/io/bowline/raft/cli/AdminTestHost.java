@@ -142,7 +142,7 @@ final class AdminTestHost implements AutoCloseable {
     return host.group(GroupId.of(id), id.equals("plain") ? machine.withoutSnapshots() : machine)
         .commands(Codec.utf8())
         .replies(Codec.int64())
-        .applicationLevel(2)
+        .applicationLevel(faults.contains(id + " old-release") ? 1 : 2)
         .config(id.equals("stuck") ? PATIENT : RaftConfig.builder().build())
         .storageOptions(
             StorageOptions.defaults().withSegmentBytes(id.equals("orders") ? 16 << 20 : 64 << 10))
