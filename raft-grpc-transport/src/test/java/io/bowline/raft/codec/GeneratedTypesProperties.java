@@ -27,6 +27,7 @@ import net.jqwik.api.Tag;
 class GeneratedTypesProperties {
   private static final int TYPES = Integer.getInteger("bowline.types", 100);
 
+  @SuppressWarnings("InlineFormatString") // clearer with a name
   private static final String SOURCE =
       """
       import com.fasterxml.jackson.annotation.*;

@@ -164,6 +164,7 @@ public final class EntryBatch {
   }
 
   /** Returns the runs of entries with the same term, oldest first. */
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   public List<TermRun> termRuns() {
     if (count > 0 && termAt(firstIndex()) == termAt(lastIndex())) {
       return List.of(new TermRun(termAt(firstIndex()), firstIndex(), lastIndex()));

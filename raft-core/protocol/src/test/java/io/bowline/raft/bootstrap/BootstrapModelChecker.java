@@ -197,6 +197,7 @@ final class BootstrapModelChecker {
   }
 
   /** Returns one state for each list that a starting member may use. */
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private List<BootstrapModelState> withEachList(BootstrapModelState world, int a) {
     if (!BootstrapStateEncoder.isFresh(world.durable[a]) && without != Without.KEEPING_THE_LIST) {
       return List.of(world);

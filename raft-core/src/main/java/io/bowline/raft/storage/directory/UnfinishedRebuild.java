@@ -119,6 +119,7 @@ final class UnfinishedRebuild {
   }
 
   /** Returns the old files that may hold entries which the given new replica lacks. */
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   List<OldFiles> oldFiles(Identity current, RecoverableState state) throws IOException {
     List<Incarnation> replaced = lost.getOrDefault(current.group(), List.of());
     // The removal of an old replica follows every entry that it helped to commit. An earlier

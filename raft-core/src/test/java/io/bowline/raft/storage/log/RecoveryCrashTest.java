@@ -94,6 +94,7 @@ class RecoveryCrashTest {
   }
 
   /** Returns possible disk states after recovery crashes before the given operation. */
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private static List<CrashDisk> crashStates(CrashDisk disk, int operation, boolean subsets)
       throws StorageException {
     disk.cutBefore(operation);

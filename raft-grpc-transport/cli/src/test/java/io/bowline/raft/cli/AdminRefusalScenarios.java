@@ -91,7 +91,7 @@ final class AdminRefusalScenarios {
   }
 
   private void divergedReplicas() {
-    // A group starts at its founders' level, so only an upgraded one has a level to raise.
+    // A group bootstraps at its hosts' level, so only an upgraded one has a level to raise.
     tour.sendControlToAll("on split old-release");
     tour.bootstrap("split", 2);
     tour.sendControlToAll("off split old-release");

@@ -81,6 +81,7 @@ public final class DisasterPlanner {
         .toList();
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private List<Decision> decide() {
     checkReports();
     checkGroupNames();

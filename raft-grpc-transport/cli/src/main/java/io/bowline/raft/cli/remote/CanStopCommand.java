@@ -65,6 +65,7 @@ final class CanStopCommand {
     }
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private List<String> blockers(Survey survey) {
     if (survey.hosts().isEmpty()) {
       return List.of("no node answers");

@@ -126,6 +126,7 @@ public final class IdentityMapper {
         + (names.isEmpty() ? "no URI or DNS name" : NetworkInputChecks.sanitize(names.toString()));
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private List<Candidate> identities(X509Certificate certificate) {
     List<Candidate> explicit =
         alternativeNames(certificate, URI_NAME)

@@ -163,6 +163,7 @@ class MutatedHistoriesSimTest {
     return some;
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private List<ObservedCall> mutate(List<ObservedCall> good, Prng random) {
     String[] kinds = {"doubled", "exchanged", "lost", "out of time", "stale"};
     String kind = kinds[random.nextInt(kinds.length)];

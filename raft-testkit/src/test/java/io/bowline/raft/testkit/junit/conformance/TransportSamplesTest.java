@@ -64,6 +64,7 @@ class TransportSamplesTest {
   }
 
   /** Lists what the samples leave out of the type, its subtypes and, recursively, their fields. */
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private static List<String> gaps(String path, Class<?> type, List<?> samples)
       throws ReflectiveOperationException {
     if (samples.isEmpty()) {

@@ -247,6 +247,7 @@ final class PeersMain extends Benchmark {
   }
 
   /** Returns the class path entries that replace this build's in the system's processes. */
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private List<Path> libraries(Peer system) {
     if (system == Peer.JRAFT) {
       String jars = System.getProperty("jraft.libraries");
