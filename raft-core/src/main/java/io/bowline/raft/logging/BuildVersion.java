@@ -7,7 +7,7 @@ import java.util.Properties;
 /** Identifies this build in the log, the status and the CLI. */
 public final class BuildVersion {
   /** Tells the previews apart, because they all have the same Maven version. */
-  private static final String RELEASE = "preview 16";
+  private static final String RELEASE = "preview 17";
 
   /** The Maven version, if the jar declares one, and the release's name. */
   public static final String TEXT = read();

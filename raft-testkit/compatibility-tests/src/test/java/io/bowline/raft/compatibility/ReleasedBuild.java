@@ -24,11 +24,16 @@ import java.util.stream.Stream;
 final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
 
-  /** The commit of the last release, preview 15. */
-  private static final String COMMIT = "e1caec45";
+  /** The commit of the last release, preview 16. */
+  private static final String COMMIT = "2b2b76ac";
 
   private static final List<String> MODULES =
-      List.of("raft-core", "raft-core/rocksdb", "raft-grpc-transport", "raft-grpc-transport/cli");
+      List.of(
+          "raft-core/protocol",
+          "raft-core",
+          "raft-core/rocksdb",
+          "raft-grpc-transport",
+          "raft-grpc-transport/cli");
 
   private static final Path DIRECTORY = Path.of("target", "release-" + COMMIT).toAbsolutePath();
 
@@ -96,7 +101,8 @@ final class ReleasedBuild {
       Files.writeString(
           modulePom,
           Files.readString(modulePom)
-              .replaceAll("<dependency>.*>raft-(testkit|examples-.*)<.*</dependency>", ""));
+              .replaceAll(
+                  "<dependency>.*>raft-(testkit|fixtures|examples-.*)<.*</dependency>", ""));
     }
 
     List<String> command = new ArrayList<>();

@@ -28,9 +28,7 @@ import picocli.CommandLine.ParseResult;
  * Checks that the manual and the examples of the last release work on this build.
  *
  * <p>An intended break needs a step in the changelog, and a file in {@link #UPGRADE_STEPS} that
- * takes this step in the release's sources or pages. If this build changed the same file in the
- * same way, {@code git diff -U1 RELEASE -- FILE} prints that patch. The patches apply in the order
- * of their names, and each starts with a sentence that describes its step.
+ * takes this step in the release's sources or pages.
  */
 @Tag("slow")
 class ReleasedManualTest {

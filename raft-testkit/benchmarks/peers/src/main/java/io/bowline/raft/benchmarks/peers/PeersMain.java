@@ -262,6 +262,7 @@ final class PeersMain extends Benchmark {
     List<Path> classes =
         new ArrayList<>(
             List.of(
+                baseline.resolve("raft-core/protocol/target/classes"),
                 baseline.resolve("raft-core/target/classes"),
                 baseline.resolve("raft-grpc-transport/target/classes")));
     if (system.isStore()) {
@@ -270,7 +271,6 @@ final class PeersMain extends Benchmark {
     require(
         classes.stream().allMatch(Files::isDirectory),
         "--baseline " + baseline + " is not a compiled checkout: run mvn compile in it");
-    classes.add(baseline.resolve("raft-core/protocol/target/classes")); // Preview 15 has none.
     return classes;
   }
 
