@@ -1,7 +1,5 @@
 package io.bowline.raft.runtime;
 
-import static java.util.Objects.requireNonNull;
-
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.BackupOutcome.NotWritten;
 import io.bowline.raft.model.BackupOutcome.Reason;
@@ -185,8 +183,8 @@ public final class BackupJob {
 
   private @Nullable SnapshotReader open(long minIndex) throws IOException {
     SnapshotFiles files = node.setup().storage().snapshots();
-    for (EntryId last : files == null ? List.<EntryId>of() : files.keptFull()) {
-      SnapshotReader opened = requireNonNull(files).open(last, SnapshotPace.FREE);
+    for (EntryId last : files.keptFull()) {
+      SnapshotReader opened = files.open(last, SnapshotPace.FREE);
       register(opened);
       if (head == null ? last.index() >= minIndex : BackupFormat.beginsWith(opened, head)) {
         return opened;

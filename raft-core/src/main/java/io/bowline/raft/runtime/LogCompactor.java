@@ -6,7 +6,6 @@ import io.bowline.raft.runtime.exec.WakeupTimer;
 import io.bowline.raft.runtime.log.LogWriter;
 import io.bowline.raft.runtime.snapshot.SnapshotPolicy;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 
 /**
@@ -63,9 +62,7 @@ final class LogCompactor {
 
   private void check() {
     // A copy that runs out of space fails and is deleted, which must not cost the retained log.
-    long freeBytes =
-        Objects.requireNonNull(setup.storage().snapshots()).freeBytes()
-            + node.snapshots().takingBytes();
+    long freeBytes = setup.storage().snapshots().freeBytes() + node.snapshots().takingBytes();
     node.statusOnRaftStage(status -> compactFor(status, target, freeBytes));
   }
 

@@ -77,8 +77,8 @@ public interface StorageProvider {
    * ID with {@link Identity#nextStart}. That ID must be durable before this call returns.
    *
    * <p>A process can die after it has published the leader's snapshot, but before {@link
-   * RaftStorage#resetAfter}. A storage with snapshots must therefore also do the following
-   * (durability.md rule D-i):
+   * RaftStorage#resetAfter}. The storage must therefore also do the following (durability.md rule
+   * D-i):
    *
    * <ol>
    *   <li>Call {@link SnapshotFiles#settle}, and then {@link SnapshotFiles#newest}.

@@ -4,11 +4,9 @@ import io.bowline.raft.disk.Completion;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.protocol.BootId;
-import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StoredFile;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -16,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A storage without any optional feature, such as snapshots. */
+/** A storage without any optional feature, such as compaction. */
 public abstract class MinimalStorage implements RaftStorage {
   protected MinimalStorage() {}
 
@@ -66,11 +64,6 @@ public abstract class MinimalStorage implements RaftStorage {
   public void onCleanup(Consumer<@Nullable String> listener) {}
 
   @Override
-  public @Nullable SnapshotFiles snapshots() {
-    return null;
-  }
-
-  @Override
   public void compact(long upTo) {}
 
   @Override
@@ -101,10 +94,5 @@ public abstract class MinimalStorage implements RaftStorage {
   @Override
   public long compactedIndex() {
     return 0;
-  }
-
-  @Override
-  public void resetAfter(SnapshotMeta snapshot, Completion done) {
-    throw new IllegalStateException("this storage does not support snapshots");
   }
 }

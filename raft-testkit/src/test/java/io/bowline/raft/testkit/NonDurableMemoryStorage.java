@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit;
 
 import io.bowline.raft.disk.Completion;
+import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.EntryId;
@@ -13,12 +14,17 @@ import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.protocol.internal.TermRuns;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.testkit.disk.SimulatedDisk;
+import io.bowline.raft.testkit.engine.Prng;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -39,6 +45,9 @@ public final class NonDurableMemoryStorage implements StorageProvider {
   private @Nullable Identity identity;
   private Ballot ballot = Ballot.NONE;
   private boolean open;
+  private final Disk disk = SimulatedDisk.standalone(new Prng(1)).mount();
+  private EntryId before = EntryId.ZERO;
+  private long timeBefore;
 
   /** Creates an empty storage. */
   public NonDurableMemoryStorage() {}
@@ -111,31 +120,53 @@ public final class NonDurableMemoryStorage implements StorageProvider {
     return start(found.nextStart(random.nextLong()));
   }
 
-  private RaftStorage start(Identity owner) {
+  private RaftStorage start(Identity owner) throws StorageException {
+    SnapshotFiles snapshots;
+    try {
+      snapshots = new SnapshotFiles(disk, Path.of("/snapshots"), 0);
+    } catch (IOException e) {
+      throw StorageException.of("cannot list the snapshots", e);
+    }
+    SnapshotMeta newest = snapshots.newest();
+    if (newest != null && newest.last().index() > before.index() && !holds(newest.last())) {
+      restartAfter(newest);
+    }
     identity = owner;
     open = true;
-    return new OpenStorage(ballot, shape());
+    return new OpenStorage(ballot, shape(), snapshots);
+  }
+
+  private boolean holds(EntryId entry) {
+    long index = entry.index();
+    return batches.stream()
+        .filter(batch -> batch.firstIndex() <= index && index <= batch.lastIndex())
+        .anyMatch(batch -> batch.termAt(index) == entry.term());
+  }
+
+  private synchronized void restartAfter(SnapshotMeta snapshot) {
+    batches.clear();
+    before = snapshot.last();
+    timeBefore = snapshot.replicatedTime();
   }
 
   private LogShape shape() {
-    if (batches.isEmpty()) {
-      return LogShape.EMPTY;
-    }
-    TermRuns terms = new TermRuns(EntryId.ZERO);
+    TermRuns terms = new TermRuns(before);
     List<EntryBatch.MembershipAt> memberships = new ArrayList<>();
     for (EntryBatch batch : batches) {
       batch.termRuns().forEach(run -> terms.append(run.term(), run.last()));
       memberships.addAll(batch.memberships());
     }
-    long lastTime = batches.get(batches.size() - 1).lastTime();
-    return new LogShape(EntryId.ZERO, terms.all(), memberships, lastTime);
+    long lastTime = batches.isEmpty() ? timeBefore : batches.getLast().lastTime();
+    return new LogShape(before, terms.all(), memberships, lastTime);
   }
 
   private final class OpenStorage extends MinimalStorage {
     private final Ballot recovered;
     private final LogShape log;
+    private final SnapshotFiles snapshots;
 
-    OpenStorage(Ballot recovered, LogShape log) {
+    OpenStorage(Ballot recovered, LogShape log, SnapshotFiles snapshots) {
+      this.snapshots = snapshots;
       this.recovered = recovered;
       this.log = log;
     }
@@ -276,14 +307,36 @@ public final class NonDurableMemoryStorage implements StorageProvider {
           wanted.add(batches.get(i));
           bytes += batches.get(i).byteLength();
         }
-        return wanted.isEmpty()
+        return wanted.isEmpty() || firstIndex <= before.index()
             ? EntryBatch.EMPTY
             : EntryBatch.join(wanted).cut(firstIndex, maxBytes);
       }
     }
 
     @Override
+    public SnapshotFiles snapshots() {
+      return snapshots;
+    }
+
+    @Override
+    public void resetAfter(SnapshotMeta snapshot, Completion done) {
+      StorageException fencedError = fencedError();
+      if (fencedError == null) {
+        restartAfter(snapshot);
+      }
+      done.completed(fencedError);
+    }
+
+    @Override
+    public long compactedIndex() {
+      synchronized (NonDurableMemoryStorage.this) {
+        return before.index();
+      }
+    }
+
+    @Override
     public void close() {
+      snapshots.close();
       synchronized (NonDurableMemoryStorage.this) {
         open = false;
       }

@@ -13,7 +13,7 @@ public sealed interface SnapshotOutcome {
 
   /** Why no snapshot was taken. */
   enum Reason {
-    /** The state machine or the storage does not support snapshots. */
+    /** The state machine does not support snapshots. */
     NOT_SUPPORTED,
     /** Another snapshot is being taken. Only one runs at a time. */
     IN_PROGRESS,

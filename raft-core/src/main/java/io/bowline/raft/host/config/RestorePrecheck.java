@@ -4,7 +4,6 @@ import io.bowline.raft.host.common.HostException;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 
 /** Checks, before a node starts, that its state machine can be restored from the stored data. */
 public final class RestorePrecheck {
@@ -18,9 +17,8 @@ public final class RestorePrecheck {
   public static void requireWholeLog(
       GuardedLogger log, GroupId group, Class<?> stateMachine, RaftStorage opened)
       throws HostException {
-    SnapshotFiles files = opened.snapshots();
     long index = opened.log().before().index();
-    if (index > 0 || (files != null && !files.kept().isEmpty())) {
+    if (index > 0 || !opened.snapshots().kept().isEmpty()) {
       throw new HostException(
           "group '"
               + group

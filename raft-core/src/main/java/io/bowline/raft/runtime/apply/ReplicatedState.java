@@ -25,7 +25,6 @@ import io.bowline.raft.runtime.state.StateContext;
 import io.bowline.raft.runtime.state.StateStore;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.util.List;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -153,8 +152,7 @@ public final class ReplicatedState {
    *     or if the log contradicts the newest snapshot
    */
   public @Nullable SnapshotMeta committedAtStartup(RaftStorage storage) throws StorageException {
-    SnapshotFiles snapshots = storage.snapshots();
-    SnapshotMeta newest = snapshots == null ? null : snapshots.newest();
+    SnapshotMeta newest = storage.snapshots().newest();
     if (newest != null) {
       requireLogReaches(newest.last(), storage.log());
     }

@@ -6,13 +6,12 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.ReplicaMarks;
 import io.bowline.raft.storage.snapshot.UnappliedMarker;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains the {@link UnappliedMarker}, with which {@code recover --stop-before} proves that it
- * drops no acknowledged command (identity.md rule 19).
+ * Maintains the {@link UnappliedMarker}, with which {@code disaster plan --stop-before} proves that
+ * it drops no acknowledged command (identity.md rule 19).
  *
  * <p>A failure in {@code apply} alone proves nothing, because a new version of the application can
  * throw while it replays an acknowledged command. An entry is new to this replica only if it was
@@ -29,7 +28,7 @@ final class UnappliedTracker {
   private static final long NONE = Long.MAX_VALUE;
 
   private final RaftStorage storage;
-  private final @Nullable SnapshotFiles files;
+  private final ReplicaMarks marks;
   private final GuardedLogger log;
 
   /** No earlier start has applied an entry from this index and {@link #firstNewTerm} on. */
@@ -45,7 +44,7 @@ final class UnappliedTracker {
 
   UnappliedTracker(RaftStorage storage, GuardedLogger log) {
     this.storage = storage;
-    this.files = storage.snapshots();
+    this.marks = storage.snapshots().marks();
     this.log = log;
   }
 
@@ -57,7 +56,7 @@ final class UnappliedTracker {
     firstNewIndex = last.index() + 1;
     firstNewTerm = ballot.isFor(identity.node()) ? ballot.term() + 1 : ballot.term();
     reachedTerm = last.term();
-    UnappliedMarker found = files == null ? null : files.unappliedMarker();
+    UnappliedMarker found = marks.unappliedMarker();
     if (found == null) {
       return;
     }
@@ -74,9 +73,9 @@ final class UnappliedTracker {
   /** Deletes the marker if applying up to {@code last} would make it false. */
   void beforeApply(EntryId last) throws StorageException {
     reachedTerm = Math.max(reachedTerm, last.term());
-    if (last.index() >= markedIndex && files != null) {
+    if (last.index() >= markedIndex) {
       synchronized (this) {
-        files.setUnappliedMarker(null);
+        marks.setUnappliedMarker(null);
         markedIndex = NONE;
       }
     }
@@ -104,14 +103,12 @@ final class UnappliedTracker {
   }
 
   private void mark(long index) {
-    if (files != null) {
-      try {
-        markedIndex = 0; // after a failure, either marker may exist
-        files.setUnappliedMarker(new UnappliedMarker(index, storage.identity().current()));
-        markedIndex = index;
-      } catch (StorageException e) {
-        log.warn(e, "cannot record which entries are unapplied, for recover --stop-before");
-      }
+    try {
+      markedIndex = 0; // after a failure, either marker may exist
+      marks.setUnappliedMarker(new UnappliedMarker(index, storage.identity().current()));
+      markedIndex = index;
+    } catch (StorageException e) {
+      log.warn(e, "cannot record which entries are unapplied, for disaster plan --stop-before");
     }
   }
 }

@@ -16,7 +16,7 @@ import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.observe.EventFeed;
 import io.bowline.raft.runtime.observe.NodeMetrics;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.ReplicaMarks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -72,7 +72,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   private final ReplyHashes hashes;
   private final Supplier<Membership> membership;
   private final Supplier<@Nullable FoundingId> bootstrapId;
-  private final @Nullable SnapshotFiles files;
+  private final ReplicaMarks marks;
   private final GuardedEnvironment environment;
   private final NodeMetrics metrics;
   private final EventFeed events;
@@ -120,7 +120,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
       ReplyHashes hashes,
       Supplier<Membership> membership,
       Supplier<@Nullable FoundingId> bootstrapId,
-      @Nullable SnapshotFiles files,
+      ReplicaMarks marks,
       GuardedEnvironment environment,
       NodeMetrics metrics,
       EventFeed events,
@@ -133,7 +133,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     this.environment = environment;
     this.metrics = metrics;
     this.events = events;
-    this.files = files;
+    this.marks = marks;
     this.onOutvoted = onOutvoted;
     this.votes = new OutvoteTracker(self);
     this.random = environment.random("replica comparison");
@@ -150,7 +150,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
 
   /** Takes over an earlier start's verdict, even if comparisons are disabled now. */
   public void start(FoundingId group) {
-    long stored = files == null ? 0 : files.outvotedIndex(group);
+    long stored = marks.outvotedIndex(group);
     synchronized (this) {
       storedIndex = stored;
       votes.reset(stored);
@@ -392,9 +392,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     try {
       long index = outvotedIndex;
       storedIndex = -1;
-      if (files != null) {
-        files.setOutvotedIndex(group, index);
-      }
+      marks.setOutvotedIndex(group, index);
       storedIndex = index;
       environment.guard().failures().clear(Work.COMPARISON, "mark");
     } catch (StorageException e) {

@@ -55,8 +55,8 @@ final class DatabaseLossTracker {
   /** Checks the index at which a database that can sync was found at startup. */
   void checkPosition(long index) {
     SnapshotFiles files = storage.snapshots();
-    List<EntryId> kept = files == null ? List.of() : files.kept();
-    if (files == null || kept.isEmpty()) {
+    List<EntryId> kept = files.kept();
+    if (kept.isEmpty()) {
       replayEnd = index == 0 ? storage.log().last().index() : 0;
       return;
     }

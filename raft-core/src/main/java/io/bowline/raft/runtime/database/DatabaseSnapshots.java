@@ -1,7 +1,5 @@
 package io.bowline.raft.runtime.database;
 
-import static java.util.Objects.requireNonNull;
-
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
@@ -50,7 +48,7 @@ final class DatabaseSnapshots implements SnapshotDatabase {
       BooleanSupplier isAnyDiskFull,
       Supplier<SnapshotCreator> creator) {
     this.environment = context.environment();
-    this.files = requireNonNull(context.storage().snapshots());
+    this.files = context.storage().snapshots();
     this.progress = context.progress();
     this.replica = context.condition();
     this.unstored = context.unstored();

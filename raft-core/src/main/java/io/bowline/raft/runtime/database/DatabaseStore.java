@@ -25,7 +25,6 @@ import io.bowline.raft.runtime.state.StateContext;
 import io.bowline.raft.runtime.state.StateStore;
 import io.bowline.raft.runtime.state.UnstoredEntries;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.InputStream;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -84,7 +83,7 @@ public final class DatabaseStore implements StateStore {
   private final DatabaseRetryTimer retryTimer;
   private final DatabaseLossTracker lossTracker;
 
-  /** A {@link SnapshotStore}, or {@link #LOG_ONLY} on a custom storage without snapshots. */
+  /** A {@link SnapshotStore}, or {@link #LOG_ONLY} for a state machine without snapshots. */
   private final StateStore snapshots;
 
   /** The latest scan, which may have ended. Written by the scrubber's thread. */
@@ -137,8 +136,7 @@ public final class DatabaseStore implements StateStore {
   }
 
   private SnapshotStore newSnapshots(StateContext context, DatabaseContext host) {
-    requireNonNull(context.storage().snapshots())
-        .keepFreeForDatabase(database::diskBytesToKeepFree);
+    context.storage().snapshots().keepFreeForDatabase(database::diskBytesToKeepFree);
     BooleanSupplier isAnyDiskFull = () -> host.isLogFull().getAsBoolean() || space.isFull();
     return new SnapshotStore(
         context,
@@ -158,13 +156,13 @@ public final class DatabaseStore implements StateStore {
     try {
       return new DurableStateRecords(database, storage, initial, /* isUnreadable= */ false);
     } catch (StorageException e) {
-      SnapshotFiles files = storage.snapshots();
       Throwable thrown = e.getCause();
-      if (files == null || thrown == null || !DatabaseDamage.isDataLoss(thrown)) {
+      if (thrown == null || !DatabaseDamage.isDataLoss(thrown)) {
         throw e;
       }
       // With the marker, the records are void anyway, and the replacement was already decided.
-      if (files.isRestoring() ? damage.markUnusable(thrown) : damage.tryHealAtStartup(thrown)) {
+      boolean isMarked = storage.snapshots().marks().isRestoring();
+      if (isMarked ? damage.markUnusable(thrown) : damage.tryHealAtStartup(thrown)) {
         return new DurableStateRecords(database, storage, initial, /* isUnreadable= */ true);
       }
       throw new StorageException(e.getMessage() + DatabaseDamage.remedy(thrown), thrown);
@@ -180,15 +178,12 @@ public final class DatabaseStore implements StateStore {
     Applier.Durable durable = applier.durable();
     if (durable != null) {
       // Even a state without records may be partly restored, and the marker that said so is lost
-      // with the old directory. The records are changed too, because a storage may have no marker.
-      SnapshotFiles files = storage.snapshots();
-      if (files != null) {
-        files.setRestoring(true);
-        if (applier.syncable() != null) {
-          // The database may be the only local copy, so it stays usable with the old directory
-          // until a verified snapshot has arrived.
-          return;
-        }
+      // with the old directory. So the records are changed too.
+      storage.snapshots().marks().setRestoring(true);
+      if (applier.syncable() != null) {
+        // The database may be the only local copy, so it stays usable with the old directory
+        // until a verified snapshot has arrived.
+        return;
       }
       try {
         DurableStateRecords.invalidate(durable);

@@ -20,7 +20,6 @@ import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.runtime.snapshot.SnapshotRestorer;
 import io.bowline.raft.runtime.state.Applier;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -104,8 +103,7 @@ public final class DurableStateRecords {
     this.storage = storage;
     List<StateRecord> stored = isUnreadable ? List.of() : load();
     this.membership = new MembershipAt(EntryId.ZERO, initial);
-    SnapshotFiles files = storage.snapshots();
-    boolean marked = files != null && files.isRestoring();
+    boolean marked = storage.snapshots().marks().isRestoring();
     try {
       this.persistedPrefix = marked ? null : position(stored);
       this.restoreIncomplete = marked || (persistedPrefix == null && !stored.isEmpty());

@@ -79,8 +79,8 @@ public final class SnapshotTransfer {
   /**
    * Creates the instance. Background threads use {@code raftStage} to pass results back to the
    * node's event loop, and {@code coreStatus} to ask it for its status. {@code files} is null if
-   * the state machine or the storage does not support snapshots. {@code window} supplies the
-   * unacknowledged bytes that a leader may send.
+   * the state machine does not support snapshots. {@code window} supplies the unacknowledged bytes
+   * that a leader may send.
    */
   public SnapshotTransfer(
       NodeId self,

@@ -15,7 +15,6 @@ import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -91,12 +90,10 @@ public final class ReplicaRepairer implements ScrubTarget {
     // not live for a whole pass.
     List<StoredFile> files = new ArrayList<>();
     SnapshotFiles snapshots = storage.snapshots();
-    if (snapshots != null) {
-      long generation = snapshots.generation();
-      snapshots
-          .stored()
-          .forEach(last -> files.add(new SnapshotCheck(group, snapshots, last, generation)));
-    }
+    long generation = snapshots.generation();
+    snapshots
+        .stored()
+        .forEach(last -> files.add(new SnapshotCheck(group, snapshots, last, generation)));
     files.addAll(storage.storedFiles());
     if (apply.isScannable() && scrubBytesPerSecond > 0) {
       files.add(new DatabaseCheck(group, apply, environment, scrubBytesPerSecond));
@@ -155,7 +152,7 @@ public final class ReplicaRepairer implements ScrubTarget {
    * one, that fallback is therefore given up.
    */
   public void shrinkLog() {
-    SnapshotFiles snapshots = Objects.requireNonNull(storage.snapshots());
+    SnapshotFiles snapshots = storage.snapshots();
     List<EntryId> before = snapshots.kept();
     apply.requestSnapshot(
         SnapshotPurpose.COMPACTION,
@@ -170,14 +167,13 @@ public final class ReplicaRepairer implements ScrubTarget {
 
   /** The snapshot of an earlier repair may have been found corrupt since. */
   private boolean hasSnapshotAtOrAfter(long index) {
-    return Objects.requireNonNull(storage.snapshots()).kept().stream()
-        .anyMatch(last -> last.index() >= index);
+    return storage.snapshots().kept().stream().anyMatch(last -> last.index() >= index);
   }
 
   private void onSnapshot(SnapshotOutcome outcome, long index) {
     if (outcome instanceof SnapshotOutcome.Taken taken && taken.index() >= index) {
       snapshotFailure = null;
-      Objects.requireNonNull(storage.snapshots()).discardBefore(index);
+      storage.snapshots().discardBefore(index);
       discardedIndex = Math.max(discardedIndex, index);
       writer.compact(index);
     } else if (outcome instanceof SnapshotOutcome.NotTaken failed

@@ -36,7 +36,7 @@ public final class SnapshotStore implements StateStore {
 
   /** Creates the store for a node that {@linkplain #isSupported supports} snapshots. */
   public SnapshotStore(StateContext context, SnapshotDatabase database) {
-    SnapshotFiles files = requireNonNull(context.storage().snapshots());
+    SnapshotFiles files = context.storage().snapshots();
     this.machine = requireNonNull(context.applier().snapshots());
     this.condition = context.condition();
     this.creator = new SnapshotCreator(context, files, machine, database);
@@ -52,9 +52,9 @@ public final class SnapshotStore implements StateStore {
     this.initialCompactedIndex = context.storage().log().before().index();
   }
 
-  /** Whether both the state machine and the storage support snapshots. */
+  /** Whether the state machine supports snapshots. */
   public static boolean isSupported(StateContext context) {
-    return context.storage().snapshots() != null && context.applier().snapshots() != null;
+    return context.applier().snapshots() != null;
   }
 
   public SnapshotCreator creator() {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *       behaviour.
  *   <li>{@code SnapshotStore} saves a state in memory as snapshots.
  *   <li>{@code DatabaseStore} serves a state machine that persists its own state. It wraps one of
- *       the other two, because a custom storage need not support snapshots.
+ *       the other two, because such a state machine need not support snapshots.
  * </ul>
  */
 public interface StateStore {

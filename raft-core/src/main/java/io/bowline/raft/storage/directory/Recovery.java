@@ -122,8 +122,8 @@ public final class Recovery {
       throws IOException {
     try (OfflineDirectory stopped = OfflineDirectory.open(disk, copy, "recover")) {
       SnapshotFiles snapshots = stopped.snapshots();
-      if (snapshots.isRestoring()) {
-        snapshots.setRestoring(false);
+      if (snapshots.marks().isRestoring()) {
+        snapshots.marks().setRestoring(false);
       }
       // The plan's own state names the files of the original.
       execute(stopped, RecoverableState.of(stopped), prepare(stopped, plan, random), random);

@@ -36,6 +36,6 @@ record StoppedHost(
         state,
         destroys.contains(id),
         rebuild.oldFiles(identity, state),
-        snapshots.unappliedMarker());
+        snapshots.marks().unappliedMarker());
   }
 }

@@ -38,7 +38,7 @@ record Survivor(
         state,
         false,
         rebuild.oldFiles(identity, state),
-        directory.snapshots().unappliedMarker());
+        directory.snapshots().marks().unappliedMarker());
   }
 
   EntryId last() {

@@ -13,7 +13,6 @@ import io.bowline.raft.disk.internal.FieldCodec;
 import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.protocol.Message;
 import io.bowline.raft.protocol.SnapshotId;
 import io.bowline.raft.protocol.SnapshotMeta;
@@ -30,7 +29,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.ToLongFunction;
-import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -65,18 +63,13 @@ public final class SnapshotFiles {
 
   private static final String TEMP = "new.tmp";
 
-  /** An empty file that exists while a durable state machine's records cannot be trusted. */
-  private static final String RESTORING = "restoring";
-
-  /** The name of an empty file: the bootstrap ID, and the index that a majority disputed. */
-  private static final Pattern OUTVOTED = Pattern.compile("outvoted-([0-9a-f]{32})-([0-9]{1,18})");
-
   private final Disk disk;
   private final Path directory;
   private final long reserveBytes;
   private volatile ToLongFunction<Path> databaseReserve = path -> 0;
   private volatile @Nullable DiskReserve reserve;
   private final SnapshotReceiver receiver;
+  private final ReplicaMarks marks;
 
   /** The snapshot file names, oldest first. */
   private final List<String> names = new ArrayList<>();
@@ -96,13 +89,6 @@ public final class SnapshotFiles {
   private long generation;
   private boolean writing;
   private boolean closed;
-  private boolean restoring;
-
-  /** Normally at most one, but a crash or a failed deletion can leave more. */
-  private final List<UnappliedMarker> unappliedMarkers = new ArrayList<>();
-
-  /** The names of the files that match {@link #OUTVOTED}, or that a failed call may have left. */
-  private final Set<String> outvotedMarkers = new LinkedHashSet<>();
 
   private volatile Runnable watcher = () -> {};
 
@@ -115,17 +101,11 @@ public final class SnapshotFiles {
     this.directory = directory;
     this.reserveBytes = reserveBytes;
     this.receiver = new SnapshotReceiver(this, disk, directory);
-    for (String name : disk.list(directory)) {
+    List<String> files = disk.list(directory);
+    this.marks = new ReplicaMarks(disk, directory, files);
+    for (String name : files) {
       if (idOf(name) != null) {
         names.add(name);
-      }
-      restoring |= name.equals(RESTORING);
-      if (OUTVOTED.matcher(name).matches()) {
-        outvotedMarkers.add(name);
-      }
-      UnappliedMarker marker = UnappliedMarker.ofFileName(name);
-      if (marker != null) {
-        unappliedMarkers.add(marker);
       }
     }
   }
@@ -142,123 +122,9 @@ public final class SnapshotFiles {
     }
   }
 
-  /**
-   * Tells whether the restore marker exists.
-   *
-   * @return true if a durable state machine's content must be replaced by a snapshot before use
-   */
-  public synchronized boolean isRestoring() {
-    return restoring;
-  }
-
-  /**
-   * Durably creates or deletes the restore marker. It is kept outside the state machine's database,
-   * because a restore may overwrite everything there. Idempotent.
-   *
-   * @param exists whether the marker must exist
-   * @throws StorageException if I/O fails or this store is closed
-   */
-  public synchronized void setRestoring(boolean exists) throws StorageException {
-    requireOpen();
-    Path marker = directory.resolve(RESTORING);
-    try {
-      if (exists) {
-        createMarker(marker);
-      } else {
-        WholeFile.deleteIfThere(disk, marker);
-      }
-      disk.syncDirectory(directory);
-      restoring = exists;
-    } catch (IOException e) {
-      throw StorageException.of("cannot " + (exists ? "create " : "delete ") + marker, e);
-    }
-  }
-
-  /**
-   * Returns the stored statement about the entries that this replica has not applied.
-   *
-   * @return the marker, which may be from an earlier start, or null if there is none
-   */
-  public synchronized @Nullable UnappliedMarker unappliedMarker() {
-    return unappliedMarkers.isEmpty() ? null : unappliedMarkers.get(unappliedMarkers.size() - 1);
-  }
-
-  /**
-   * Durably replaces or deletes the {@link #unappliedMarker}.
-   *
-   * @param marker the new marker, or null for none
-   * @throws StorageException if I/O fails or this store is closed
-   */
-  public synchronized void setUnappliedMarker(@Nullable UnappliedMarker marker)
-      throws StorageException {
-    requireOpen();
-    try {
-      disk.createDirectories(directory);
-      for (UnappliedMarker old : unappliedMarkers) {
-        WholeFile.deleteIfThere(disk, directory.resolve(old.fileName()));
-      }
-      unappliedMarkers.clear();
-      if (marker != null) {
-        unappliedMarkers.add(marker);
-        WholeFile.write(disk, directory.resolve(marker.fileName()), new byte[0]);
-      }
-      disk.syncDirectory(directory);
-    } catch (IOException e) {
-      throw StorageException.of("cannot update the marker of unapplied entries in " + directory, e);
-    }
-  }
-
-  /**
-   * Tells whether this replica is marked as outvoted. A recovery voids the mark, because it makes
-   * the survivor's state that of a group with another bootstrap ID.
-   *
-   * @param bootstrapId the group's current bootstrap ID
-   * @return the index at which a majority differed from this replica, or 0 if there is no mark
-   */
-  public synchronized long outvotedIndex(FoundingId bootstrapId) {
-    return outvotedMarkers.stream()
-        .map(OUTVOTED::matcher)
-        .filter(name -> name.matches() && name.group(1).equals(bootstrapId.toString()))
-        .mapToLong(name -> Long.parseLong(name.group(2)))
-        .max()
-        .orElse(0);
-  }
-
-  /**
-   * Durably sets the {@link #outvotedIndex}. Idempotent.
-   *
-   * @param bootstrapId the group's current bootstrap ID
-   * @param index the index, or 0 to delete the mark
-   * @throws StorageException if I/O fails or this store is closed
-   */
-  public synchronized void setOutvotedIndex(FoundingId bootstrapId, long index)
-      throws StorageException {
-    requireOpen();
-    String name = "outvoted-" + bootstrapId + "-" + index;
-    try {
-      if (index > 0) { // first, so that no crash leaves the replica without a mark
-        outvotedMarkers.add(name);
-        createMarker(directory.resolve(name));
-        disk.syncDirectory(directory);
-      }
-      for (String old : outvotedMarkers) {
-        if (!old.equals(name)) {
-          WholeFile.deleteIfThere(disk, directory.resolve(old));
-          disk.syncDirectory(directory);
-        }
-      }
-      outvotedMarkers.retainAll(Set.of(name));
-    } catch (IOException e) {
-      throw StorageException.of("cannot update the mark of an outvoted replica in " + directory, e);
-    }
-  }
-
-  private void createMarker(Path marker) throws IOException {
-    disk.createDirectories(directory);
-    // Never replace an existing marker, because a crash in between would lose it.
-    try (DiskFile file = disk.exists(marker) ? disk.open(marker) : disk.create(marker)) {
-      file.force();
-    }
+  /** Returns the replica's marks, which lie beside its snapshots and close with this store. */
+  public ReplicaMarks marks() {
+    return marks;
   }
 
   /**
@@ -591,6 +457,7 @@ public final class SnapshotFiles {
     synchronized (this) {
       closed = true;
     }
+    marks.close();
     try {
       receiver.close();
     } catch (IOException e) {

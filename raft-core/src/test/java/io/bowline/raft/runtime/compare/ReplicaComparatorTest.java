@@ -8,6 +8,7 @@ import static io.bowline.raft.storage.directory.StorageFixture.OTHER;
 import static io.bowline.raft.storage.directory.StorageFixture.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
@@ -18,6 +19,9 @@ import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.observe.EventFeeds;
 import io.bowline.raft.runtime.observe.RecordedMetrics;
+import io.bowline.raft.storage.snapshot.ReplicaMarks;
+import io.bowline.raft.storage.snapshot.Snapshots;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +44,7 @@ class ReplicaComparatorTest {
   private Membership members =
       INITIAL.naming(NODE, SELF.incarnation()).naming(OTHER.id(), OTHER.incarnation());
   private @Nullable FoundingId bootstrapId = BOOTSTRAP;
+  private final ReplicaMarks marks = Snapshots.on(new CrashDisk()).marks();
   private final ReplicaComparator comparator =
       new ReplicaComparator(
           SELF,
@@ -47,11 +52,13 @@ class ReplicaComparatorTest {
           hashes,
           () -> members,
           () -> bootstrapId,
-          null,
+          marks,
           guarded,
           RecordedMetrics.reportingTo(metrics),
           EventFeeds.recordingTo(events, guarded),
           verdicts::add);
+
+  ReplicaComparatorTest() throws IOException {}
 
   @BeforeEach
   void enable() {

@@ -172,14 +172,14 @@ class HostSalvageTest {
     hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
     hosts.append("a", 1, Entries.batch(3, 3, 2, 100));
     Snapshots.publish(snapshots("a"), 2, 10, 100);
-    snapshots("a").setRestoring(true);
+    snapshots("a").marks().setRestoring(true);
 
     assertThat(corruptAndSalvage("2@32@3")).contains("keeps entries up to 4@3 and loses none");
 
     Path copy = TARGET.resolve("snapshots/" + salvaged("a").identity().incarnation());
     SnapshotFiles files = new SnapshotFiles(disk, copy, 0);
     Snapshots.assertIntact(files, new EntryId(2, 3), 10, 100);
-    assertThat(files.isRestoring()).isTrue();
+    assertThat(files.marks().isRestoring()).isTrue();
   }
 
   @Test

@@ -45,14 +45,14 @@ class SnapshotFilesTest {
   void restoreMarkerIsAnEmptyFileThatSurvivesAPowerCut() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
 
-    files.setRestoring(true);
+    files.marks().setRestoring(true);
     CrashDisk restarted = disk.afterPowerCut(false);
     Snapshots.on(restarted).settle();
     assertThat(restarted.content(Snapshots.DIRECTORY.resolve("restoring"))).isEmpty();
-    assertThat(Snapshots.on(restarted).isRestoring()).isTrue();
+    assertThat(Snapshots.on(restarted).marks().isRestoring()).isTrue();
 
-    files.setRestoring(false);
-    assertThat(Snapshots.on(disk.afterPowerCut(false)).isRestoring()).isFalse();
+    files.marks().setRestoring(false);
+    assertThat(Snapshots.on(disk.afterPowerCut(false)).marks().isRestoring()).isFalse();
   }
 
   @Test

@@ -57,7 +57,7 @@ class DurableStateDirectoryTest {
     Path directory = cluster.directory(GROUP);
     cluster.startAndFill().machines.forEach(Machine::crash);
     Machine machine = cluster.machines.get(2);
-    snapshots(machine, directory).setRestoring(true);
+    snapshots(machine, directory).marks().setRestoring(true);
 
     assertThat(
             HostRecovery.renew(
@@ -65,6 +65,6 @@ class DurableStateDirectoryTest {
         .allMatch(result -> result.refusal() == null);
     machine.disk.powerCut(0);
 
-    assertThat(snapshots(machine, directory).isRestoring()).isTrue();
+    assertThat(snapshots(machine, directory).marks().isRestoring()).isTrue();
   }
 }

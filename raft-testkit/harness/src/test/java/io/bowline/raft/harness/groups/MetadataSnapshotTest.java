@@ -595,7 +595,8 @@ class MetadataSnapshotTest {
     lost.crash();
     databases.remove(lost.slot);
     lost.start();
-    cluster.await("the state is restored", () -> restores == 1 && !files(lost).isRestoring());
+    cluster.await(
+        "the state is restored", () -> restores == 1 && !files(lost).marks().isRestoring());
 
     powerCut(lost);
     lost.start();
@@ -812,7 +813,7 @@ class MetadataSnapshotTest {
     start(Layout.GROUP_DIRECTORY, 3);
     Machine survivor = follower();
     cluster.machines.forEach(Machine::crash);
-    files(survivor).setRestoring(true);
+    files(survivor).marks().setRestoring(true);
 
     assertThat(recover(survivor, files(survivor).kept().get(0).index()))
         .isEqualTo(Reason.NEEDS_DATABASE);

@@ -4,14 +4,12 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.protocol.LogShape;
 import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
 import io.bowline.raft.testkit.engine.Marks;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
@@ -102,8 +100,7 @@ final class SnapshotChecks {
   }
 
   private static List<EntryId> retainedSnapshots(RaftStorage storage) {
-    SnapshotFiles snapshots = storage.snapshots();
-    return snapshots == null ? List.of() : snapshots.kept();
+    return storage.snapshots().kept();
   }
 
   /**
@@ -131,7 +128,7 @@ final class SnapshotChecks {
         && kept.size() == 1
         && upTo == oldest
         && !mayHaveLostSnapshots()
-        && !Objects.requireNonNull(storage.snapshots()).keptFull().isEmpty()) {
+        && !storage.snapshots().keptFull().isEmpty()) {
       throw protocol.fail(
           "LOG_REACHES_BACK", slot, "compacted its log up to its only snapshot " + kept);
     }

@@ -59,7 +59,7 @@ public final class SyncedPositionChecks {
     List<EntryId> full = files == null ? List.of() : files.keptFull();
     long compacted = protocol.retainedLogs().compactedIndex(slot);
     if (files == null
-        || !files.isRestoring()
+        || !files.marks().isRestoring()
         || full.isEmpty()
         || full.get(0).index() < compacted) {
       throw protocol.fail(

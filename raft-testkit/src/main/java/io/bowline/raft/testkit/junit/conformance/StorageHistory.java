@@ -79,7 +79,7 @@ final class StorageHistory {
   }
 
   private void takeRandomStep() throws IOException {
-    int choice = random.nextInt(storage().snapshots() == null ? 18 : 25);
+    int choice = random.nextInt(25);
     switch (choice) {
       case 0, 1 -> vote();
       case 2 -> rememberPeer();
@@ -263,9 +263,7 @@ final class StorageHistory {
       write(List.of(log.range(after + 1, log.lastIndex())));
     }
     restart();
-    if (storage().snapshots() != null) {
-      compact(log.lastIndex() - 100, false);
-    }
+    compact(log.lastIndex() - 100, false);
   }
 
   /**

@@ -2,7 +2,6 @@ package io.bowline.raft.testkit.junit.conformance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
@@ -16,10 +15,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how the log is compacted and replaced by snapshots. Skipped if the storage supports no
- * snapshots.
- */
+/** Tests how the log is compacted and replaced by snapshots. */
 abstract class StorageSnapshotContract extends StorageCrashContract {
   /** Large enough that the log fills several files, if the storage discards only whole files. */
   private static final int ENTRY_BYTES = 24_000;
@@ -155,10 +151,9 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
     assertHolds(reopened, appended);
   }
 
-  /** Bootstraps a storage that holds {@link #LOG}, or skips the test. */
+  /** Bootstraps a storage that holds {@link #LOG}. */
   private static StorageDriver withLog(StorageFixture fixture) throws StorageException {
     StorageDriver driver = fixture.bootstrap();
-    assumeTrue(driver.storage().snapshots() != null, "the storage does not support snapshots");
     driver.save(new Ballot(LEADER_TERM, StorageFixture.OTHER_PEER));
     for (long index = 1; index <= LOG.lastIndex(); index++) {
       driver.append(LOG.range(index, index));

@@ -24,11 +24,15 @@ final class CrashUnsafeStorages {
           FaultyStorage.of(
               "loses small entries on a process kill",
               () -> new LosesSmallEntries(StorageIdentityContract.StopMode.KILL),
+              "installedSnapshotReplacesWholeLog",
+              "resumeDiscardsLogThatLacksNewestSnapshot",
               "completedWritesSurviveProcessKill",
               RANDOM_MODEL_TEST),
           FaultyStorage.of(
               "loses small entries on a power cut",
               () -> new LosesSmallEntries(StorageIdentityContract.StopMode.POWER_CUT),
+              "installedSnapshotReplacesWholeLog",
+              "resumeDiscardsLogThatLacksNewestSnapshot",
               "completedWritesSurvivePowerCut",
               RANDOM_MODEL_TEST),
           FaultyStorage.of(

@@ -94,6 +94,7 @@ final class FaultyMemoryStorages {
           FaultyStorage.of(
               "decodes each read from the buffer of the thread's last read",
               ReusesReadBuffer::new,
+              "compactionKeepsLaterEntries",
               "readsSucceedDuringConcurrentWrites",
               "entriesAreReadByteForByte",
               RANDOM_MODEL_TEST),
@@ -112,6 +113,7 @@ final class FaultyMemoryStorages {
           FaultyStorage.of(
               "reports no membership entries",
               ForgetsMemberships::new,
+              "compactionKeepsLaterEntries",
               "reopenedLogReportsTermsAndMemberships",
               RANDOM_MODEL_TEST),
           FaultyStorage.of(

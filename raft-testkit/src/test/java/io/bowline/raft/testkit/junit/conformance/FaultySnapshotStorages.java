@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
 /** Faulty storages that wrap the production storage, and each break a rule about snapshots. */
 final class FaultySnapshotStorages {
@@ -69,7 +68,7 @@ final class FaultySnapshotStorages {
   /** Returns a medium with a correct storage that never discards a compacted entry. */
   static StorageMedium neverCompacts() {
     return medium(storage ->
-        new WithSnapshots(storage) {
+        new WithCompaction(storage) {
           @Override
           public void compact(long upTo) {}
 
@@ -113,7 +112,7 @@ final class FaultySnapshotStorages {
               }
             },
         opened ->
-            new WithSnapshots(opened) {
+            new WithCompaction(opened) {
               @Override
               public void compact(long upTo) {
                 isNeeded.set(true);
@@ -128,14 +127,9 @@ final class FaultySnapshotStorages {
             });
   }
 
-  private static class WithSnapshots extends ForwardingStorage {
-    WithSnapshots(RaftStorage storage) {
+  private static class WithCompaction extends ForwardingStorage {
+    WithCompaction(RaftStorage storage) {
       super(storage);
-    }
-
-    @Override
-    public @Nullable SnapshotFiles snapshots() {
-      return storage.snapshots();
     }
 
     @Override
@@ -147,14 +141,9 @@ final class FaultySnapshotStorages {
     public long compactedIndex() {
       return storage.compactedIndex();
     }
-
-    @Override
-    public void resetAfter(SnapshotMeta snapshot, Completion done) {
-      storage.resetAfter(snapshot, done);
-    }
   }
 
-  private static final class ThrowsAtCompaction extends WithSnapshots {
+  private static final class ThrowsAtCompaction extends WithCompaction {
     ThrowsAtCompaction(RaftStorage storage) {
       super(storage);
     }
@@ -165,7 +154,7 @@ final class FaultySnapshotStorages {
     }
   }
 
-  private static final class CompactsTooFar extends WithSnapshots {
+  private static final class CompactsTooFar extends WithCompaction {
     CompactsTooFar(RaftStorage storage) {
       super(storage);
     }
@@ -176,7 +165,7 @@ final class FaultySnapshotStorages {
     }
   }
 
-  private static final class StartsWithLastTerm extends WithSnapshots {
+  private static final class StartsWithLastTerm extends WithCompaction {
     StartsWithLastTerm(RaftStorage storage) {
       super(storage);
     }
@@ -190,7 +179,7 @@ final class FaultySnapshotStorages {
     }
   }
 
-  private static final class ThrowsBelowStart extends WithSnapshots {
+  private static final class ThrowsBelowStart extends WithCompaction {
     ThrowsBelowStart(RaftStorage storage) {
       super(storage);
     }
@@ -204,7 +193,7 @@ final class FaultySnapshotStorages {
     }
   }
 
-  private static final class KeepsConflictingLog extends WithSnapshots {
+  private static final class KeepsConflictingLog extends WithCompaction {
     KeepsConflictingLog(RaftStorage storage) {
       super(storage);
     }

@@ -12,12 +12,14 @@ import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.LogShape;
+import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.BootArchive;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageProvider;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.MinimalStorage;
 import java.nio.file.Path;
 import java.util.List;
@@ -171,6 +173,16 @@ class ForwardingStorage extends MinimalStorage {
   @Override
   public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
     return storage.read(firstIndex, maxBytes);
+  }
+
+  @Override
+  public SnapshotFiles snapshots() {
+    return storage.snapshots();
+  }
+
+  @Override
+  public void resetAfter(SnapshotMeta snapshot, Completion done) {
+    storage.resetAfter(snapshot, done);
   }
 
   @Override
