@@ -1,13 +1,15 @@
 package io.bowline.raft.host.autopilot;
 
+import io.bowline.raft.host.common.HostMessage.Applicant;
+import io.bowline.raft.host.common.HostMessage.HostReport;
 import io.bowline.raft.host.common.HostMessage.RootReport;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.logging.LogThrottle;
 import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -16,24 +18,35 @@ import org.jspecify.annotations.Nullable;
  * import on several hosts. Such hosts are not each other's members, so no handshake compares their
  * bootstrap IDs. Instead, each root replica sends a {@link RootReport} to the other hosts.
  *
- * <p>The replica refuses clients while a listed host leads another group, unless a majority of the
- * listed hosts report this replica's bootstrap ID. At most one group can have that majority.
+ * <p>The replica is <em>suspended</em> while a listed host reports another group that is active,
+ * unless more listed hosts report this replica's group than all others together. At most one group
+ * has that lead. Empty hosts count for nobody.
+ *
+ * <p>A group is <em>active</em> once it has had a leader beside the other group. Old members that a
+ * recovery has left without a quorum therefore suspend nobody. Both sides remember the activity, so
+ * that neither the loss of the leader nor one host's restart ends a suspension.
  *
  * <p>Owned by {@link Autopilot}. Any thread may call {@link #warning}.
  */
 final class SeparateGroupDetector {
   static final String RUNBOOK = "docs/operations/founding.md#nodes-have-different-bootstrap-ids";
 
-  /** Outlasts an election in the other group, during which this one must not resume. */
-  private static final long REPORT_LIFETIME_NANOS = 10_000_000_000L;
+  /** How long after its start a replica expects the first reports of the hosts that are running. */
+  private static final long FIRST_REPORTS_NANOS = 10_000_000_000L;
 
   private final Autopilot host;
   private final GuardedLogger log;
   private final LogThrottle throttle = new LogThrottle(60_000_000_000L);
+  private final long startedNanos;
 
-  // When each listed host last reported this replica's bootstrap ID, and last led with another.
-  private final Map<NodeId, Long> agreedNanos = new TreeMap<>();
-  private final Map<NodeId, Long> ledAnotherNanos = new TreeMap<>();
+  /**
+   * The latest report of each listed host that is not known to be empty, including this one.
+   * Reports do not expire, because a silent host may only be restarting.
+   */
+  private final Map<NodeId, RootReport> reports = new TreeMap<>();
+
+  /** Whether this replica has known a leader since a listed host began to report another group. */
+  private boolean wasLedBesideAnother;
 
   private boolean isSuspended;
   private volatile @Nullable String warning;
@@ -41,62 +54,88 @@ final class SeparateGroupDetector {
   SeparateGroupDetector(Autopilot host, GuardedLogger log) {
     this.host = host;
     this.log = log;
+    this.startedNanos = host.now();
   }
 
   @Nullable String warning() {
     return warning;
   }
 
-  void onReport(NodeId from, RootReport report, GroupController root) {
-    FoundingId own = root.runtime.bootstrapId();
-    if (own == null || !host.list().hosts().containsKey(from)) {
-      return;
-    } else if (own.equals(report.bootstrapId())) {
-      agreedNanos.put(from, host.now());
-      ledAnotherNanos.remove(from);
-    } else {
-      agreedNanos.remove(from);
-      if (report.isLeader()) {
-        ledAnotherNanos.put(from, host.now());
-      }
+  boolean isSuspended() {
+    return isSuspended;
+  }
+
+  /**
+   * Whether this replica has just started, and may not have heard of a larger group yet. It must
+   * add no host meanwhile, or a leftover group of one could outnumber the real one with new hosts.
+   */
+  boolean awaitsFirstReports(GroupController root) {
+    if (host.now() - startedNanos >= FIRST_REPORTS_NANOS) {
+      return false;
     }
+    FoundingId own = root.runtime.bootstrapId();
+    long ours = reports.values().stream().filter(one -> one.bootstrapId().equals(own)).count();
+    long occupied =
+        host.list().hosts().keySet().stream().filter(id -> !isEmpty(id, root.group)).count();
+    return 2 * ours <= occupied;
+  }
+
+  void onReport(NodeId from, RootReport report, GroupController root) {
+    reports.merge(
+        from,
+        report,
+        (last, next) ->
+            last.isActive() && last.bootstrapId().equals(next.bootstrapId()) ? last : next);
     decide(root);
   }
 
-  /** Sends this replica's report, and forgets the outdated ones of the other hosts. */
+  /** Sends this replica's report. */
   void tick(GroupController root) {
     FoundingId own = root.runtime.bootstrapId();
     if (own != null) {
-      boolean isLeader = root.runtime.view().role() == NodeRole.LEADER;
-      RootReport report = new RootReport(root.group, own, isLeader);
+      boolean isActive = wasLedBesideAnother || root.runtime.view().role() == NodeRole.LEADER;
+      RootReport report = new RootReport(root.group, own, isActive);
       // A host that this one does not list may list this one.
       host.addresses().keySet().forEach(id -> host.sender.send(id, report));
-      agreedNanos.put(host.self, host.now());
-      decide(root);
+      onReport(host.self, report, root);
     }
   }
 
   private void decide(GroupController root) {
-    Set<NodeId> listed = host.list().hosts().keySet();
-    forgetOutdated(agreedNanos, listed);
-    forgetOutdated(ledAnotherNanos, listed);
-    NodeId rival = ledAnotherNanos.keySet().stream().findFirst().orElse(null);
-    boolean mustSuspend = rival != null && 2 * agreedNanos.size() <= listed.size();
+    reports.keySet().removeIf(id -> host.list().address(id) == null || isEmpty(id, root.group));
+    FoundingId own = root.runtime.bootstrapId();
+    if (own == null) {
+      return;
+    }
+    Map<NodeId, RootReport> others = new TreeMap<>(reports);
+    others.values().removeIf(report -> report.bootstrapId().equals(own));
+    wasLedBesideAnother =
+        !others.isEmpty() && (wasLedBesideAnother || root.runtime.view().leader() != null);
+    NodeId rival =
+        others.entrySet().stream()
+            .filter(other -> other.getValue().isActive())
+            .map(Map.Entry::getKey)
+            .findFirst()
+            .orElse(null);
+    boolean mustSuspend = rival != null && 2 * others.size() >= reports.size();
     if (mustSuspend != isSuspended) {
       isSuspended = mustSuspend;
       root.runtime.setSeparateGroup(mustSuspend);
     }
     String text =
-        rival == null ? null : rival + " leads a separate group of the same name. See " + RUNBOOK;
+        rival == null
+            ? null
+            : rival + " belongs to a separate group of the same name. See " + RUNBOOK;
     warning = text;
     if (text != null && throttle.acquire(host.now()) != LogThrottle.SUPPRESSED) {
       log.warn(null, text);
     }
   }
 
-  private void forgetOutdated(Map<NodeId, Long> times, Set<NodeId> listed) {
-    long now = host.now();
-    times.keySet().retainAll(listed);
-    times.values().removeIf(nanos -> now - nanos > REPORT_LIFETIME_NANOS);
+  /** Whether the host reports a replica that has yet to bootstrap or join. */
+  private boolean isEmpty(NodeId id, GroupId group) {
+    HostReport report = host.hosts.reports().get(id);
+    Applicant applicant = report == null ? null : report.applicant(group);
+    return applicant != null && applicant.bootstrapId() == null;
   }
 }

@@ -20,7 +20,7 @@ public final class HealthState {
         "a majority of the voters has other replies or another state than this replica: see"
             + " docs/operations/diverged.md"),
     SEPARATE_GROUP(
-        "a listed host leads another group of this name: see"
+        "a listed host belongs to another group of this name: see"
             + " docs/operations/founding.md#nodes-have-different-bootstrap-ids"),
     NO_LEADER("no leader is known"),
     CONTRADICTED("a leader tried to overwrite committed entries"),

@@ -13,8 +13,12 @@ import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.storage.directory.HostRecovery;
+import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.simulation.RunObserver;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests how autopilot treats hosts that lead separate groups of one name. */
 class SeparateGroupsTest {
-  private static final String WARNING = "leads a separate group";
+  private static final String WARNING = "a separate group";
   private static final String RUNBOOK = "founding.md#nodes-have-different-bootstrap-ids";
 
   private final List<String> warnings = new ArrayList<>();
@@ -50,9 +54,14 @@ class SeparateGroupsTest {
     cluster.run(30);
     assertRefuseClients(1, 2);
 
-    cluster.wipe(2);
     cluster.wipe(3);
-    cluster.start(2, 3);
+    cluster.start(3);
+    cluster.run(30);
+    assertRefuseClients(1, 2);
+    assertThat(cluster.host(3).node(GROUP).leader()).as("no group adds n3").isNull();
+
+    cluster.wipe(2);
+    cluster.start(2);
     cluster.awaitMembers("n1 n2 n3");
     cluster.awaitReady(1);
     cluster.hosts.write(GROUP, "resumed");
@@ -63,12 +72,7 @@ class SeparateGroupsTest {
     create(Layout.GROUP_DIRECTORY);
     cluster.form();
     cluster.hosts.machines.forEach(Machine::crash);
-    cluster.hosts.hostOptions = builder -> {};
-    cluster.wipe(1);
-    Machine restored = cluster.host(1);
-    restored.boot();
-    restored.attempt(() -> restored.builder(GROUP).bootstrap(only(1)));
-    cluster.hosts.leader(GROUP).crash();
+    restoreAlone(1);
     cluster.start(1, 2, 3);
 
     cluster.run(10);
@@ -86,6 +90,117 @@ class SeparateGroupsTest {
       cluster.run(1);
       assertRefuseClients(1);
     }
+  }
+
+  @Test
+  void restoredHostStaysSuspendedWhileTheOldGroupLacksALeader() {
+    create(Layout.GROUP_DIRECTORY);
+    cluster.form();
+    restoreAlone(3);
+    cluster.start(3);
+    cluster.run(10);
+
+    cluster.host(2).crash();
+    cluster.run(30);
+    assertRefuseClients(3);
+
+    // Either side may forget the conflict, because the other one remembers it.
+    for (int host : new int[] {3, 1}) {
+      cluster.start(host);
+      cluster.run(30);
+      assertRefuseClients(3);
+    }
+
+    cluster.host(1).crash();
+    cluster.run(30);
+    assertRefuseClients(3);
+
+    cluster.start(1, 2);
+    cluster.awaitReady(1);
+    cluster.awaitReady(2);
+    assertRefuseClients(3);
+  }
+
+  @Test
+  void groupWithAQuorumServesBesideALeftoverWhileAVoterIsDown() {
+    create(Layout.GROUP_DIRECTORY);
+    cluster.form();
+    restoreAlone(4);
+    cluster.list(1, 2, 3, 4);
+    cluster.start(4);
+    cluster.run(10);
+
+    cluster.host(3).crash();
+    cluster.run(30);
+
+    assertThat(List.of(write(1), write(2))).anyMatch(Outcome::hasReply);
+    assertRefuseClients(4);
+  }
+
+  @Test
+  void leftoverAddsNoEmptyHostEvenIfItHearsFromThatHostFirst() {
+    create(Layout.GROUP_DIRECTORY);
+    cluster.form();
+    restoreAlone(4);
+    cluster.list(1, 2, 3, 4, 5);
+    for (int old = 0; old < 3; old++) {
+      cluster.hosts.network.block(old, 3, true);
+      cluster.hosts.network.block(old, 4, true);
+    }
+    cluster.start(4, 5);
+    cluster.run(4);
+    for (int old = 0; old < 3; old++) {
+      cluster.hosts.network.block(old, 3, false);
+    }
+    cluster.run(30);
+
+    assertRefuseClients(4);
+    assertThat(cluster.status(4).membership().members()).hasSize(1);
+
+    cluster.hosts.network.heal();
+    cluster.awaitReady(5);
+    assertThat(cluster.status(5).membership().members()).hasSize(4);
+  }
+
+  @Test
+  void recoveredGroupServesAndGrowsBesideLeaderlessOldMembers() throws IOException {
+    create(Layout.HOST_DIRECTORY);
+    cluster.settings = config -> config.withVoters(5);
+    cluster.list(1, 2, 3, 4, 5);
+    cluster.start(4, 5);
+    cluster.form();
+    cluster.run(5);
+    List.of(1, 4, 5).forEach(host -> cluster.host(host).crash());
+    cluster.run(10);
+    assertThat(
+            HostRecovery.recover(
+                cluster.host(1).disk.process(),
+                cluster.hosts.directory(GROUP),
+                List.of(GROUP),
+                RecoveryWish.keepingAll("test"),
+                new Prng(2),
+                result -> {}))
+        .allMatch(result -> result.refusal() == null);
+
+    cluster.start(1);
+    cluster.run(30);
+    assertThat(write(1).hasReply()).isTrue();
+
+    cluster.wipe(4);
+    cluster.start(4);
+    cluster.awaitMembers("n1 (n4)");
+    assertThat(blocker(2)).contains(WARNING);
+  }
+
+  /** Stops a host, and replaces its data with a group of its own. */
+  private void restoreAlone(int host) {
+    Machine restored = cluster.host(host);
+    cluster.hosts.hostOptions = builder -> {};
+    cluster.wipe(host);
+    restored.boot();
+    restored.attempt(() -> restored.builder(GROUP).bootstrap(only(host)));
+    cluster.hosts.await("the new group has a leader", restored.node(GROUP)::isLeader);
+    restored.crash();
   }
 
   private void assertRefuseClients(int... hosts) {
@@ -109,7 +224,7 @@ class SeparateGroupsTest {
     cluster.awaitMembers("n1 (n2)");
     cluster.start(3);
     cluster.run(40);
-    assertThat(blocker(2)).startsWith("n3 " + WARNING);
+    assertThat(blocker(2)).startsWith("n3 ").contains(WARNING);
 
     cluster.wipe(3);
     cluster.start(3);
