@@ -27,7 +27,6 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
@@ -170,10 +169,12 @@ class HostDirectoryGuardsTest {
     Membership alone = Membership.of(Member.voter(StorageFixture.NODE, "local:1"));
     try (LoopbackNetwork network = new LoopbackNetwork();
         RaftHost host = open(network)) {
-      var outcome =
-          host.directory(mountPoint, StorageFixture.SMALL, factory)
-              .bootstrapOrResumeAll(
-                  Map.of(broken, alone, StorageFixture.GROUP, alone), count -> {});
+      HostDirectory directory = host.directory(mountPoint, StorageFixture.SMALL, factory);
+      for (GroupId group : List.of(broken, StorageFixture.GROUP)) {
+        describe(host, group).storage(directory.place(group)).bootstrap(alone).close();
+      }
+
+      var outcome = directory.resumeAll(count -> {});
 
       assertThat(outcome).succeedsWithin(Polling.PATIENCE);
       assertThat(outcome.join().problems().get(broken)).contains("no native library");

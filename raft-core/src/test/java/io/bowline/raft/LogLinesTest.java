@@ -15,8 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,10 +43,6 @@ class LogLinesTest {
   @Test
   void startOfManyGroupsLogsASummaryAndOneLinePerElection() throws Exception {
     NodeId id = NodeId.of("bulk");
-    Map<GroupId, Membership> groups = new TreeMap<>();
-    for (int i = 10; i < 22; i++) {
-      groups.put(GroupId.of("g" + i), Membership.of(Member.voter(id, "local:9")));
-    }
     // The disk is in memory, because a slow fsync would be logged too.
     var environment = new PauseSkippingEnvironment("bulk", null, new CrashDisk());
     try (LoopbackNetwork network = new LoopbackNetwork();
@@ -64,17 +58,28 @@ class LogLinesTest {
             StateMachineWithHooks machine = new StateMachineWithHooks();
             return on.group(group, machine).commands(machine.commands()).replies(machine.replies());
           };
-      host.directory(Path.of("/bulk"), StorageFixture.SMALL, factory)
-          .bootstrapOrResumeAll(groups, opened -> {})
-          .join();
+      HostDirectory directory = host.directory(Path.of("/bulk"), StorageFixture.SMALL, factory);
+      for (int i = 10; i < 22; i++) {
+        GroupId group = GroupId.of("g" + i);
+        try (var node =
+            factory
+                .describe(host, group)
+                .storage(directory.place(group))
+                .bootstrap(Membership.of(Member.voter(id, "local:1")))) {
+          await().until(() -> node.runtime().lastApplied() > 0);
+        }
+      }
+      log.events.clear();
 
-      String elected = log.awaitLine("group g21, term 1: role changed (role=LEADER");
+      directory.resumeAll(opened -> {}).join();
 
-      assertThat(log.awaitLine("opening 12 groups")).contains("stored=0, new=12");
+      String elected = log.awaitLine("group g21, term 2: role changed (role=LEADER");
+
+      assertThat(log.awaitLine("opening 12 groups")).startsWith("INFO");
       assertThat(log.lines("group g21"))
           .filteredOn(line -> !line.startsWith("DEBUG"))
           .containsExactly(elected);
-      assertThat(log.awaitLine("group g10, term 0: started")).startsWith("INFO");
+      assertThat(log.awaitLine("group g10, term 1: started")).startsWith("INFO");
     }
   }
 

@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -64,8 +63,7 @@ class ReplicaCreationTest {
             .transport(network.transport("local:1", clock))
             .open();
     original = directory("original");
-    assertThat(original.bootstrapOrResumeAll(Map.of(FIRST, SELF), count -> {}).join().problems())
-        .isEmpty();
+    describe(host, FIRST).storage(original.place(FIRST)).bootstrap(SELF);
   }
 
   @AfterEach

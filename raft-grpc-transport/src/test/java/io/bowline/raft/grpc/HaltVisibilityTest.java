@@ -33,7 +33,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -152,8 +151,7 @@ class HaltVisibilityTest {
               }
               return group();
             });
-    groups.bootstrapOrResumeAll(Map.of(GROUP, members()), done -> {}).join();
-    host.groups().get(GROUP).close();
+    group().storage(groups.place(GROUP)).bootstrap(members()).close();
     broken.set(true);
 
     groups.resumeAll(done -> {}).join();

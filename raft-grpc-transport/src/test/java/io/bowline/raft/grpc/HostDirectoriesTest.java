@@ -37,7 +37,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -154,13 +153,9 @@ class HostDirectoriesTest {
             Files.createDirectories(directory.resolve(host.node().value()))
                 .resolve(groups.equals(BAD) ? "bad" : "good");
         HostDirectory place = host.directory(path, StorageOptions.defaults(), this::describe);
-        assertThat(
-                place
-                    .bootstrapOrResumeAll(
-                        groups.stream().collect(Collectors.toMap(id -> id, id -> all)), count -> {})
-                    .join()
-                    .problems())
-            .isEmpty();
+        for (GroupId group : groups) {
+          describe(host, group).storage(place.place(group)).bootstrap(all);
+        }
       }
     }
     write(GOOD);

@@ -84,12 +84,7 @@ class RoutineOperationsTest {
                   .map(id -> Member.voter(id, hosts.get(id).address()))
                   .toArray(Member[]::new));
       for (NodeId id : IDS) {
-        assertThat(
-                storage(id)
-                    .bootstrapOrResumeAll(Map.of(MAIN, members), count -> {})
-                    .join()
-                    .problems())
-            .isEmpty();
+        describe(hosts.get(id), MAIN).storage(storage(id).place(MAIN)).bootstrap(members);
       }
       List<GroupId> groups = IntStream.range(0, 100).mapToObj(i -> GroupId.of("g" + i)).toList();
       forAll(groups, group -> admin().create(group, members));

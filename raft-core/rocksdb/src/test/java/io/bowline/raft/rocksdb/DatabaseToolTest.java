@@ -329,7 +329,10 @@ class DatabaseToolTest {
                       leading.countDown();
                     }
                   });
-      RaftNode<Long, Long> node = group.bootstrapOrResume(new Membership(List.of(SELF), SETTINGS));
+      RaftNode<Long, Long> node =
+          Files.exists(root.resolve(name + "/raft"))
+              ? group.resume()
+              : group.bootstrap(new Membership(List.of(SELF), SETTINGS));
       leading.await();
       action.run(node);
     }

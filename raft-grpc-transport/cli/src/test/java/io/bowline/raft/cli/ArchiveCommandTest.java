@@ -433,8 +433,10 @@ class ArchiveCommandTest {
     HostDirectory data =
         host.directory(directory.resolve("n" + number), options, ArchiveCommandTest::describe);
     GroupBuilder<?, ?> root = describe(host, ROOT).storage(data.place(ROOT));
-    if (listedHosts.isEmpty()) {
-      root.bootstrapOrResume(Membership.of(Member.voter(host.node(), host.address())));
+    if (listedHosts.isEmpty() && data.groups().contains(ROOT)) {
+      root.resume();
+    } else if (listedHosts.isEmpty()) {
+      root.bootstrap(Membership.of(Member.voter(host.node(), host.address())));
     } else {
       root.open();
       data.resumeAll(opened -> {}).get();

@@ -22,6 +22,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.StateRecord;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -147,7 +148,9 @@ class DoctorDivergenceTest {
     for (RaftHost host : hosts) {
       State state = new State();
       states.add(state);
-      nodes.add(group(host, state).applicationLevel(level).bootstrapOrResume(members));
+      boolean isStored = Files.exists(directory.resolve(host.node().value()));
+      var group = group(host, state).applicationLevel(level);
+      nodes.add(isStored ? group.resume() : group.bootstrap(members));
     }
   }
 

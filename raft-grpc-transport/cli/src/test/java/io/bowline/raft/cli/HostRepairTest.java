@@ -3,6 +3,7 @@ package io.bowline.raft.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
@@ -43,10 +44,11 @@ class HostRepairTest {
   @BeforeEach
   void bootstrapAndStopTheFirstHost() throws RaftException {
     Membership members = Membership.of(member(0), member(1), member(2));
-    Map<GroupId, Membership> initial = new TreeMap<>();
-    GROUPS.forEach(group -> initial.put(group, members));
     for (int host = 0; host < 3; host++) {
-      start(host, "n" + host).bootstrapOrResumeAll(initial, count -> {}).join();
+      HostDirectory data = start(host, "n" + host);
+      for (GroupId group : GROUPS) {
+        describe(hosts.get(host), group).storage(data.place(group)).bootstrap(members);
+      }
     }
     awaitFirstHostServes();
     firstHost().close();
@@ -173,9 +175,12 @@ class HostRepairTest {
     return host.directory(
         directory.resolve(data),
         StorageOptions.defaults().withSegmentBytes(64 << 10),
-        (on, group) ->
-            on.group(group, new FaultyWordCounter(fault -> false))
-                .commands(Codec.utf8())
-                .replies(Codec.int64()));
+        HostRepairTest::describe);
+  }
+
+  private static GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
+    return host.group(group, new FaultyWordCounter(fault -> false))
+        .commands(Codec.utf8())
+        .replies(Codec.int64());
   }
 }

@@ -168,6 +168,8 @@ final class CounterProcess {
               .replies(JacksonCodec.of(Reply.class))
               .directory(data)
               .bootstrapOrResume(initialMembers());
+      // The release refuses this call, and forms the group without it.
+      var _ = secondGroup.admin().within(Duration.ofMinutes(10)).bootstrap();
       return "opened";
     } catch (RaftException e) {
       throw new IllegalStateException("cannot open the second group", e);
@@ -232,7 +234,7 @@ final class CounterProcess {
     }
     Membership initial = database == null ? initialMembers() : initialMembers().withFeatureLevel(3);
     if (number < INITIAL_NODES) {
-      return group.bootstrapOrResume(initial);
+      return hasData ? group.resume(initial) : group.bootstrap(initial);
     }
     // join() refuses a directory that autopilot created on a listed host.
     return hasData ? group.resume() : group.join();

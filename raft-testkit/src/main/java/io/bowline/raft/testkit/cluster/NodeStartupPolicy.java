@@ -118,9 +118,15 @@ public final class NodeStartupPolicy {
     if (cluster.hosts().autopilot()) {
       return group.open();
     } else if (mode == StartMode.BOOTSTRAP_OR_RESUME) {
-      return group.bootstrapOrResume(initial);
+      return openInitialMember(group, storage, initial);
     }
     return exists(storage) ? group.resume() : group.join();
+  }
+
+  /** Resumes an initial member, or bootstraps it if its storage is empty. */
+  static <C, R> RaftNode<C, R> openInitialMember(
+      GroupBuilder<C, R> group, StorageProvider storage, Membership initial) throws RaftException {
+    return exists(storage) ? group.resume(initial) : group.bootstrap(initial);
   }
 
   private static boolean exists(StorageProvider storage) {

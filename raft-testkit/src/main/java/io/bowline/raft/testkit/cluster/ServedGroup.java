@@ -139,7 +139,7 @@ public final class ServedGroup<C, R> {
     this.node =
         isMainGroup
             ? machine.script().open(group, storage, initial)
-            : group.bootstrapOrResume(initial);
+            : NodeStartupPolicy.openInitialMember(group, storage, initial);
     cluster.nodeOpened(node);
     this.localCaller =
         new LocalNodeWorkload<>(service, machine.slot(), life, node, random, userCode);

@@ -7,6 +7,7 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
@@ -172,15 +173,16 @@ final class BusyGroup {
               .maxUncommittedBytes(maxUncommittedBytes)
               .build();
       try {
-        raft =
+        var storage = disk.mount(process);
+        var group =
             host.open()
                 .group(Names.GROUP, new Echo())
                 .commands(REQUESTS)
                 .replies(REPLIES)
-                .storage(disk.mount(process))
-                .config(config)
-                .bootstrapOrResume(membership());
-      } catch (RaftException e) {
+                .storage(storage)
+                .config(config);
+        raft = storage.exists() ? group.resume(membership()) : group.bootstrap(membership());
+      } catch (RaftException | StorageException e) {
         throw new IllegalStateException(e);
       }
     }

@@ -18,6 +18,7 @@ import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
 import io.bowline.raft.examples.counter.NodeTerminal;
 import io.bowline.raft.fixtures.NodeArguments;
+import io.bowline.raft.fixtures.NodeStartup;
 import io.bowline.raft.fixtures.ParentLink;
 import io.bowline.raft.fixtures.Report;
 import io.bowline.raft.grpc.GrpcTransport;
@@ -110,7 +111,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
       RaftNode<Command, List<Count>> node =
           switch (options.text("start")) {
             case "first" -> group.bootstrap(arguments.membership());
-            case "either" -> group.bootstrapOrResume(arguments.membership());
+            case "either" -> NodeStartup.open(group, arguments.membership());
             default -> group.resume();
           };
       chaos.node = node;

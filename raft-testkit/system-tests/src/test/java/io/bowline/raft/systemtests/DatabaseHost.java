@@ -10,6 +10,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.StateMachineFactory;
 import io.bowline.raft.fixtures.NodeArguments;
+import io.bowline.raft.fixtures.NodeStartup;
 import io.bowline.raft.fixtures.ParentLink;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.Codec;
@@ -87,13 +88,14 @@ final class DatabaseHost implements RaftListener {
             .open()) {
       transport.serveAdmin(host);
       RaftNode<?, ?> node =
-          host.group(GROUP, service)
-              .config(RaftConfig.builder().electionTimeout(Duration.ofSeconds(3)).build())
-              .snapshots(SnapshotConfig.defaults().withEveryLogBytes(64 << 10))
-              .directory(arguments.data())
-              .storageOptions(StorageOptions.defaults().withSegmentBytes(128 << 10))
-              .listener(listener)
-              .bootstrapOrResume(arguments.membership().withFeatureLevel(3));
+          NodeStartup.open(
+              host.group(GROUP, service)
+                  .config(RaftConfig.builder().electionTimeout(Duration.ofSeconds(3)).build())
+                  .snapshots(SnapshotConfig.defaults().withEveryLogBytes(64 << 10))
+                  .directory(arguments.data())
+                  .storageOptions(StorageOptions.defaults().withSegmentBytes(128 << 10))
+                  .listener(listener),
+              arguments.membership().withFeatureLevel(3));
       ParentLink.serve(
           line -> line.equals("hash") ? "hash=" + stateHash(state::get) : listener.status(node));
     }

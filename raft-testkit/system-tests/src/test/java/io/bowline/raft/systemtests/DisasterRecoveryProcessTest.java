@@ -44,7 +44,10 @@ class DisasterRecoveryProcessTest {
   private String start = "--first";
 
   private List<String> command(ProcessCluster cluster, int number) {
-    List<String> arguments = new ArrayList<>(List.of("serve", "--child", start));
+    List<String> arguments = new ArrayList<>(List.of("serve", "--child"));
+    if (!Files.exists(cluster.data(number))) {
+      arguments.add(start);
+    }
     for (int i = 0; i < cluster.size(); i++) {
       arguments.add("--nodes=" + cluster.name(i) + "=" + cluster.addresses().get(i));
     }

@@ -13,6 +13,7 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import io.bowline.raft.fixtures.NodeArguments;
+import io.bowline.raft.fixtures.NodeStartup;
 import io.bowline.raft.fixtures.ParentLink;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
@@ -81,12 +82,13 @@ final class PowerCutHost {
             arguments.hostBuilder("power").disk(disk).transport(arguments.newTransport()).open()) {
       boolean skipsSync = arguments.options().text("sync").equals("skipped");
       RaftNode<?, ?> node =
-          host.group(GROUP, skipsSync ? withoutSync(state) : state)
-              .config(RaftConfig.builder().electionTimeout(Duration.ofSeconds(2)).build())
-              .snapshots(SnapshotConfig.defaults().withEveryLogBytes(64 << 10))
-              .directory(arguments.data().resolve("raft"))
-              .storageOptions(StorageOptions.defaults().withSegmentBytes(128 << 10))
-              .bootstrapOrResume(arguments.membership().withFeatureLevel(3));
+          NodeStartup.open(
+              host.group(GROUP, skipsSync ? withoutSync(state) : state)
+                  .config(RaftConfig.builder().electionTimeout(Duration.ofSeconds(2)).build())
+                  .snapshots(SnapshotConfig.defaults().withEveryLogBytes(64 << 10))
+                  .directory(arguments.data().resolve("raft"))
+                  .storageOptions(StorageOptions.defaults().withSegmentBytes(128 << 10)),
+              arguments.membership().withFeatureLevel(3));
       ParentLink.serve(line -> {
         if (line.equals("stall")) {
           disk.isStalled = true;

@@ -41,11 +41,7 @@ final class ReconfigurableCluster implements AutoCloseable {
     leader();
   }
 
-  /**
-   * Builds a node's command line. The initial members get the bootstrap flag {@code --first} on
-   * restarts too, as they would from a start script that nobody edited. Nodes that join later are
-   * given only their own address.
-   */
+  /** Builds a node's command line. Nodes that join later are given only their own address. */
   private List<String> command(int number) {
     List<String> arguments = new ArrayList<>(List.of("serve", "--child", nodes.name(number)));
     boolean joins =
@@ -54,7 +50,7 @@ final class ReconfigurableCluster implements AutoCloseable {
     IntStream known =
         number < INITIAL_MEMBERS ? IntStream.range(0, INITIAL_MEMBERS) : IntStream.of(number);
     known.forEach(node -> arguments.add("--nodes=" + nodes.name(node) + "=" + addresses.get(node)));
-    if (joins || number < INITIAL_MEMBERS) {
+    if (!Files.exists(nodes.data(number))) {
       arguments.add(joins ? "--join" : "--first");
     }
     arguments.add("--data=" + nodes.data(number));

@@ -38,8 +38,9 @@ final class ErrorReporter implements CommandLine.IExecutionExceptionHandler {
       case NO_DIRECTORY ->
           "the --data directory holds no node. Check the path, or add --first for a new group"
               + " or --join for an existing one";
-      case MADE_BY_BOOTSTRAP ->
-          "the --data directory already holds a node. Omit --join, or choose an empty directory";
+      case MADE_BY_BOOTSTRAP, MADE_BY_JOIN ->
+          "the --data directory already holds a node. Omit --join and --first, or choose an empty"
+              + " directory";
       default -> "cannot start with this ID and --data: " + e.getMessage();
     };
   }

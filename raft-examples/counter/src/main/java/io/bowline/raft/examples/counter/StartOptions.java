@@ -14,7 +14,9 @@ final class StartOptions {
   @Option(names = "--hosts", description = "Runs under autopilot, with these ID=HOST:PORT.")
   String hosts = "";
 
-  @Option(names = "--first", description = "Bootstraps a new group. Use it on every initial node.")
+  @Option(
+      names = "--first",
+      description = "Bootstraps a new group. Use it once on every initial node.")
   private boolean first;
 
   @Option(names = "--join", description = "Waits to be added to an existing group.")
@@ -32,8 +34,6 @@ final class StartOptions {
     } else if (join) {
       return group.join();
     }
-    // The manual advises bootstrap(), because bootstrapOrResume() mistakes lost disks for a first
-    // start. This app accepts that risk, so that a script can repeat --first at a restart.
-    return first ? group.bootstrapOrResume(nodes) : group.resume(nodes);
+    return first ? group.bootstrap(nodes) : group.resume(nodes);
   }
 }

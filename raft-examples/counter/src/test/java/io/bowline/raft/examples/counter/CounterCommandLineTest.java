@@ -59,6 +59,7 @@ class CounterCommandLineTest {
 
     assertThat(errorOf("serve n2 --data n1")).contains("belongs to node 'n1'", "--data");
     assertThat(errorOf("serve n1 --data n1 --join")).contains("Omit --join", "--data");
+    assertThat(errorOf("serve n1 --data n1 --first")).contains("Omit --join and --first");
   }
 
   @Test

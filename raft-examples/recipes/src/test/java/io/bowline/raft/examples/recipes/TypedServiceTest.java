@@ -40,7 +40,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -267,8 +266,10 @@ class TypedServiceTest {
       createReplica(host, GROUP, home.resolve("raft"));
       var shared = host.directory(path.resolve("raft"), StorageOptions.defaults(), factory);
 
-      shared.bootstrapOrResumeAll(Map.of(GROUP, alone(host)), opened -> {}).get();
+      var group = factory.describe(host, GROUP).storage(shared.place(GROUP));
 
+      assertThatThrownBy(() -> group.bootstrap(alone(host)))
+          .hasMessageContaining("wrong directory");
       assertThat(host.groups()).isEmpty();
       assertThatThrownBy(() -> host.directory(path, StorageOptions.defaults(), factory))
           .hasMessageContaining("wrong directory");
@@ -308,7 +309,10 @@ class TypedServiceTest {
               directory.resolve("shared"),
               StorageOptions.defaults(),
               (owner, id) -> owner.group(id, SERVICE).directory(home));
-      shared.bootstrapOrResumeAll(Map.of(GROUP, alone(host)), opened -> {}).get();
+      host.group(GROUP, SERVICE)
+          .directory(home)
+          .storage(shared.place(GROUP))
+          .bootstrap(alone(host));
 
       try (var client = Objects.requireNonNull(host.groups().get(GROUP)).openClient()) {
         assertThat(client.submitAndWait(ADD, "a").orElseThrow()).isEqualTo(1);

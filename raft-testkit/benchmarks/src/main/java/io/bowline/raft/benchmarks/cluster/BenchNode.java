@@ -8,6 +8,7 @@ import io.bowline.raft.benchmarks.measure.MemoryStats;
 import io.bowline.raft.benchmarks.measure.ResourceCounts;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.fixtures.NodeArguments;
+import io.bowline.raft.fixtures.NodeStartup;
 import io.bowline.raft.fixtures.ParentLink;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
@@ -47,11 +48,12 @@ public final class BenchNode {
         arguments.hostBuilder(CLUSTER).transport(arguments.newTransport()).disk(disk).open()) {
       boolean watches = Boolean.getBoolean(WATCHES);
       RaftNode<byte[], Long> node =
-          host.group(GROUP, watches ? new LastKeyRegister() : new CommandCounter())
-              .commands(watches ? Codec.bytes() : CommandCounter.OPAQUE)
-              .replies(Codec.int64())
-              .directory(arguments.data())
-              .bootstrapOrResume(withLease(arguments.membership()));
+          NodeStartup.open(
+              host.group(GROUP, watches ? new LastKeyRegister() : new CommandCounter())
+                  .commands(watches ? Codec.bytes() : CommandCounter.OPAQUE)
+                  .replies(Codec.int64())
+                  .directory(arguments.data()),
+              withLease(arguments.membership()));
       Runtime.getRuntime().addShutdownHook(new Thread(host::close, "stop"));
       ParentLink.serve(question ->
           switch (question) {

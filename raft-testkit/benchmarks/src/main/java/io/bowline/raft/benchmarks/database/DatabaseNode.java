@@ -13,6 +13,7 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.fixtures.NodeArguments;
+import io.bowline.raft.fixtures.NodeStartup;
 import io.bowline.raft.fixtures.ParentLink;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.Codec;
@@ -101,7 +102,7 @@ public final class DatabaseNode implements RaftListener {
           switch (arguments.options().text("start")) {
             case "join" -> group.join();
             case "resume" -> group.resume();
-            default -> group.bootstrapOrResume(arguments.membership().withFeatureLevel(level));
+            default -> NodeStartup.open(group, arguments.membership().withFeatureLevel(level));
           };
       ParentLink.serve(line -> answer(line.split(" ", 2), node, state));
     }

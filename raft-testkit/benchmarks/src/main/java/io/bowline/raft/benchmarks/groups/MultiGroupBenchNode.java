@@ -2,6 +2,7 @@ package io.bowline.raft.benchmarks.groups;
 
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.GroupFactory;
+import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
@@ -74,24 +75,28 @@ final class MultiGroupBenchNode {
 
   private void open(Path data, Map<GroupId, Membership> groups, boolean isShared, boolean resume)
       throws RaftException {
-    if (isShared) {
-      GroupFactory factory = (on, group) -> groupBuilder(group);
-      StorageOptions options = StorageOptions.defaults();
-      var opening =
-          resume
-              ? host.resumeDirectory(data, options, factory).resumeAll(count -> {})
-              : host.directory(data, options, factory).bootstrapOrResumeAll(groups, count -> {});
+    GroupFactory factory = (on, group) -> groupBuilder(group);
+    StorageOptions options = StorageOptions.defaults();
+    if (isShared && resume) {
       var _ =
-          opening.thenAccept(
-              outcome -> System.err.println("groups opened; failures: " + outcome.problems()));
+          host.resumeDirectory(data, options, factory)
+              .resumeAll(count -> {})
+              .thenAccept(
+                  outcome -> System.err.println("groups opened; failures: " + outcome.problems()));
       return;
     }
+    HostDirectory shared = isShared ? host.directory(data, options, factory) : null;
     for (Map.Entry<GroupId, Membership> group : groups.entrySet()) {
-      var builder = groupBuilder(group.getKey()).directory(data.resolve(group.getKey().value()));
+      var builder = groupBuilder(group.getKey());
+      if (shared != null) {
+        builder.storage(shared.place(group.getKey()));
+      } else {
+        builder.directory(data.resolve(group.getKey().value()));
+      }
       if (resume) {
         builder.resume();
       } else {
-        builder.bootstrapOrResume(group.getValue());
+        builder.bootstrap(group.getValue());
       }
     }
   }

@@ -8,6 +8,7 @@ import io.bowline.raft.benchmarks.cluster.Benchmark;
 import io.bowline.raft.benchmarks.cluster.CommandCounter;
 import io.bowline.raft.benchmarks.measure.SystemStats;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.fixtures.NodeStartup;
 import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.fixtures.ProgressBars;
 import io.bowline.raft.fixtures.ScratchDirectory;
@@ -190,11 +191,12 @@ public final class RecoveryBenchmark extends Benchmark {
   }
 
   private RaftNode<byte[], Long> node(RaftHost host, String address) throws RaftException {
-    return host.group(BenchNode.GROUP, new CommandCounter())
-        .commands(CommandCounter.OPAQUE)
-        .replies(Codec.int64())
-        .directory(directory.resolve("n1"))
-        .bootstrapOrResume(Membership.of(Member.voter(NodeId.of("n1"), address)));
+    return NodeStartup.open(
+        host.group(BenchNode.GROUP, new CommandCounter())
+            .commands(CommandCounter.OPAQUE)
+            .replies(Codec.int64())
+            .directory(directory.resolve("n1")),
+        Membership.of(Member.voter(NodeId.of("n1"), address)));
   }
 
   private static void await(BooleanSupplier condition) {

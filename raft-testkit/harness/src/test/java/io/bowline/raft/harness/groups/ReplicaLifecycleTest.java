@@ -30,7 +30,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -334,9 +333,13 @@ class ReplicaLifecycleTest {
             host.directory(Path.of("/data/host"), SimulatedMachine.STORAGE, this);
         process().host = host;
         process().directory = directory;
-        var _ =
-            directory.bootstrapOrResumeAll(
-                Map.of(SHARED, Membership.of(voter(0), voter(1))), count -> {});
+        if (directory.groups().contains(SHARED)) {
+          describe(host, SHARED).storage(directory.place(SHARED)).resume();
+        } else {
+          describe(host, SHARED)
+              .storage(directory.place(SHARED))
+              .bootstrap(Membership.of(voter(0), voter(1)));
+        }
       } catch (RaftException e) {
         throw new AssertionError(e);
       }

@@ -1,11 +1,13 @@
 package io.bowline.raft.benchmarks.peers.adapter;
 
 import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.benchmarks.cluster.CommandCounter;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.fixtures.NodeStartup;
 import io.bowline.raft.fixtures.OpenSslCa;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.grpc.GrpcTransport;
@@ -22,8 +24,6 @@ import io.bowline.raft.transport.Transport;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
@@ -49,11 +49,15 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
       return startOneGroup(number, directory, endpoints);
     }
     RaftHost host = hostBuilder(number, endpoints, certificates).open();
-    Map<GroupId, Membership> all = new TreeMap<>();
-    IntStream.range(0, groups).forEach(i -> all.put(group(i), members(endpoints)));
-    var _ =
-        host.directory(directory, StorageOptions.defaults(), BowlineCounter::counter)
-            .bootstrapOrResumeAll(all, opened -> {});
+    HostDirectory log =
+        host.directory(directory, StorageOptions.defaults(), BowlineCounter::counter);
+    if (log.groups().isEmpty()) {
+      for (int i = 0; i < groups; i++) {
+        counter(host, group(i)).storage(log.place(group(i))).bootstrap(members(endpoints));
+      }
+    } else {
+      var _ = log.resumeAll(opened -> {});
+    }
     return host;
   }
 
@@ -65,7 +69,7 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
             .disk(new StallingDisk(number))
             .open();
     RaftNode<byte[], Long> node =
-        counter(host, group(0)).directory(directory).bootstrapOrResume(members(endpoints));
+        NodeStartup.open(counter(host, group(0)).directory(directory), members(endpoints));
     return new CounterServer(node::isLeader, new LocalClient(node), appends, host::close);
   }
 

@@ -11,6 +11,7 @@ import io.bowline.raft.examples.recipes.MetadataApi.Result;
 import io.bowline.raft.examples.recipes.MetadataApi.Since;
 import io.bowline.raft.examples.recipes.MetadataApi.Status;
 import io.bowline.raft.examples.recipes.MetadataService;
+import io.bowline.raft.fixtures.NodeStartup;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Outcome;
@@ -42,11 +43,12 @@ public record BowlineStore(KeySpace keys) implements Adapter {
         RocksStateMachine.open(directory.resolve("database"), new MetadataService(Long.MAX_VALUE));
     RaftHost host = BowlineCounter.hostBuilder(number, endpoints, null).open();
     var node =
-        host.group(GROUP, state)
-            .commands(MetadataApi.COMMANDS)
-            .replies(MetadataApi.RESULTS)
-            .directory(directory.resolve("raft"))
-            .bootstrapOrResume(BowlineCounter.members(endpoints));
+        NodeStartup.open(
+            host.group(GROUP, state)
+                .commands(MetadataApi.COMMANDS)
+                .replies(MetadataApi.RESULTS)
+                .directory(directory.resolve("raft")),
+            BowlineCounter.members(endpoints));
     return new BowlineServer(
         number,
         node,
