@@ -118,11 +118,7 @@ public final class TimerMap<K> extends AbstractMap<K, Long> {
    * @return the keys whose deadline is at or before that time, in firing order. Later changes to
    *     this map do not affect the list
    */
-  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   public List<K> removeDue(long nowNanos) {
-    if (!isDue(nowNanos)) {
-      return List.of();
-    }
     List<K> due = new ArrayList<>();
     while (isDue(nowNanos)) {
       K key = byDeadline.first().key();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -67,5 +68,15 @@ class TimerMapTest {
     assertThatNullPointerException().isThrownBy(() -> timers.put("a", null));
 
     assertThat(timers.get("a")).isEqualTo(1);
+  }
+
+  @Test
+  void dueKeysCanBeModifiedEvenIfThereAreNone() {
+    List<String> due = timers.removeDue(0);
+
+    due.add("other");
+
+    assertThat(due).containsExactly("other");
+    assertThat(timers.removeDue(0)).isEmpty();
   }
 }

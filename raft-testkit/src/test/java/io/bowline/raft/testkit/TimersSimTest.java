@@ -135,9 +135,12 @@ class TimersSimTest {
   }
 
   private static ServiceUnderTest<String, Long, Leases> service(Supplier<Leases> machine) {
+    return withoutQueries(machine).querying(random -> "count");
+  }
+
+  private static ServiceUnderTest<String, Long, Leases> withoutQueries(Supplier<Leases> machine) {
     return ServiceUnderTest.<String, Long, Leases>of(machine, Codec.utf8(), Codec.int64())
-        .asking(random -> Integer.toString(random.nextInt(2_000)))
-        .querying(random -> "count");
+        .asking(random -> Integer.toString(random.nextInt(2_000)));
   }
 
   private static SimulationFailure failureOf(Supplier<Leases> machine) {
@@ -190,7 +193,7 @@ class TimersSimTest {
         operations = 5,
         faults = {})
     void longDelay(SimCluster cluster) {
-      cluster.run(service(Leases::new).querying(random -> null).asking(random -> "5400000"));
+      cluster.run(withoutQueries(Leases::new).asking(random -> "5400000"));
     }
 
     @SimTest(
@@ -222,7 +225,7 @@ class TimersSimTest {
       // With only a few calls, a seed can spend them all before the first election.
       RaftProperty.run(
           SHORT_RUN.withSeed(seed).withMaxOperations(300),
-          service(Leases::new).querying(random -> null).asking(random -> delayMillis));
+          withoutQueries(Leases::new).asking(random -> delayMillis));
     }
 
     @Property(tries = 3)

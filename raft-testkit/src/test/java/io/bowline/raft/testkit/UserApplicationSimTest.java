@@ -16,9 +16,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the simulator with a user-supplied state machine. */
@@ -90,6 +92,14 @@ class UserApplicationSimTest {
         .hasMessageContaining("explainedBy was called twice");
     assertThatThrownBy(() -> service.upgradedFrom(service(Bank::new)))
         .hasMessageContaining("upgradedFrom was called twice");
+  }
+
+  @Test
+  void secondQueryGeneratorAddsToTheFirst() {
+    var service = service(Bank::new).querying(random -> -1L);
+    SplittableRandom random = new SplittableRandom(1);
+
+    assertThat(Stream.generate(() -> service.query(random)).limit(20)).containsOnly(0L, -1L);
   }
 
   @Test

@@ -3,7 +3,9 @@ package io.bowline.raft.testkit.junit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.logging.GuardedLogger;
+import io.bowline.raft.model.Codec;
 import io.bowline.raft.testkit.RunReport;
+import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.concurrent.atomic.AtomicLong;
@@ -68,8 +70,8 @@ final class Examples {
     @SimTest(seeds = 1, firstSeed = 0x40, nodes = 3, seconds = 3, shrinking = 0)
     void replyEqualsPreviousSumPlusAmount(SimCluster cluster) {
       cluster.run(
-          BankStateMachine.withoutInvariant(BankStateMachine.OverCrediting::new)
-              .querying(random -> null)
+          ServiceUnderTest.of(BankStateMachine.OverCrediting::new, Codec.int64(), Codec.int64())
+              .asking(random -> random.nextLong(1, 100))
               .explainedBy(0L, Long::sum, (before, after, amount) -> before + amount));
     }
   }
