@@ -142,7 +142,7 @@ final class DatabaseTool {
       throws IOException {
     out.println("Verifying " + backup);
     GroupSettings stored =
-        BackupFormat.verify(new FileDisk(), backup).membership().membership().settings();
+        BackupFormat.verify(FileDisk.forReading(), backup).membership().membership().settings();
     out.printf(
         "The backup has feature level %d and application level %d.%n",
         stored.featureLevel(), stored.applicationLevel());

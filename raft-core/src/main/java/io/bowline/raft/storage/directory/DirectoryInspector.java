@@ -21,10 +21,10 @@ final class DirectoryInspector {
    * @throws StorageException if the storage is missing, unreadable or in use
    */
   static Identity identityOf(Path directory) throws StorageException {
-    UnfinishedRebuild.requireInspectable(new FileDisk(), directory, false);
+    UnfinishedRebuild.requireInspectable(FileDisk.forReading(), directory, false);
     Identity identity = read(directory);
     if (!identity.founding().mayHaveLog()) {
-      UnfinishedRebuild.requireInspectable(new FileDisk(), directory, true);
+      UnfinishedRebuild.requireInspectable(FileDisk.forReading(), directory, true);
     }
     return identity;
   }

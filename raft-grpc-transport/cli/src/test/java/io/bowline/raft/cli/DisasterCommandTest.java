@@ -56,7 +56,7 @@ class DisasterCommandTest {
 
   @Test
   @Tag("slow")
-  void childStartsWithTheJvmOptionsOfTheEnvironment() throws Exception {
+  void childStartsWithTheJvmOptionsOfTheEnvironmentButWithoutItsAgents() throws Exception {
     Files.writeString(Files.createDirectory(temp.resolve("database")).resolve("CURRENT"), "");
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -64,11 +64,19 @@ class DisasterCommandTest {
     command.add(BowlineMain.class.getName());
     command.addAll(List.of(arguments("--classpath", "a.jar", "--database-main", "shop.Tool")));
     ProcessBuilder cli = new ProcessBuilder(command).redirectErrorStream(true);
-    cli.environment().put("JAVA_TOOL_OPTIONS", "-XX:+UseParallelGC -Xms64m -Xmx64m");
+    String options = "-XX:+UseParallelGC -Xms64m -Xmx64m -Dshop.name='a -javaagent:b'";
+    String agent = " '-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0'";
+    cli.environment().put("JAVA_TOOL_OPTIONS", options + agent);
 
     byte[] output = cli.start().getInputStream().readAllBytes();
 
-    assertThat(output).asString().contains("ClassNotFoundException: shop.Tool");
+    assertThat(output)
+        .asString()
+        .contains("ClassNotFoundException: shop.Tool")
+        .containsOnlyOnce("Listening for transport");
+    assertThat(new String(output, StandardCharsets.UTF_8).lines())
+        .filteredOn(line -> line.contains(options))
+        .hasSize(2);
   }
 
   @ParameterizedTest

@@ -29,7 +29,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class LogCommandTest {
@@ -249,5 +252,16 @@ class LogCommandTest {
         }
       }
     }
+  }
+
+  @Test
+  @Tag("slow")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void verifiesWithoutPermissionToWrite() throws Exception {
+    openStorage().close();
+
+    CommandOutput verified = CommandOutput.ofReadOnly("log", "verify", temp.toString());
+
+    assertThat(verified.exit()).as(verified.out()).isZero();
   }
 }

@@ -33,7 +33,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class LogGroupsCommandTest {
@@ -301,5 +304,16 @@ class LogGroupsCommandTest {
     assertThat(List.of(ofAHost.exit(), ofAGroup.exit())).containsOnly(2);
     assertThat(ofAHost.err()).contains("bowline log groups");
     assertThat(ofAGroup.err()).contains("bowline log verify");
+  }
+
+  @Test
+  @Tag("slow")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void verifiesWithoutPermissionToWrite() throws Exception {
+    openHost().close();
+
+    CommandOutput verified = CommandOutput.ofReadOnly("log", "verify", temp.toString());
+
+    assertThat(verified.exit()).as(verified.out()).isZero();
   }
 }

@@ -399,20 +399,20 @@ class RestoreArchiveTest {
   void receiptInAReadOnlyArchiveOnlyCausesAWarning() throws Exception {
     Files.writeString(archive.resolve("orders.shop.orders.restored"), "n1 at n1:1");
     Files.setPosixFilePermissions(archive, PosixFilePermissions.fromString("r-xr-xr-x"));
-    List<String> command = new ArrayList<>();
-    if (Files.isWritable(archive)) { // root ignores permissions
-      command.addAll(List.of("setpriv", "--bounding-set=-dac_override"));
-    }
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.addAll(List.of(BowlineMain.class.getName(), "restore", "" + archive, "" + data));
-    command.addAll(List.of("--cluster=shop", "--group=orders", "--node=n1", "--address=n1:1"));
 
-    Process restore = new ProcessBuilder(command).redirectErrorStream(true).start();
+    CommandOutput restore =
+        CommandOutput.ofUnprivileged(
+            "restore",
+            "" + archive,
+            "" + data,
+            "--cluster=shop",
+            "--group=orders",
+            "--node=n1",
+            "--address=n1:1");
 
-    String output = new String(restore.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(restore.waitFor()).as(output).isZero();
-    assertThat(output).containsPattern("warning: .* was restored as this cluster and group before");
+    assertThat(restore.exit()).as(restore.out()).isZero();
+    assertThat(restore.out())
+        .containsPattern("warning: .* was restored as this cluster and group before");
   }
 
   @Test

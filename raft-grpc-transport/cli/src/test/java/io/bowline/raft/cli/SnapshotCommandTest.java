@@ -23,7 +23,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotCommandTest {
@@ -87,5 +90,16 @@ class SnapshotCommandTest {
 
     assertThat(none.exit()).isEqualTo(2);
     assertThat(none.err()).contains("holds no snapshot");
+  }
+
+  @Test
+  @Tag("slow")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void verifiesWithoutPermissionToWrite() throws Exception {
+    write();
+
+    CommandOutput verified = CommandOutput.ofReadOnly("snapshot", "verify", temp.toString());
+
+    assertThat(verified.exit()).as(verified.out()).isZero();
   }
 }

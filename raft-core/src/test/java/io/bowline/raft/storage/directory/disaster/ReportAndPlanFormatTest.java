@@ -57,6 +57,13 @@ class ReportAndPlanFormatTest {
     assertRefused(asInATerminal(text.replace("9@3", "8@3")), "was edited");
   }
 
+  @Test
+  void noBreakSpacesOfAPastedTextAreIgnored() {
+    String pasted = text.replace("\n", " \n").replace(' ', '\u00A0');
+
+    assertThat(ReportFormat.decode("n1.report", pasted)).isEqualTo(report);
+  }
+
   private static String asInATerminal(String text) {
     return "bowline disaster report data/n1\nverifying data/n1\n\u001b[?2004l"
         + text

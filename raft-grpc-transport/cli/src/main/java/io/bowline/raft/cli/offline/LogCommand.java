@@ -162,7 +162,7 @@ public final class LogCommand {
 
   private static boolean isArchive(Path directory) {
     try {
-      return Archive.isArchive(new FileDisk(), directory);
+      return Archive.isArchive(FileDisk.forReading(), directory);
     } catch (IOException unreadable) {
       return false; // reading it as a log reports the error
     }

@@ -41,6 +41,11 @@ final class DatabaseKillProcess {
             DatabaseKillProcess.class.getName(),
             test.getName(),
             root.toString());
+    // These can name an agent, whose port this process holds.
+    command
+        .environment()
+        .keySet()
+        .removeAll(List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"));
     command.environment().put("CLASSPATH", classPath(test));
     Process child = command.redirectErrorStream(true).start();
     List<String> output = new ArrayList<>();
