@@ -195,14 +195,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
       CommandType<Q, A> type, Q request, Function<C, CompletableFuture<Outcome<R>>> proposer) {
     return proposer
         .apply((C) type.command(request))
-        .thenApply(outcome -> unwrap(type, outcome.map(Reply.class::cast)));
-  }
-
-  private static <A> Outcome<A> unwrap(CommandType<?, A> type, Outcome<Reply> outcome) {
-    Refusal refusal = outcome.hasReply() ? outcome.orElseThrow().refusal().orElse(null) : null;
-    return refusal == null
-        ? outcome.map(reply -> reply.value(type))
-        : new Outcome.NotCommitted<>(refusal, null);
+        .thenApply(outcome -> outcome.map(reply -> ((Reply) reply).value(type)));
   }
 
   /** Like {@link #propose}, but refuses the command unless this node leads the given term. */

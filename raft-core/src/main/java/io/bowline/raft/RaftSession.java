@@ -2,6 +2,7 @@ package io.bowline.raft;
 
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.protocol.SessionKey;
@@ -114,6 +115,10 @@ public final class RaftSession<C, R> {
    */
   private synchronized Outcome<R> combineWithOtherAttempts(
       Attempts attempts, boolean began, Outcome<R> outcome) {
+    if (outcome instanceof Outcome.NotCommitted<R>(Refusal.Invalid invalid, _)
+        && invalid.kind() != Refusal.Invalid.Kind.REFUSED) {
+      return outcome; // the handler has rejected the command, and every attempt gets that result
+    }
     if (began && outcome instanceof Outcome.NotCommitted<R>) {
       attempts.uncertain--;
     }

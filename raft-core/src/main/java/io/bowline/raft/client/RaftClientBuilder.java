@@ -152,7 +152,7 @@ public final class RaftClientBuilder<C, R> {
 
   /**
    * Removes any codecs, and gives the client the type of a service with typed commands. Only {@code
-   * submit(TYPE.command(request))} needs that type; see {@link Reply#rejection}.
+   * submit(TYPE.command(request))} needs that type.
    *
    * @return this builder
    */

@@ -88,22 +88,19 @@ public final class SimulatedService<C, R> {
     return requireCommitted("read " + query, tryToRead(query));
   }
 
-  /** Submits a command, advances time until it completes, and returns the outcome. */
+  /**
+   * Submits a command, advances time until it completes, and returns the outcome. As with {@code
+   * RaftClient}, a rejected command ends as {@code NotCommitted}, with the reason in {@link
+   * Refusal.Invalid}.
+   */
   public Outcome<R> tryToWrite(C command) {
     return outcomeOf(submit(command));
   }
 
-  /**
-   * Like {@link #tryToWrite(Object)}, for a typed command. As with {@code RaftClient}, a rejected
-   * command ends as {@code NotCommitted}, with the reason in {@link Refusal.Invalid}.
-   */
+  /** Like {@link #tryToWrite(Object)}, for a typed command. */
   @SuppressWarnings("unchecked") // A service with plain commands refuses it.
   public <Q, A> Outcome<A> tryToWrite(CommandType<Q, A> type, Q request) {
-    Outcome<Reply> outcome = (Outcome<Reply>) tryToWrite((C) type.command(request));
-    Refusal refusal = outcome.hasReply() ? outcome.orElseThrow().refusal().orElse(null) : null;
-    return refusal == null
-        ? outcome.map(reply -> reply.value(type))
-        : new Outcome.NotCommitted<>(refusal, null);
+    return tryToWrite((C) type.command(request)).map(reply -> ((Reply) reply).value(type));
   }
 
   /** Starts a linearizable read, advances time until it completes, and returns the outcome. */

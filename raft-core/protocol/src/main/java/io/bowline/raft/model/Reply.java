@@ -14,8 +14,9 @@ import java.util.regex.Pattern;
 
 /**
  * The reply to a {@link Command}, together with its {@link CommandType}. A caller that passes a
- * type and a request receives the value itself, or {@link Outcome.NotCommitted} if the reply is a
- * {@linkplain #rejection rejection}. Immutable if the value is.
+ * type and a request receives the value itself. No caller receives a {@linkplain #rejection
+ * rejection} as a reply, because its call ends as {@link Outcome.NotCommitted}. Immutable if the
+ * value is.
  */
 public final class Reply {
   private static final Reply TICK = CommandType.TICK.reply(true);
@@ -100,7 +101,7 @@ public final class Reply {
   }
 
   /**
-   * Returns the refusal that a typed call reports instead of this reply.
+   * Returns the refusal that a call reports instead of this reply.
    *
    * @return empty unless the command was rejected. The {@linkplain Refusal.Invalid#kind kind} tells
    *     a handler's {@link Rejection} from its bug

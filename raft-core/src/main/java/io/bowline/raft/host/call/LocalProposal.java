@@ -4,6 +4,7 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
+import io.bowline.raft.model.Reply;
 import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.runtime.NodeRuntime;
@@ -39,7 +40,7 @@ public final class LocalProposal<R> extends Proposal {
   protected void committed(long index, @Nullable Object reply, @Nullable Payload encoded) {
     runtime.tracer().finishTrace(this, null);
     if (reply != null) {
-      outcome.complete(LocalOutcomeFactory.committed(runtime, index, (R) reply));
+      complete(index, (R) reply);
       return;
     }
     if (encoded == null) {
@@ -57,7 +58,15 @@ public final class LocalProposal<R> extends Proposal {
                   + e));
       return;
     }
-    outcome.complete(LocalOutcomeFactory.committed(runtime, index, decoded));
+    complete(index, decoded);
+  }
+
+  private void complete(long index, R reply) {
+    Refusal rejection = reply instanceof Reply typed ? typed.refusal().orElse(null) : null;
+    outcome.complete(
+        rejection == null
+            ? LocalOutcomeFactory.committed(runtime, index, reply)
+            : new Outcome.NotCommitted<>(rejection, null));
   }
 
   @Override

@@ -150,7 +150,7 @@ final class FaultFreePhaseWorkload<C, R> {
           if (!life.isDead()) {
             history.returned(call, outcome, thrown);
             forgetExpired(outcome);
-            if (outcome instanceof Outcome.Committed) {
+            if (history.asApplied(call, outcome) instanceof Outcome.Committed) {
               then.run();
             }
           }
@@ -199,13 +199,16 @@ final class FaultFreePhaseWorkload<C, R> {
   }
 
   /**
-   * If the command does not succeed, tells the session to forget its sequence number, because this
+   * If the command gets no reply, tells the session to forget its sequence number, because this
    * workload will not retry it.
    */
   private CompletableFuture<Outcome<R>> forgetOnFailure(
       RaftSession<C, R> in, long sequence, CompletableFuture<Outcome<R>> asked) {
     return asked.whenComplete((outcome, thrown) -> {
-      if (!(outcome instanceof Outcome.Committed)) {
+      boolean isRejected =
+          outcome instanceof Outcome.NotCommitted<R>(Refusal.Invalid invalid, _)
+              && invalid.kind() != Refusal.Invalid.Kind.REFUSED;
+      if (!(outcome instanceof Outcome.Committed) && !isRejected) {
         in.forget(sequence);
       }
     });
@@ -223,7 +226,7 @@ final class FaultFreePhaseWorkload<C, R> {
               if (!life.isDead()) {
                 history.returnedAgain(call, outcome);
                 if (asked != null) {
-                  asked.ended(outcome);
+                  asked.ended(history.asApplied(call, outcome));
                 }
               }
             });

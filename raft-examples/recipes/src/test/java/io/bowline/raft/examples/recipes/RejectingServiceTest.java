@@ -124,19 +124,21 @@ class RejectingServiceTest {
   }
 
   @Test
-  void typedCallersGetARefusalAndUntypedCallersAReply() throws Exception {
+  void everyFormOfACallGetsARejectionAsARefusal() throws Exception {
     try (var cluster = LocalCluster.start(1, node -> node.group(SERVICE))) {
       RaftNode<Command, Reply> node = cluster.node(cluster.leader());
       String reason = "seat 7 is locked";
       assertRejected(cluster.client().submitAndWait(TAKE, 7L), reason);
       assertRejected(node.propose(TAKE, 7L).get(), reason);
-      assertThat(node.propose(TAKE.command(7L)).get().orElseThrow().rejection()).hasValue(reason);
-      assertThat(cluster.client().submitAndWait(TAKE.command(7L)).orElseThrow().rejection())
-          .hasValue(reason);
+      assertRejected(node.propose(TAKE.command(7L)).get(), reason);
+      assertRejected(cluster.client().submitAndWait(TAKE.command(7L)), reason);
 
       var session = node.openSession().get().orElseThrow();
       long sequence = session.nextSequence();
+      // The attempts overlap, and neither leaves the other in doubt.
+      var first = session.propose(sequence, TAKE.command(7L));
       assertRejected(session.propose(sequence, TAKE, 7L).get(), reason);
+      assertRejected(first.get(), reason);
       node.propose(UNLOCK, 0L).get().orElseThrow();
       assertRejected(session.propose(sequence, TAKE, 7L).get(), reason);
     }
@@ -160,8 +162,7 @@ class RejectingServiceTest {
         var unknown = CommandType.of("unknown", Codec.int64(), Codec.int64());
 
         assertThat(client.submitAndWait(TAKE.command(1L)).orElseThrow().value(TAKE)).isEqualTo(1);
-        assertThat(client.submitAndWait(TAKE.command(7L)).orElseThrow().rejection())
-            .hasValue("seat 7 is locked");
+        assertRejected(client.submitAndWait(TAKE.command(7L)), "seat 7 is locked");
         assertThat(client.submitAndWait(unknown.command(7L)))
             .isInstanceOf(Outcome.NotCommitted.class);
       }
@@ -205,15 +206,14 @@ class RejectingServiceTest {
         assertThat(kindOf(caller.apply(read, 100L))).isEqualTo(Kind.HANDLER_FAILED);
       }
       assertThat(kindOf(cluster.client().submitAndWait(unknown, 1L))).isEqualTo(Kind.REFUSED);
-      assertThat(LongStream.of(1, 7, 3))
-          .map(seat -> cluster.client().submitAndWait(TAKE.command(seat)).orElseThrow())
-          .map(reply -> reply.refusal().map(Refusal.Invalid::kind).orElse(null))
-          .containsExactly(null, Kind.REJECTED, Kind.HANDLER_FAILED);
+      assertThat(LongStream.of(7, 3))
+          .map(seat -> kindOf(cluster.client().submitAndWait(TAKE.command(seat))))
+          .containsExactly(Kind.REJECTED, Kind.HANDLER_FAILED);
     }
   }
 
-  private static Kind kindOf(Outcome<Long> outcome) {
-    return ((Refusal.Invalid) ((Outcome.NotCommitted<Long>) outcome).refusal()).kind();
+  private static Kind kindOf(Outcome<?> outcome) {
+    return ((Refusal.Invalid) ((Outcome.NotCommitted<?>) outcome).refusal()).kind();
   }
 
   @Test
@@ -287,7 +287,7 @@ class RejectingServiceTest {
         .until(() -> node.status().get().haltedBecause(), Objects::nonNull);
   }
 
-  private static void assertRejected(Outcome<Long> outcome, String reason) {
+  private static void assertRejected(Outcome<?> outcome, String reason) {
     assertThat(outcome).isEqualTo(new Outcome.NotCommitted<>(new Refusal.Invalid(reason), null));
   }
 

@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.checks.calls;
 
 import static io.bowline.raft.testkit.values.ValueText.printable;
 
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * that index must be as recent as its read mode requires.
  */
 final class ReplyOrderChecks<C, R> {
+  /** Stands for the bootstrap ID until a reply has named it. */
+  private static final FoundingId UNKNOWN_ID = new FoundingId(-1, -1);
+
   /** Upper bound on a lease, which is always shorter than the leader's election timeout. */
   static final long MAX_LEASE_NANOS = 2_000_000_000L;
 
@@ -60,6 +64,11 @@ final class ReplyOrderChecks<C, R> {
     return newest != null && newest.founding().equals(least.founding());
   }
 
+  /** Returns the group's bootstrap ID, for an outcome that does not name it. */
+  FoundingId bootstrapId() {
+    return newest == null ? UNKNOWN_ID : newest.founding();
+  }
+
   void checkReply(RecordedCall<C> call, Outcome.Committed<R> done) {
     if (newest != null && !newest.founding().equals(done.founding())) {
       throw simulation.failure(
@@ -75,7 +84,7 @@ final class ReplyOrderChecks<C, R> {
     } else {
       requireCommand(call, done);
     }
-    if (done.index() > acknowledged()) {
+    if (done.index() > acknowledged() && !done.founding().equals(UNKNOWN_ID)) {
       newest = new ReadMode.AtLeast(done.founding(), done.index());
       acknowledged.put(simulation.now(), done.index());
     }
