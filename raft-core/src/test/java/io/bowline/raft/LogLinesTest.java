@@ -79,7 +79,7 @@ class LogLinesTest {
       assertThat(log.lines("group g21"))
           .filteredOn(line -> !line.startsWith("DEBUG"))
           .containsExactly(elected);
-      assertThat(log.awaitLine("group g10, term 1: started")).startsWith("INFO");
+      assertThat(log.awaitLine("group g10, term 1: resumed")).startsWith("INFO");
     }
   }
 
