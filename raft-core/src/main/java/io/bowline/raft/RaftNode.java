@@ -70,6 +70,9 @@ import org.jspecify.annotations.Nullable;
  * A running replica of one Raft group, through which the application proposes commands and reads
  * state.
  *
+ * <p>A reply that could change, such as an array or an {@code ArrayList}, is copied through its
+ * codec, so the caller never shares it with the state machine.
+ *
  * <p>Thread-safe. Only {@link #close} blocks.
  *
  * @param <C> the command and query type
@@ -293,7 +296,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    *     {@link RaftHost.Builder#callbackExecutor})
    */
   public CompletableFuture<Outcome<R>> read(C query, ReadMode mode) {
-    return startRead(() -> adapter.query(query), mode, deadline());
+    return startRead(() -> adapter.queryLocally(query), mode, deadline());
   }
 
   /**
@@ -321,8 +324,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    */
   public <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request, ReadMode mode) {
     Objects.requireNonNull(type, "type");
-    return startRead(
-        adapter.typedQueries().prepare(type, request, reply -> reply), mode, deadline());
+    return startRead(adapter.prepareLocal(type, request, reply -> reply), mode, deadline());
   }
 
   /**
@@ -360,7 +362,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     problems.within("timeout", timeout, Duration.ofMillis(1), Duration.ofDays(1));
     problems.throwIfAny();
     long deadline = host.environment().nanoTime() + timeout.toNanos();
-    return startRead(adapter.typedQueries().prepare(type, request, reply -> reply), mode, deadline);
+    return startRead(adapter.prepareLocal(type, request, reply -> reply), mode, deadline);
   }
 
   /**
@@ -401,7 +403,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
             runtime,
             host.environment(),
             clientLimits,
-            toResult -> adapter.typedQueries().prepare(type, request, toResult),
+            toResult -> adapter.prepareLocal(type, request, toResult),
             reply -> waiting.ready().test(request, reply))
         .start(() -> WatchProtocol.topicOf(type, request), maxWait.toNanos(), firstMode);
   }

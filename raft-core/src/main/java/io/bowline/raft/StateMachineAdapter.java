@@ -4,8 +4,10 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.call.ClientRequestBatch;
+import io.bowline.raft.host.call.LocalReplyCopier;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.state.Applier;
 import io.bowline.raft.threads.QueryHeapGuard;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts the application's state machine and codecs to the runtime's {@link Applier} interface. */
@@ -26,7 +29,8 @@ record StateMachineAdapter<C, R>(
     StateMachine<C, R> stateMachine,
     Codec<C> commands,
     Codec<R> replies,
-    QueryHandlerRegistry typedQueries)
+    QueryHandlerRegistry typedQueries,
+    LocalReplyCopier copier)
     implements Applier, ClientRequestBatch.Decoder {
   @Override
   public void apply(Commands cursor) throws Exception {
@@ -38,6 +42,11 @@ record StateMachineAdapter<C, R>(
   @SuppressWarnings("unchecked")
   public byte[] encodeReply(Object reply) {
     return requireEncoded(replies.encode((R) reply), "encoded a reply to null");
+  }
+
+  @Override
+  public boolean mustCopyReply(Object reply) {
+    return copier.mustCopy(reply);
   }
 
   @Override
@@ -221,7 +230,18 @@ record StateMachineAdapter<C, R>(
     return typedQueries.isWatch(request);
   }
 
-  R query(C query) throws Exception {
+  /** Runs a query for a caller in this process. */
+  R queryLocally(C query) throws Exception {
+    return copier.copyIfMutable(query(query), replies);
+  }
+
+  /** Returns the call for a typed query from this process. */
+  <Q, A, T> Callable<T> prepareLocal(QueryType<Q, A> type, Q request, Function<A, T> toResult) {
+    return typedQueries.prepare(
+        type, request, reply -> toResult.apply(copier.copyIfMutable(reply, type.replies())));
+  }
+
+  private R query(C query) throws Exception {
     R answer = stateMachine.query(query);
     if (answer == null) {
       throw new IllegalStateException("StateMachine.query returned null. Answers must not be null");

@@ -1,4 +1,4 @@
-/** Checks that keep a codec from changing a value, before the value is proposed or stored. */
+/** Checks of the application's values, before they are proposed, stored or handed to a caller. */
 @NullMarked
 package io.bowline.raft.validation;
 

@@ -95,6 +95,11 @@ public final class Reply {
         : own.replies().encode(value(own));
   }
 
+  /** Returns the type of the command. */
+  public CommandType<?, ?> type() {
+    return type;
+  }
+
   /** Returns the reason if the command was {@linkplain Rejection rejected}, and so has no value. */
   public Optional<String> rejection() {
     return value instanceof Rejected rejected ? Optional.of(rejected.reason()) : Optional.empty();

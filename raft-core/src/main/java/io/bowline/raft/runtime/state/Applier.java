@@ -211,4 +211,9 @@ public interface Applier {
 
   /** Encodes a reply for the session table and for remote clients. */
   byte[] encodeReply(Object reply);
+
+  /** Whether a caller in this process must get the reply through its codec, and not as it is. */
+  default boolean mustCopyReply(Object reply) {
+    return false;
+  }
 }
