@@ -23,8 +23,9 @@ public interface CommittedBatch<C, R> {
   boolean next();
 
   /**
-   * Returns the log index of the current command. After {@link #next} has returned false, a node's
-   * batch returns the index of its last entry, which need not be a command.
+   * Returns the log index of the current command. After {@link #next} has returned false, it
+   * returns the index of the batch's last entry, which need not be a command. A wrapper must
+   * forward that too.
    *
    * @return at least 1, and higher for each later command
    */

@@ -1,7 +1,5 @@
 package io.bowline.raft;
 
-import static java.util.Objects.requireNonNullElse;
-
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.host.call.ClientRequestBatch;
 import io.bowline.raft.host.call.LocalReplyCopier;
@@ -145,8 +143,7 @@ record StateMachineAdapter<C, R>(
 
       @Override
       public OptionalLong holdWritesAfter(long storedIndex) throws Exception {
-        // A dynamic proxy may answer null for a method that it does not know.
-        return requireNonNullElse(machine.holdWritesAfter(storedIndex), OptionalLong.empty());
+        return machine.holdWritesAfter(storedIndex);
       }
 
       @Override

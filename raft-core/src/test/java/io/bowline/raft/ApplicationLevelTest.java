@@ -217,6 +217,7 @@ class ApplicationLevelTest {
       NodeStatus halted =
           eventually().until(() -> old.status().join(), s -> s.haltedBecause() != null);
       assertThat(halted.haltedBecause()).contains(LEVEL_ERROR_PARTS).contains("index " + raise);
+      assertThat(halted.applyLag()).isEmpty();
       assertThat(halted.lastApplied()).isEqualTo(raise - 1);
       assertThat(old.applicationLevel()).isEqualTo(1);
     }

@@ -132,10 +132,11 @@ public final class BackupJob {
           || failure.reason() == SnapshotOutcome.Reason.DISK_FULL) {
         environment.guard().failures().record(Work.BACKUP, failure.detail());
       }
-      // The CLI reads the snapshot's reason from this text, so its start must not change.
       complete(
           new NotWritten(
-              Reason.NO_SNAPSHOT,
+              failure.reason() == SnapshotOutcome.Reason.IN_PROGRESS
+                  ? Reason.IN_PROGRESS
+                  : Reason.NO_SNAPSHOT,
               "no snapshot could be taken (" + failure.reason() + "): " + failure.detail()));
     } else {
       startWriting(((SnapshotOutcome.Taken) outcome).index());

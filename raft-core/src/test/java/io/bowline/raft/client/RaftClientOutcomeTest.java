@@ -221,7 +221,9 @@ class RaftClientOutcomeTest extends RaftClientTestBase {
   @Test
   void oversizedCommandThrowsAndIsNotSent() {
     assertThatThrownBy(() -> client.submit("x".repeat(51)))
-        .isInstanceOf(CommandTooLargeException.class)
+        .isInstanceOfSatisfying(
+            CommandTooLargeException.class,
+            e -> assertThat(new long[] {e.bytes(), e.limit()}).containsExactly(51, 50))
         .hasMessageContaining("51")
         .hasMessageContaining("50");
     assertThat(nodes.connections).isEmpty();

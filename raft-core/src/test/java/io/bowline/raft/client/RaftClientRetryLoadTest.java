@@ -154,6 +154,17 @@ class RaftClientRetryLoadTest extends RaftClientTestBase {
   }
 
   @Test
+  void lostReplyEndsACommandWhateverItsReasonSays() {
+    ScriptedConnection leader = connected();
+
+    CompletableFuture<Outcome<String>> command = client.submit("x");
+    leader.reply(new ClientReply.Unknown(leader.lastRequest().id(), "too large", true));
+    time.settle();
+
+    assertThat(command).isCompletedWithValue(new Outcome.Unknown<>("too large"));
+  }
+
+  @Test
   void undeliverableReplyEndsAQueryAsRefusedAndACommandAsUnknown() {
     ScriptedConnection leader = connected();
     // Released nodes send these prefixes, so the test does not use the constants.

@@ -274,7 +274,7 @@ class ClientConnectionTest {
 
     await().until(() -> listener.replies.size() == 2);
     assertThat(listener.replies)
-        .filteredOn(r -> r instanceof ClientReply.Unknown)
+        .filteredOn(r -> r instanceof ClientReply.Unknown unknown && unknown.isReplyLost())
         .singleElement()
         .satisfies(r ->
             assertThat(((ClientReply.Unknown) r).reason())

@@ -395,7 +395,8 @@ class FloodTest {
         new Packet.NodeHello(
             HelloValidator.PROTOCOL,
             new LocalNode(TestHost.CLUSTER, NodeId.of("n9"), 1, 1 << 20),
-            1));
+            1,
+            0));
     for (int i = 1; i < 5_000; i++) {
       send(
           flood,

@@ -261,7 +261,8 @@ class UnauthorizedCallerTest {
     call.sendMessage(
         PeerBatchCodec.encode(
             List.of(
-                new Packet.NodeHello(HelloValidator.PROTOCOL, n2, ConnectionKind.CONTROL.code()))));
+                new Packet.NodeHello(
+                    HelloValidator.PROTOCOL, n2, ConnectionKind.CONTROL.code(), 0))));
     return ended.get(1, TimeUnit.MINUTES);
   }
 

@@ -20,6 +20,8 @@ public sealed interface BackupOutcome {
   enum Reason {
     /** No snapshot was taken; the detail is the {@link SnapshotOutcome}. */
     NO_SNAPSHOT,
+    /** The node is busy with another snapshot, so a later attempt may succeed. */
+    IN_PROGRESS,
     /** The snapshot could not be read intact, or the node has stopped. */
     UNREADABLE,
     /** The destination that the caller supplied for the backup threw an exception. */

@@ -8,7 +8,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -225,13 +224,6 @@ public record Membership(
             .map(m -> new Member(m.id(), null, "", m.role(), m.priority(), 1, 1, List.of()))
             .toList();
     return FoundingId.of(new Membership(bare, settings.withLevels(1, 1))).high();
-  }
-
-  /** Returns the CRC32C of the encoded membership. */
-  public long hash() {
-    CRC32C crc = new CRC32C();
-    crc.update(encode());
-    return crc.getValue();
   }
 
   /** The payload of a membership entry (docs/design/formats.md). */

@@ -186,7 +186,7 @@ public sealed interface Refusal {
 
     @Override
     public String toString() {
-      return "Invalid[detail=" + detail + "]";
+      return "Invalid[detail=" + detail + ", kind=" + kind + "]";
     }
   }
 }

@@ -61,15 +61,23 @@ public sealed interface ClientReply {
   record Refused(long id, Refusal refusal, @Nullable NodeId leader, @Nullable String leaderAddress)
       implements ClientReply {}
 
-  /** The request may have been executed, or may still be executed later. */
-  record Unknown(long id, String reason) implements ClientReply {
-    /**
-     * Starts the reason if the request was executed, but its reply is too large for the client. The
-     * client then does not retry. The text is part of the wire protocol.
-     */
+  /**
+   * The request may have been executed, or may still be executed later.
+   *
+   * @param isReplyLost whether the request was executed, but its reply is too large or cannot be
+   *     encoded. The client then does not retry. The reason must start with one of the two
+   *     prefixes, because preview 16 has no such flag
+   */
+  record Unknown(long id, String reason, boolean isReplyLost) implements ClientReply {
+    /** Starts the reason if the reply is too large for the client. */
     public static final String OVERSIZED_REPLY_PREFIX = "completed at index ";
 
     /** Like {@link #OVERSIZED_REPLY_PREFIX}, for a reply that the node's codec cannot encode. */
     public static final String UNENCODABLE_REPLY_PREFIX = "the command was applied at index ";
+
+    /** Creates a reply after which the client retries. */
+    public Unknown(long id, String reason) {
+      this(id, reason, false);
+    }
   }
 }

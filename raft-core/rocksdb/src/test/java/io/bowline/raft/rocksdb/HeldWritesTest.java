@@ -3,15 +3,11 @@ package io.bowline.raft.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.CommittedBatch;
-import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.model.Codec;
-import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.QueryType;
-import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.Scripts.Script;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.MemoryEngine;
@@ -27,14 +23,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the writes that a leader's database holds until its log has stored their entries. */
 class HeldWritesTest {
@@ -179,62 +172,6 @@ class HeldWritesTest {
     }
 
     assertThat(actual.toByteArray()).isEqualTo(expected);
-  }
-
-  enum Wrapper {
-    RETURNS_NULL_FOR_UNKNOWN_METHODS,
-    THROWS_FOR_UNKNOWN_METHODS,
-    KNOWS_ONLY_THE_INDEXES_OF_COMMANDS
-  }
-
-  /** These dynamic proxies were written before a database could hold writes. */
-  @ParameterizedTest
-  @EnumSource
-  void olderWrapperKeepsItsDatabaseBehindTheLog(Wrapper wrapper) {
-    var service = cluster.serve(ServiceUnderTest.of(() -> wrap(loans.inMemory(), wrapper)));
-    NodeId leader = cluster.leader();
-    cluster.strike(new DiskFault.DiskStall(leader, Duration.ofMillis(500).toNanos()));
-
-    service.write(LEND, 100_000L);
-    cluster.crash(leader);
-    cluster.restart(leader);
-    cluster.settle();
-
-    assertThat(service.read(LOOKUP, 0L)).isOne();
-  }
-
-  @SuppressWarnings("unchecked") // the proxy has the interfaces of its target
-  private static QueryableStateMachine<Command, Reply> wrap(
-      RocksStateMachine<Command, Reply> machine, Wrapper wrapper) {
-    return (QueryableStateMachine<Command, Reply>)
-        Proxy.newProxyInstance(
-            HeldWritesTest.class.getClassLoader(),
-            RocksStateMachine.class.getInterfaces(),
-            (proxy, method, arguments) -> {
-              boolean isUnknown = method.getName().contains("Writes");
-              if (isUnknown && wrapper == Wrapper.RETURNS_NULL_FOR_UNKNOWN_METHODS) {
-                return null;
-              } else if (isUnknown && wrapper == Wrapper.THROWS_FOR_UNKNOWN_METHODS) {
-                throw new UnsupportedOperationException(method.getName());
-              } else if (method.getName().equals("apply")) {
-                return method.invoke(machine, withoutEndIndex(arguments[0]));
-              }
-              return method.invoke(machine, arguments);
-            });
-  }
-
-  private static Object withoutEndIndex(Object batch) {
-    AtomicBoolean hasEnded = new AtomicBoolean();
-    return Proxy.newProxyInstance(
-        HeldWritesTest.class.getClassLoader(),
-        new Class<?>[] {CommittedBatch.class},
-        (proxy, method, arguments) -> {
-          Object result = method.invoke(batch, arguments);
-          if (method.getName().equals("next")) {
-            hasEnded.set(result.equals(false));
-          }
-          return hasEnded.get() && method.getName().equals("index") ? (Object) 0L : result;
-        });
   }
 
   @Test

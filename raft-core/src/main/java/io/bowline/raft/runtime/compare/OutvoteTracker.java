@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The confirmation keeps a majority serving. Without it, replicas whose replies are random could
  * each be outvoted at another position, by reports that are still in flight. With it, consider the
  * outvoted replica that became a suspect last. All others were suspects by then and could not
- * confirm, so the majority that did confirm contains no outvoted replica. Preview 15 confirms
- * nothing and need not, because it never stops serving.
+ * confirm, so the majority that did confirm contains no outvoted replica.
  *
  * <p>Guarded by the lock of its {@link ReplicaComparator}.
  */
@@ -45,13 +44,13 @@ final class OutvoteTracker {
    *     suspect
    */
   private record Witness(
-      long stateId, @Nullable Standing standing, @Nullable State state, Set<Hash> dissent) {
+      long stateId, Standing standing, @Nullable State state, Set<Hash> dissent) {
     Status status() {
-      return standing == null ? Status.TRUSTED : standing.status();
+      return standing.status();
     }
 
     boolean confirms(long suspectStateId) {
-      return standing == null || standing.confirmedStateId() == suspectStateId;
+      return standing.confirmedStateId() == suspectStateId;
     }
   }
 

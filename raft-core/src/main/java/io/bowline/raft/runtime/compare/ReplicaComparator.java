@@ -245,11 +245,18 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     if (votes.status() != Status.TRUSTED || storedIndex != outvotedIndex) {
       startTimer(); // a report may be lost, a member may restart, and the store may fail
     }
-    HashReport report =
-        new HashReport(group, self.incarnation(), stateId, applicationLevel, state, unsent);
     Map<NodeId, HashReport> reports = new TreeMap<>();
     for (Member member : members.members()) {
-      reports.putIfAbsent(member.id(), report.with(votes.standingFor(member.id())));
+      reports.putIfAbsent(
+          member.id(),
+          new HashReport(
+              group,
+              self.incarnation(),
+              stateId,
+              applicationLevel,
+              state,
+              unsent,
+              votes.standingFor(member.id())));
     }
     reports.remove(self.id());
     return reports;
@@ -282,7 +289,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     votes.onReport(peer, report, differing, membership.get(), stateId);
     clearIfStateIsShared();
     publishVerdict();
-    boolean owesAnswer = before == Status.TRUSTED && report.status() != Status.TRUSTED;
+    boolean owesAnswer = before == Status.TRUSTED && report.standing().status() != Status.TRUSTED;
     if (votes.status() != before || owesAnswer) {
       inBackground(this::sendReport);
     }
@@ -333,7 +340,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
 
   private @Nullable Difference findDifference(Peer peer, HashReport report, List<Hash> differing) {
     Hash first = differing.isEmpty() ? null : differing.get(0);
-    boolean isOutvoted = report.status() == Status.OUTVOTED;
+    boolean isOutvoted = report.standing().status() == Status.OUTVOTED;
     if (first instanceof Window window) {
       return new Difference(
           peer,

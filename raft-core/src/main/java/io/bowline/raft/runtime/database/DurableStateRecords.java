@@ -25,7 +25,6 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -302,14 +301,6 @@ public final class DurableStateRecords {
     }
     all.add(position(batch.last(), batch.lastTime(), false));
     return all;
-  }
-
-  /** Returns the end of a batch, or empty if its records are not from {@link #recordsFor}. */
-  public static OptionalLong lastIndexIn(List<StateRecord> records) {
-    ByteBuffer position = find(POSITION, records);
-    return position == null || position.remaining() != POSITION_BYTES
-        ? OptionalLong.empty()
-        : OptionalLong.of(position.getLong(position.position() + 2));
   }
 
   private StateRecord position(EntryId last, long time, boolean incomplete) {

@@ -73,6 +73,12 @@ public final class CompletionBatch {
     }
   }
 
+  public void replyLost(Proposal proposal, String reason) {
+    if (proposal.tryComplete()) {
+      add(proposal, () -> proposal.replyLost(reason));
+    }
+  }
+
   void refused(Query query, Refusal refusal) {
     if (query.tryComplete()) {
       add(query, () -> query.refused(refusal));

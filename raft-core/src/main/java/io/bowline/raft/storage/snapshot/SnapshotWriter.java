@@ -51,11 +51,6 @@ public final class SnapshotWriter implements Closeable {
     write(first, SnapshotMetadataCodec.encode(meta));
   }
 
-  /** Returns the snapshot's metadata. */
-  public SnapshotMeta meta() {
-    return meta;
-  }
-
   /** Returns the number of bytes written so far. */
   public long bytes() {
     return position;

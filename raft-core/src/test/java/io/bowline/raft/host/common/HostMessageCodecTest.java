@@ -49,9 +49,11 @@ class HostMessageCodecTest {
               true, List.of(new LeaderReport(GROUP, N1, 2, 70, List.of(MOVE.to())))),
           MOVE,
           new HostMessage.TransferFinished(MOVE, 4),
-          new HostMessage.CreateReplica(1, GROUP, null),
-          new HostMessage.CreateReplica(1, GROUP, Membership.of(Member.voter(N1, "h:1"))),
-          new HostMessage.DestroyReplica(2, GROUP, new FoundingId(5, 6)),
+          new HostMessage.Guarded(
+              0,
+              null,
+              null,
+              new HostMessage.CreateReplica(1, GROUP, Membership.of(Member.voter(N1, "h:1")))),
           GUARDED,
           new HostMessage.Guarded(
               0, null, null, new HostMessage.DestroyReplica(2, GROUP, new FoundingId(5, 6))),
@@ -104,7 +106,8 @@ class HostMessageCodecTest {
             5,
             6,
             state,
-            Collections.nCopies(windows, new HashReport.Window(10, 11, 12))));
+            Collections.nCopies(windows, new HashReport.Window(10, 11, 12)),
+            new HashReport.Standing(HashReport.Status.SUSPECT, 13)));
   }
 
   private static byte[] bytes(HostMessage message) {
@@ -116,7 +119,11 @@ class HostMessageCodecTest {
 
   @Test
   void everyMessageKindRoundTrips() {
-    assertThat(ALL.stream().map(Object::getClass).distinct())
+    Stream<HostMessage> guarded =
+        ALL.stream()
+            .filter(HostMessage.Guarded.class::isInstance)
+            .map(message -> ((HostMessage.Guarded) message).request());
+    assertThat(Stream.concat(ALL.stream(), guarded).map(Object::getClass).distinct())
         .hasSameSizeAs(
             Stream.of(HostMessage.class, HostMessage.Request.class, HostMessage.Replacement.class)
                 .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
@@ -130,8 +137,9 @@ class HostMessageCodecTest {
   void hashesMatchDocumentedEncoding() {
     assertThat(HexFormat.of().formatHex(bytes(hashes(new HashReport.State(7, 8, 9), 1))))
         .isEqualTo(
-            "11000167%016x%016x%016x%016x%016x%08x01%016x%08x%016x%016x%016x%016x",
-            1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12);
+            "11000167%016x%016x%016x%016x%016x%08x01%016x%08x%016x%016x%016x%016x"
+                + "%016x%016x%016x",
+            1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 0, 1, 13);
   }
 
   @Test
@@ -143,8 +151,17 @@ class HostMessageCodecTest {
   @Test
   void hashesWithTooManyWindowsAreDropped() {
     byte[] full = bytes(hashes(null, HashReport.MAX_WINDOWS));
+    byte[] longer = Arrays.copyOf(full, full.length + 24);
+    System.arraycopy(full, full.length - 48, longer, full.length - 24, 48);
 
-    assertThat(HostMessageCodec.decode(Payload.of(Arrays.copyOf(full, full.length + 24)))).isNull();
+    assertThat(HostMessageCodec.decode(Payload.of(longer))).isNull();
+  }
+
+  @Test
+  void hashesWithoutAStandingAreDropped() {
+    byte[] whole = bytes(hashes(null, 1));
+
+    assertThat(HostMessageCodec.decode(Payload.of(whole, 0, whole.length - 24))).isNull();
   }
 
   @Test

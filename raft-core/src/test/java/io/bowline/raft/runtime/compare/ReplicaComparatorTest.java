@@ -32,6 +32,8 @@ import org.junit.jupiter.api.Test;
 class ReplicaComparatorTest {
   private static final FoundingId BOOTSTRAP = new FoundingId(1, 2);
   private static final long WINDOW_NANOS = 1L << 31;
+  private static final HashReport.Standing TRUSTED =
+      new HashReport.Standing(HashReport.Status.TRUSTED, 0);
   private static final String GAUGE = "bowline.diverged.peers";
 
   private final ManualEnvironment environment = new ManualEnvironment();
@@ -78,7 +80,8 @@ class ReplicaComparatorTest {
 
   private static HashReport report(
       long stateId, HashReport.@Nullable State state, HashReport.Window... windows) {
-    return new HashReport(BOOTSTRAP, OTHER.incarnation(), stateId, 1, state, List.of(windows));
+    return new HashReport(
+        BOOTSTRAP, OTHER.incarnation(), stateId, 1, state, List.of(windows), TRUSTED);
   }
 
   private Map<NodeId, String> receive(HashReport report) {
@@ -94,10 +97,7 @@ class ReplicaComparatorTest {
   }
 
   private List<Long> lastReportedWindows() {
-    return sent.get(sent.size() - 1).windows().stream()
-        .map(HashReport.Window::firstIndex)
-        .filter(index -> index > 0)
-        .toList();
+    return sent.get(sent.size() - 1).windows().stream().map(HashReport.Window::firstIndex).toList();
   }
 
   @Test
@@ -173,8 +173,8 @@ class ReplicaComparatorTest {
     apply(2);
     List<HashReport.Window> wrong = List.of(new HashReport.Window(2, 2, 0));
 
-    receive(new HashReport(BOOTSTRAP, OTHER.incarnation(), 7, 2, null, wrong));
-    receive(new HashReport(BOOTSTRAP, OTHER.incarnation(), 7, 2, null, List.of()));
+    receive(new HashReport(BOOTSTRAP, OTHER.incarnation(), 7, 2, null, wrong, TRUSTED));
+    receive(new HashReport(BOOTSTRAP, OTHER.incarnation(), 7, 2, null, List.of(), TRUSTED));
 
     assertThat(comparator.versionDifferences())
         .containsEntry(OTHER.id(), "the replies at indexes 2 to 2");
@@ -184,7 +184,7 @@ class ReplicaComparatorTest {
 
     comparator.onStateHashed(new HashReport.State(5, 1, 100));
     HashReport.State other = new HashReport.State(5, 1, 101);
-    assertThat(receive(new HashReport(BOOTSTRAP, OTHER.incarnation(), 7, 2, other, wrong)))
+    assertThat(receive(new HashReport(BOOTSTRAP, OTHER.incarnation(), 7, 2, other, wrong, TRUSTED)))
         .containsEntry(OTHER.id(), "the state at index 5");
     assertThat(comparator.versionDifferences()).isEmpty();
     assertThat(metrics.values).containsEntry(GAUGE, 1L);
@@ -196,9 +196,12 @@ class ReplicaComparatorTest {
     List<HashReport.Window> wrong = List.of(new HashReport.Window(1, 1, 0));
 
     assertThat(
-            receive(new HashReport(new FoundingId(3, 4), OTHER.incarnation(), 7, 1, null, wrong)))
+            receive(
+                new HashReport(
+                    new FoundingId(3, 4), OTHER.incarnation(), 7, 1, null, wrong, TRUSTED)))
         .isEmpty();
-    assertThat(receive(new HashReport(BOOTSTRAP, new Incarnation(9, 9), 7, 1, null, wrong)))
+    assertThat(
+            receive(new HashReport(BOOTSTRAP, new Incarnation(9, 9), 7, 1, null, wrong, TRUSTED)))
         .isEmpty();
     members = INITIAL.naming(NODE, new Incarnation(9, 9)).naming(OTHER.id(), OTHER.incarnation());
     assertThat(receive(report(7, null, wrong.get(0)))).isEmpty();

@@ -71,7 +71,7 @@ class ReplyHashesTest {
 
     assertThat(hashes.windows())
         .extracting(Window::firstIndex)
-        .isEqualTo(LongStream.rangeClosed(53, 100).boxed().toList());
+        .isEqualTo(LongStream.rangeClosed(54, 100).boxed().toList());
   }
 
   @Test

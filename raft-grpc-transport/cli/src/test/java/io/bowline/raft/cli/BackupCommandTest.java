@@ -40,7 +40,10 @@ class BackupCommandTest {
       @SuppressWarnings("InlineFormatString") // clearer with a name
       String busy = "admin backup %s --group orders --within 3";
       cluster.run(
-          busy.formatted(directory.resolve("busy.backup")), 1, "retrying for", "NO_SNAPSHOT");
+          busy.formatted(directory.resolve("busy.backup")),
+          1,
+          "retrying for",
+          "refused IN_PROGRESS");
     }
   }
 }

@@ -85,8 +85,6 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   /** For each node, the latest term in which it released its lease. */
   private final long[] releasedIn;
 
-  private long transferMessageCount;
-
   LeadershipTransferOperator(Cluster cluster, ConfiguredNodeLimits[] bounds) {
     this.cluster = cluster;
     this.releasedIn = new long[bounds.length];
@@ -129,11 +127,6 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   /** Returns whether no transfer request is pending. */
   boolean isIdle() {
     return open.stream().allMatch(Transfer::isEnded);
-  }
-
-  /** Returns the number of leadership transfer messages sent or received so far. */
-  public long transferMessageCount() {
-    return transferMessageCount;
   }
 
   /** Returns whether a node in one of the slots has recently declined leadership. */
@@ -198,7 +191,7 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
       cluster.operators().readByLease(from);
     }
     if (message instanceof Message.Release || message instanceof Message.TimeoutNow) {
-      onTransferMessage();
+      cluster.faultFreePhases().onLeadershipTransfer();
       simulation
           .marks()
           .hitIf(
@@ -211,13 +204,8 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   public void received(int from, int to, boolean fromTheDead, Message message) {
     checks.received(from, to, fromTheDead, message);
     if (message instanceof Message.TimeoutNow && message.term() == simulation.marks().newestTerm) {
-      onTransferMessage();
+      cluster.faultFreePhases().onLeadershipTransfer();
     }
-  }
-
-  private void onTransferMessage() {
-    transferMessageCount++;
-    cluster.faultFreePhases().onLeadershipTransfer();
   }
 
   /**

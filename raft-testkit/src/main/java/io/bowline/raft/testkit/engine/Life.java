@@ -42,8 +42,4 @@ public final class Life {
   public void pauseUntil(long time) {
     pausedUntil = Math.max(pausedUntil, time);
   }
-
-  void wake() {
-    pausedUntil = 0;
-  }
 }

@@ -9,9 +9,7 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import io.bowline.raft.testkit.simulation.Thrown;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -41,7 +39,6 @@ public final class Simulation {
   private final Marks marks = new Marks();
   private final WorldCounts counts = new WorldCounts();
   private RunObserver observer = RunObserver.NONE;
-  private final List<Checker> checkers = new ArrayList<>();
   private final CRC32C crc = new CRC32C();
   private final byte[] scratch = new byte[4096];
   private long now;
@@ -151,11 +148,6 @@ public final class Simulation {
     return crc.getValue();
   }
 
-  /** Adds a check that runs after every event. */
-  void check(Checker checker) {
-    checkers.add(checker);
-  }
-
   public void at(long time, Event event) {
     queue.add(event, Math.max(time, now));
   }
@@ -243,9 +235,6 @@ public final class Simulation {
     }
     if (checkInterrupt) {
       requireNotInterrupted(event);
-    }
-    for (Checker checker : checkers) {
-      checker.afterEvent(event.slot());
     }
     if (failure != null) {
       throw failure;

@@ -59,7 +59,8 @@ final class OutvotedLeaderScenario {
             state == null
                 ? null
                 : new HashReport.State(state.index(), state.version(), ~state.hash()),
-            sent.windows());
+            sent.windows(),
+            sent.standing());
     return HostMessageCodec.encode(new HostMessage.Hashes(hashes.group(), altered));
   }
 

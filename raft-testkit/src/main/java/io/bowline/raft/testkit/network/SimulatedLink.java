@@ -97,11 +97,6 @@ final class SimulatedLink implements GroupLink {
     connection.refuse(this, reason);
   }
 
-  /** Returns the peer whose handshake is currently accepted, or null if there is none. */
-  @Nullable Peer admitted() {
-    return admitted;
-  }
-
   /**
    * Returns whether a handshake with this replica ever succeeded, in which case its delayed
    * messages can still be delivered. A real transport never attributes a message to a replica that

@@ -46,9 +46,4 @@ public record ClientCall<C, R>(
   public boolean isAnsweredQuery() {
     return request.query() && ending == Ending.ACKNOWLEDGED;
   }
-
-  /** Returns whether this call is a command that was rejected and will never take effect. */
-  public boolean isRefusedCommand() {
-    return !request.query() && ending == Ending.REFUSED;
-  }
 }

@@ -138,7 +138,7 @@ final class MessageTargets {
               new HostMessage.TransferFinished(new HostMessage.StartTransfer(GROUP, 3, N1, N1), 4),
               new HostMessage.Guarded(
                   2, nonce, null, new HostMessage.CreateReplica(1, GROUP, MEMBERS)),
-              new HostMessage.DestroyReplica(2, GROUP, id),
+              new HostMessage.Guarded(2, null, null, new HostMessage.DestroyReplica(2, GROUP, id)),
               new HostMessage.Hashes(
                   GROUP,
                   new HashReport(
@@ -147,7 +147,8 @@ final class MessageTargets {
                       3,
                       1,
                       new HashReport.State(4, 5, 6),
-                      List.of(new HashReport.Window(7, 8, 9)))),
+                      List.of(new HashReport.Window(7, 8, 9)),
+                      new HashReport.Standing(HashReport.Status.SUSPECT, 3))),
               new HostMessage.Reply(2, HostResult.DONE, new HostMessage.Created(id)),
               new HostMessage.MembershipQuery(nonce, false, GROUP),
               new HostMessage.MembershipReport(

@@ -69,11 +69,6 @@ public final class Problems {
     within("applicationLevel", settings.applicationLevel(), 1, Integer.MAX_VALUE);
   }
 
-  /** Returns whether no problem has been recorded. */
-  public boolean none() {
-    return found.isEmpty();
-  }
-
   /** Throws a {@link ConfigException} listing the recorded problems in order, if there are any. */
   public void throwIfAny() {
     if (!found.isEmpty()) {

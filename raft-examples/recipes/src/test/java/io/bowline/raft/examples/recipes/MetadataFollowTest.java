@@ -63,6 +63,20 @@ class MetadataFollowTest implements Flow.Subscriber<Changes> {
 
   @Test
   @Timeout(120)
+  void watcherOnANodeNeedsNoRefreshInterval() throws Exception {
+    try (var cluster = start(1)) {
+      var node = cluster.node(cluster.leader());
+      node.follow(MetadataApi.CHANGES, new Since("a/", 0), Since::after).subscribe(this);
+
+      cluster.client().submitAndWait(new Put("a/key", "v")).orElseThrow();
+
+      assertThat(signals.take())
+          .isEqualTo(new Changes(List.of(new Version(1, "a/key", "v")), 1, false));
+    }
+  }
+
+  @Test
+  @Timeout(120)
   void monotonicWatcherNeedsNoQuorumAndLeavesADeposedLeader() throws Exception {
     try (var cluster = start(3)) {
       var client = cluster.client();

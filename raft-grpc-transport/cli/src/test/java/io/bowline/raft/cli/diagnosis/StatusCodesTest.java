@@ -3,6 +3,7 @@ package io.bowline.raft.cli.diagnosis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.core.ServingProblem;
+import io.bowline.raft.grpc.proto.AdminOutcome;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.ReplicationView;
 import java.io.IOException;
@@ -27,6 +28,23 @@ class StatusCodesTest {
     assertThat(StatusCodes.isRemoved(view("ended", "Ann was removed from its group"))).isFalse();
     var member = ReplicationView.newBuilder().setTroubleCode("declines_leadership");
     assertThat(StatusCodes.declinesLeadership(member.build())).isTrue();
+  }
+
+  @Test
+  void refusalOfAHashIsKnownByItsCodeOrByTheTextOfPreview16() {
+    String busy = "Overloaded[what=state hashes in progress, used=1, limit=1]";
+    String plain = "the state machine does not implement ComparableState";
+
+    assertThat(List.of(refused("HASH_IN_PROGRESS", "reworded"), refused("NOT_HASHED", busy)))
+        .allMatch(StatusCodes::isBusyWithHash)
+        .noneMatch(StatusCodes::isNotComparable);
+    assertThat(List.of(refused("NOT_COMPARABLE", "reworded"), refused("NOT_HASHED", plain)))
+        .allMatch(StatusCodes::isNotComparable)
+        .noneMatch(StatusCodes::isBusyWithHash);
+  }
+
+  private static AdminOutcome refused(String reason, String message) {
+    return AdminOutcome.newBuilder().setReason(reason).setMessage(message).build();
   }
 
   @Test

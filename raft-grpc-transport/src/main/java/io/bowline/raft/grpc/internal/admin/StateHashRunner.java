@@ -7,6 +7,7 @@ import io.bowline.raft.grpc.proto.StateHashView;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateHash;
+import io.bowline.raft.runtime.apply.StateHasher;
 import java.util.concurrent.CompletableFuture;
 
 /** Hashes a replica's state for an operator, and streams the progress. */
@@ -35,6 +36,14 @@ final class StateHashRunner {
     }
     Refusal refusal = ((Outcome.NotCommitted<StateHash>) outcome).refusal();
     return AdminCodec.refused(
-        "NOT_HASHED", refusal instanceof Refusal.Invalid invalid ? invalid.detail() : "" + refusal);
+        reasonOf(refusal),
+        refusal instanceof Refusal.Invalid invalid ? invalid.detail() : "" + refusal);
+  }
+
+  private static String reasonOf(Refusal refusal) {
+    if (refusal.equals(StateHasher.NOT_COMPARABLE)) {
+      return "NOT_COMPARABLE";
+    }
+    return refusal.equals(StateHasher.BUSY) ? "HASH_IN_PROGRESS" : "NOT_HASHED";
   }
 }

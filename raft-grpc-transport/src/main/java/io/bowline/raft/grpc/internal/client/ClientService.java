@@ -272,7 +272,8 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
             ClientReply.Unknown.OVERSIZED_REPLY_PREFIX
                 + done.index()
                 + ", but "
-                + describeOversized(done.reply().length(), limit))
+                + describeOversized(done.reply().length(), limit),
+            true)
         : reply;
   }
 

@@ -14,6 +14,7 @@ import io.bowline.raft.grpc.internal.wire.HelloValidator;
 import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
 import io.bowline.raft.grpc.proto.ClientHello;
 import io.bowline.raft.grpc.proto.ServerHello;
+import io.bowline.raft.logging.BuildVersion;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
@@ -98,6 +99,7 @@ public final class GrpcClientConnection
         sharedChannel.lanes.newLane(
             ClientHello.newBuilder()
                 .setProtocol(HelloValidator.PROTOCOL)
+                .setRelease(BuildVersion.NUMBER)
                 .setMaxReplyBytes(context.maxReplyBytes())
                 .setFirstRequests(encode(firstRequests))
                 .build(),

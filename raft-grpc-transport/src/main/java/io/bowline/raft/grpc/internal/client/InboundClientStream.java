@@ -15,6 +15,7 @@ import io.bowline.raft.grpc.internal.wire.RpcMethods;
 import io.bowline.raft.grpc.proto.ClientHello;
 import io.bowline.raft.grpc.proto.ReplyBatch;
 import io.bowline.raft.grpc.proto.ServerHello;
+import io.bowline.raft.logging.BuildVersion;
 import io.bowline.raft.protocol.Frame;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -108,6 +109,7 @@ public final class InboundClientStream extends ServerCall.Listener<byte[]>
               .setHello(
                   ServerHello.newBuilder()
                       .setProtocol(HelloValidator.PROTOCOL)
+                      .setRelease(BuildVersion.NUMBER)
                       .setCluster(context.local.cluster().value())
                       .setNode(context.local.node().value())
                       .setMaxRequestBytes(Frame.MAX_PAYLOAD_BYTES)

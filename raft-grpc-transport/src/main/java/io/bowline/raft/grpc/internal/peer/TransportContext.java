@@ -9,6 +9,7 @@ import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
 import io.bowline.raft.grpc.internal.wire.HelloValidator;
 import io.bowline.raft.grpc.internal.wire.Packet;
+import io.bowline.raft.logging.BuildVersion;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Peer;
@@ -92,7 +93,7 @@ public final class TransportContext {
   }
 
   Packet.NodeHello hello(ConnectionKind kind) {
-    return new Packet.NodeHello(HelloValidator.PROTOCOL, local, kind.code());
+    return new Packet.NodeHello(HelloValidator.PROTOCOL, local, kind.code(), BuildVersion.NUMBER);
   }
 
   /** Returns an ID for a new outgoing connection. IDs increase from 1. */

@@ -44,6 +44,8 @@ public final class ClientReplyCodec {
   private static final int INDEX = io.bowline.raft.grpc.proto.ClientReply.INDEX_FIELD_NUMBER;
   private static final int DONE = io.bowline.raft.grpc.proto.ClientReply.DONE_FIELD_NUMBER;
   private static final int UNKNOWN = io.bowline.raft.grpc.proto.ClientReply.UNKNOWN_FIELD_NUMBER;
+  private static final int REPLY_LOST =
+      io.bowline.raft.grpc.proto.ClientReply.REPLY_LOST_FIELD_NUMBER;
   private static final int REFUSED = io.bowline.raft.grpc.proto.ClientReply.REFUSED_FIELD_NUMBER;
 
   private static final int FOUNDED = io.bowline.raft.grpc.proto.ClientReply.FOUNDED_FIELD_NUMBER;
@@ -92,7 +94,9 @@ public final class ClientReplyCodec {
           + PeerBatchCodec.length(DONE, done.reply());
     }
     if (reply instanceof ClientReply.Unknown unknown) {
-      return id + CodedOutputStream.computeStringSize(UNKNOWN, unknown.reason());
+      return id
+          + CodedOutputStream.computeStringSize(UNKNOWN, unknown.reason())
+          + (unknown.isReplyLost() ? CodedOutputStream.computeBoolSize(REPLY_LOST, true) : 0);
     }
     if (reply instanceof ClientReply.Refused refused) {
       return id + CodedOutputStream.computeMessageSize(REFUSED, refused(refused));
@@ -145,6 +149,9 @@ public final class ClientReplyCodec {
       PeerBatchCodec.write(out, DONE, done.reply());
     } else if (reply instanceof ClientReply.Unknown unknown) {
       out.writeString(UNKNOWN, unknown.reason());
+      if (unknown.isReplyLost()) {
+        out.writeBool(REPLY_LOST, true);
+      }
     } else if (reply instanceof ClientReply.Refused refused) {
       out.writeMessage(REFUSED, refused(refused));
     } else if (reply instanceof ClientReply.Founded founded) {
@@ -233,6 +240,7 @@ public final class ClientReplyCodec {
     int maxCommandBytes = 0;
     Payload done = null;
     String unknown = "the reply type is unknown to this client version";
+    boolean isReplyLost = false;
     ClientRefused refused = null;
     MemberAddresses members = null;
     io.bowline.raft.grpc.proto.FoundingId founded = null;
@@ -242,6 +250,7 @@ public final class ClientReplyCodec {
         case INDEX -> index = NetworkInputChecks.number("index", in.readUInt64());
         case DONE -> done = PeerBatchCodec.payload(in, bytes);
         case UNKNOWN -> unknown = in.readString();
+        case REPLY_LOST -> isReplyLost = in.readBool();
         case FOUNDED ->
             founded =
                 io.bowline.raft.grpc.proto.FoundingId.parseFrom(
@@ -266,7 +275,9 @@ public final class ClientReplyCodec {
     if (founded != null) {
       return new ClientReply.Founded(id, convertBootstrapId(founded), maxCommandBytes);
     }
-    return refused == null ? new ClientReply.Unknown(id, unknown) : refused(id, refused);
+    return refused == null
+        ? new ClientReply.Unknown(id, unknown, isReplyLost)
+        : refused(id, refused);
   }
 
   private static ClientReply refused(long id, ClientRefused in) throws IOException {

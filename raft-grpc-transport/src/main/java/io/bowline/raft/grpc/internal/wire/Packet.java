@@ -9,8 +9,11 @@ import org.jspecify.annotations.Nullable;
 
 /** One item on a peer stream. A gRPC message carries a batch of packets. */
 public sealed interface Packet {
-  /** The first packet in each direction. {@code connection} is a {@link ConnectionKind} code. */
-  record NodeHello(int protocol, LocalNode node, int connection) implements Packet {}
+  /**
+   * The first packet in each direction. {@code connection} is a {@link ConnectionKind} code, and
+   * {@code release} is 0 for preview 16.
+   */
+  record NodeHello(int protocol, LocalNode node, int connection, int release) implements Packet {}
 
   /** A group handshake message. The sender's later packets identify the group by {@code number}. */
   record Handshake(int number, HandshakeMessage message) implements Packet {}

@@ -58,6 +58,7 @@ final class PacketCodec {
         .setFeatureLevel(node.featureLevel())
         .setMaxMessageBytes(node.maxMessageBytes())
         .setConnection(hello.connection())
+        .setRelease(hello.release())
         .build();
   }
 
@@ -122,7 +123,7 @@ final class PacketCodec {
             NodeId.of(NetworkInputChecks.name("node", in.getNode())),
             nonNegativeInt("feature_level", in.getFeatureLevel()),
             nonNegativeInt("max_message_bytes", in.getMaxMessageBytes()));
-    return new Packet.NodeHello(in.getProtocol(), node, in.getConnection());
+    return new Packet.NodeHello(in.getProtocol(), node, in.getConnection(), in.getRelease());
   }
 
   private static Packet handshake(PacketEnvelope in, HandshakeMessage content) throws IOException {

@@ -106,15 +106,15 @@ class HelloValidatorTest {
 
     assertThat(
             HelloValidator.refusal(
-                own, ConnectionKind.CONTROL, null, new Packet.NodeHello(3, other, 1)))
+                own, ConnectionKind.CONTROL, null, new Packet.NodeHello(3, other, 1, 0)))
         .contains("n2 uses protocol 3, but n1 uses 2: run compatible versions");
     assertThat(
             HelloValidator.refusal(
-                own, ConnectionKind.CONTROL, null, new Packet.NodeHello(2, other, 2)))
+                own, ConnectionKind.CONTROL, null, new Packet.NodeHello(2, other, 2, 0)))
         .contains("connection kind 2");
     assertThat(
             HelloValidator.refusal(
-                own, ConnectionKind.CONTROL, null, new Packet.NodeHello(2, other, 1)))
+                own, ConnectionKind.CONTROL, null, new Packet.NodeHello(2, other, 1, 0)))
         .isNull();
   }
 

@@ -72,7 +72,7 @@ class WireGoldenTest {
             .add(EntryType.COMMAND, new byte[] {1, 2, 3, 4, 5})
             .build();
     return List.of(
-        new Packet.NodeHello(2, node, 2),
+        new Packet.NodeHello(2, node, 2, 0),
         new Packet.Handshake(
             1, new HandshakeMessage.Hello(GROUP, 7, replicaState(Founding.FRESH), false)),
         new Packet.Handshake(

@@ -92,16 +92,6 @@ public final class SystemStats {
         .sum();
   }
 
-  /** Resident memory of a process now. */
-  public static long residentBytes(long pid) throws IOException {
-    for (String line : Files.readAllLines(Path.of("/proc/" + pid + "/status"))) {
-      if (line.startsWith("VmRSS:")) {
-        return Long.parseLong(line.replaceAll("\\D", "")) << 10;
-      }
-    }
-    return 0;
-  }
-
   /**
    * Describes the file system that holds the directory, for the benchmark report.
    *

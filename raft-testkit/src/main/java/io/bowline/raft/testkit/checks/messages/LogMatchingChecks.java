@@ -78,11 +78,6 @@ public final class LogMatchingChecks {
     frameBytes[index] = Math.max(frameBytes[index], Frame.HEADER_BYTES + payloadBytes);
   }
 
-  /** Returns the number of distinct entries seen. */
-  int size() {
-    return entries.size();
-  }
-
   public void checkEntry(EntryBatch.Cursor cursor, long prevTerm) {
     long id = Prng.mix(cursor.index() * 0x9e3779b97f4a7c15L + cursor.term());
     long content = simulation.checksum(cursor.payload());

@@ -64,7 +64,7 @@ final class ClientService implements TransportHandler.ReplySink {
     }
   }
 
-  /** The command has been applied, so the prefix tells the client not to retry it. */
+  /** The command has been applied, so the client must not retry it. */
   private static ClientReply replaceOversized(ClientReply reply) {
     if (reply instanceof ClientReply.Done done && done.reply().length() > MAX_REPLY_BYTES) {
       return new ClientReply.Unknown(
@@ -72,7 +72,8 @@ final class ClientService implements TransportHandler.ReplySink {
           ClientReply.Unknown.OVERSIZED_REPLY_PREFIX
               + done.index()
               + ", but "
-              + describeOversized(done.reply().length()));
+              + describeOversized(done.reply().length()),
+          true);
     }
     return reply;
   }
