@@ -3,10 +3,13 @@ package io.bowline.raft.disk;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -20,19 +23,18 @@ import java.util.regex.Pattern;
 /**
  * An exclusive lock on a file, held until it is closed or its process exits.
  *
- * <p>The operating system's lock is not enough: POSIX releases it when the process closes
- * <i>any</i> descriptor of the file, as a backup job in the same JVM does. The holder therefore
- * also writes an owner record into the file, and removes it on release. A process that obtains the
- * system lock still backs off if the record names a running process.
+ * <p>POSIX releases a process's lock when the process closes <i>any</i> descriptor of the file, as
+ * a backup job in the same JVM does. On Linux, the holder therefore takes an {@link OpenFileLock}.
  *
- * <p>The record includes the start time of the process, so a reused PID does not block a restart,
- * and the file's inode, so a copy of the file is not locked. A holder on another machine or in
- * another PID namespace is not visible, and is protected by the system lock alone. If it has lost
- * that lock, {@link #isTaken} shows it that another process has overwritten its record.
+ * <p>Elsewhere, it writes an owner record into the file, and removes it on release, as preview 16
+ * does on Linux too. A process that obtains the system lock still backs off if the record names a
+ * running process. The record includes the start time of the process, so a reused PID does not
+ * block a restart, and the file's inode, so a copy of the file is not locked.
  *
  * <p>Thread-safe.
  */
-final class LockFile implements LosableLock {
+final class LockFile implements Closeable {
+  private static final boolean IS_LINUX = System.getProperty("os.name", "").equals("Linux");
   private static final int MAX_CONTENT_BYTES = 4096;
   private static final Pattern OWNER_RECORD = Pattern.compile("(?m)^owner (\\d{1,18}) .*\n");
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
@@ -48,17 +50,12 @@ final class LockFile implements LosableLock {
   private static final Map<Path, String> HELD = new ConcurrentHashMap<>();
 
   private final Path file;
-  private final FileChannel channel;
-  private final int recordOffset;
+  private final Closeable systemLock;
+  private boolean isClosed;
 
-  /** The content of the file, as this holder left it. */
-  private final String written;
-
-  private LockFile(Path file, FileChannel channel, int recordOffset) throws IOException {
+  private LockFile(Path file, Closeable systemLock) {
     this.file = file;
-    this.channel = channel;
-    this.recordOffset = recordOffset;
-    this.written = read(channel);
+    this.systemLock = systemLock;
   }
 
   static boolean isHeldByThisProcess(Path file) throws IOException {
@@ -91,7 +88,7 @@ final class LockFile implements LosableLock {
     LockFile lock = null;
     boolean interrupted = InterruptGuard.clear();
     try {
-      lock = lock(file, description, process.pid());
+      lock = new LockFile(file, lock(file, description + "\n", process.pid()));
       return lock;
     } finally {
       InterruptGuard.restore(interrupted);
@@ -101,27 +98,27 @@ final class LockFile implements LosableLock {
     }
   }
 
-  private static LockFile lock(Path file, String description, long pid) throws IOException {
+  private static Closeable lock(Path file, String firstLine, long pid) throws IOException {
     FileChannel channel =
         FileDisk.channel(
             file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
     boolean keepOpen = false;
     try {
-      boolean locked = channel.tryLock() != null;
-      String previous = read(channel);
-      if (!locked || isOwnedByAnotherProcess(file, previous, pid)) {
-        throw heldBy(file, previous.lines().findFirst().orElse("an unknown process"));
+      FileLock posixLock = channel.tryLock();
+      if (posixLock == null || isOwnedByAnotherProcess(file, read(channel), pid)) {
+        throw heldBy(file, channel);
       }
-      String firstLine = description + "\n";
-      ByteBuffer content = UTF_8.encode(firstLine + ownerRecord(file, pid).orElse(""));
-      // Overwrite before truncating, because a full disk might not give the block back.
-      while (content.hasRemaining()) {
-        channel.write(content, content.position());
+      if (IS_LINUX && file.getFileSystem().equals(FileSystems.getDefault())) {
+        posixLock.release(); // The two kinds of lock conflict even within one process.
+        return lockOpenFile(file, channel, firstLine);
       }
-      channel.truncate(content.limit());
-      LockFile lock = new LockFile(file, channel, firstLine.getBytes(UTF_8).length);
+      overwrite(channel, firstLine + ownerRecord(file, pid).orElse(""));
       keepOpen = true;
-      return lock;
+      return () -> {
+        try (channel) {
+          channel.truncate(firstLine.getBytes(UTF_8).length);
+        }
+      };
     } catch (OverlappingFileLockException e) {
       // Other code in this JVM holds the lock. On POSIX, closing our channel would release it.
       keepOpen = true;
@@ -131,6 +128,30 @@ final class LockFile implements LosableLock {
         channel.close();
       }
     }
+  }
+
+  private static Closeable lockOpenFile(Path file, FileChannel channel, String content)
+      throws IOException {
+    OpenFileLock lock = OpenFileLock.tryAcquire(file);
+    if (lock == null) {
+      throw heldBy(file, channel);
+    }
+    try (channel) {
+      overwrite(channel, content);
+    } catch (IOException | RuntimeException e) {
+      lock.close();
+      throw e;
+    }
+    return lock;
+  }
+
+  /** Truncates last, because a full disk might not give the block back. */
+  private static void overwrite(FileChannel channel, String text) throws IOException {
+    ByteBuffer content = UTF_8.encode(text);
+    while (content.hasRemaining()) {
+      channel.write(content, content.position());
+    }
+    channel.truncate(content.limit());
   }
 
   private static boolean isOwnedByAnotherProcess(Path file, String content, long ownPid)
@@ -196,33 +217,23 @@ final class LockFile implements LosableLock {
     return parent == null ? file : parent.toRealPath().resolve(file.getFileName());
   }
 
+  private static IOException heldBy(Path file, FileChannel channel) throws IOException {
+    return heldBy(file, read(channel).lines().findFirst().orElse("an unknown process"));
+  }
+
   private static IOException heldBy(Path file, String holder) {
     return new IOException("the lock file " + file + " is held by " + holder);
   }
 
-  /** Reads through the open channel, because closing another one would release the system lock. */
-  @Override
-  public synchronized boolean isTaken() {
-    boolean interrupted = InterruptGuard.clear();
-    try {
-      return !read(channel).equals(written);
-    } catch (IOException e) {
-      return false; // a failed read proves nothing, and the next check repeats it
-    } finally {
-      InterruptGuard.restore(interrupted);
-    }
-  }
-
   @Override
   public synchronized void close() throws IOException {
-    if (!channel.isOpen()) {
+    if (isClosed) {
       return;
     }
+    isClosed = true;
     boolean interrupted = InterruptGuard.clear();
-    try (channel) {
-      if (!isTaken()) {
-        channel.truncate(recordOffset);
-      }
+    try {
+      systemLock.close();
     } finally {
       HELD.remove(file);
       InterruptGuard.restore(interrupted);

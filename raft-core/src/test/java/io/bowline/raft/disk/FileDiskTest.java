@@ -10,11 +10,15 @@ import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.BufferedReader;
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.channels.NonWritableChannelException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -30,6 +34,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests positional I/O, directory operations and locks on the real file system. */
 class FileDiskTest {
   private static final int PAGE = 4096;
+  private static final String CLASSES =
+      String.join(
+          File.pathSeparator,
+          System.getProperty("java.class.path"),
+          "target/classes",
+          "target/test-classes");
 
   @TempDir Path directory;
   private final FileDisk disk = new FileDisk();
@@ -214,16 +224,7 @@ class FileDiskTest {
   @Tag("slow")
   void lockErrorNamesTheHoldingProcess() throws Exception {
     Path file = directory.resolve("LOCK");
-    Process holder =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                "target/classes" + java.io.File.pathSeparator + "target/test-classes",
-                LockHolder.class.getName(),
-                file.toString())
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+    Process holder = startHolder(file);
     try (BufferedReader out = holder.inputReader()) {
       assertThat(out.readLine()).startsWith("held");
       assertThatThrownBy(() -> disk.lock(file, "node n1"))
@@ -235,6 +236,77 @@ class FileDiskTest {
     } finally {
       holder.destroyForcibly();
     }
+  }
+
+  /** Preview 16 and the offline tools take a POSIX lock, and see no PID of another container. */
+  @Test
+  @Tag("slow")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void lockExcludesPosixLocksAfterItsHolderHasReadTheFile() throws Exception {
+    Path file = directory.resolve("LOCK");
+    Process holder = startHolder(file);
+    try (BufferedReader out = holder.inputReader()) {
+      assertThat(out.readLine()).startsWith("held");
+      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        assertThat(channel.tryLock()).isNull();
+        holder.destroyForcibly().waitFor();
+        assertThat(channel.tryLock()).isNotNull();
+      }
+    } finally {
+      holder.destroyForcibly();
+    }
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void ownerRecordOfARunningProcessExcludesEvenWithoutItsLock() throws Exception {
+    Path file = Files.createFile(directory.resolve("LOCK"));
+    Process owner = new ProcessBuilder("cat").start();
+    try {
+      String boot = Files.readAllLines(Path.of("/proc/sys/kernel/random/boot_id")).getFirst();
+      String stat = Files.readString(Path.of("/proc/" + owner.pid() + "/stat"));
+      String start = boot + "+" + stat.split(" ", -1)[21];
+      Object inode = Files.getAttribute(file, "fileKey");
+      Files.writeString(file, "node n7\nowner " + owner.pid() + " " + start + " " + inode + "\n");
+
+      assertThatThrownBy(() -> disk.lock(file, "node n1")).hasMessageEndingWith("held by node n7");
+    } finally {
+      owner.destroyForcibly().waitFor();
+    }
+    disk.lock(file, "node n1").close();
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void locksAFileWhosePathIsNotTextInAnyEncoding() throws Exception {
+    Path odd = Files.createDirectory(Path.of(URI.create(directory.toUri() + "a+%20%25%FF%C3%A9")));
+
+    Closeable lock = disk.lock(odd.resolve("LOCK"), "node n1");
+
+    try (lock;
+        FileChannel channel = FileChannel.open(odd.resolve("LOCK"), StandardOpenOption.WRITE)) {
+      assertThat(channel.tryLock()).isNull();
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void lockWithoutNativeAccessNamesTheOption() throws Exception {
+    Process holder = startHolder(directory.resolve("LOCK"), "--illegal-native-access=deny");
+    holder.getOutputStream().close();
+
+    assertThat(holder.inputReader().readLine()).contains("--enable-native-access=ALL-UNNAMED");
+    holder.waitFor();
+  }
+
+  private static Process startHolder(Path file, String... options) throws IOException {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of(options));
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", CLASSES));
+    command.addAll(List.of(LockHolder.class.getName(), file.toString()));
+    return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
   }
 
   @Test

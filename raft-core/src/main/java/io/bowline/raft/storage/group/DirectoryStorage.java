@@ -129,19 +129,10 @@ final class DirectoryStorage implements RaftStorage {
     return log.durableBlock() > termVoteFile.hints().durableBlock();
   }
 
-  /**
-   * Saves the unchanged term and vote with new hints. A shortage only postpones the save. Fails if
-   * another process has taken the directory.
-   */
+  /** Saves the unchanged term and vote with new hints. A shortage only postpones the save. */
   @Override
   public void saveLogEnd(Completion done) {
     if (failureLatch.rejectIfSet(done)) {
-      return;
-    }
-    try {
-      lock.requireStillHeld();
-    } catch (StorageException e) {
-      done.completed(failureLatch.record(e));
       return;
     }
     if (!hasUnsavedLogEnd() || !log.reserve().hasFreeSpace(2 * TermVoteSlot.BLOCK_BYTES)) {
@@ -302,7 +293,6 @@ final class DirectoryStorage implements RaftStorage {
         termVoteFile;
         Closeable logFiles = log::close) { // closed even if the final write below fails
       if (!failureLatch.isSet()) {
-        lock.requireStillHeld();
         // Record how far the log is durable, so that the next start detects lost data
         // (durability.md rule F5).
         termVoteFile.saveBlocking(termVoteFile.ballot(), hints());
