@@ -2,29 +2,42 @@ package io.bowline.raft.cli.diagnosis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that a replica is named as odd only if a majority is against it. */
+/** Tests that a replica is named as odd only if a majority of the voters is against it. */
 class DivergenceFindingTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        "ab bc | b differs from a and c in X.",
-        "ba bc be da dc de bd | b and d differ from a and c and e in X.",
-        "ab | a, b differ in X, and no majority",
-        "ab bc ac | a, b, c differ in X, and no majority",
-        "ac ad bc bd | a, b, c, d differ in X, and no majority"
+        "3 | 0 | 12 23 | n2 differs from n1 and n3 in X.",
+        "5 | 0 | 21 23 25 41 43 45 24 | n2 and n4 differ from n1 and n3 and n5 in X.",
+        "3 | 0 | 12 | n1, n2 differ in X, and no majority",
+        "3 | 0 | 12 23 13 | n1, n2, n3 differ in X, and no majority",
+        "4 | 0 | 13 14 23 24 | n1, n2, n3, n4 differ in X, and no majority",
+        "5 | 0 | 12 23 | n1, n2, n3 differ in X, and no majority",
+        "3 | 1 | 12 13 42 43 | n1 and n4 differ from n2 and n3 in X.",
+        "3 | 2 | 12 13 42 43 52 53 | n1 and n4 and n5 differ from n2 and n3 in X.",
+        "2 | 1 | 12 23 | n1, n2, n3 differ in X, and no majority"
       })
-  void namesTheOddReplicas(String differingPairs, String expected) {
-    Divergence divergence = new Divergence("g");
-    assertThat(divergence.finding()).isEmpty();
+  void namesTheOddReplicas(int voters, int learners, String differingPairs, String expected) {
+    SurveyFixture cluster =
+        new SurveyFixture(
+            IntStream.range(0, voters + learners)
+                .mapToObj(i -> i < voters ? "VOTER" : "LEARNER")
+                .toArray(String[]::new));
+    assertThat(Divergence.reportedIn(groupOf(cluster)).finding()).isEmpty();
     for (String pair : differingPairs.split(" ", -1)) {
-      divergence.add(pair.substring(0, 1), pair.substring(1), "X");
+      cluster.replica("n" + pair.charAt(0)).putDivergedFrom("n" + pair.charAt(1), "X");
     }
 
-    assertThat(divergence.finding().orElseThrow().text())
+    assertThat(Divergence.reportedIn(groupOf(cluster)).finding().orElseThrow().text())
         .startsWith("group g has diverged: " + expected);
+  }
+
+  private static GroupCondition groupOf(SurveyFixture cluster) {
+    return GroupCondition.all(cluster.survey()).getFirst();
   }
 }
