@@ -4,8 +4,7 @@ package io.bowline.raft;
  * Implemented by a {@link StateMachine} whose whole state can be compared between replicas. They do
  * that at the first command of each day, and on {@code doctor --compare-state}. A replica whose
  * state differs from a majority's stops serving (docs/operations/diverged.md). Every replica
- * captures its state at the same log index and hashes it in the background; only the hashes leave
- * the node.
+ * captures its state at the same log index and hashes it; only the hashes leave the node.
  *
  * <p>Snapshots cannot be compared instead, because equal states may write different snapshots, for
  * example in the iteration order of a hash map. If your snapshots are canonical, return one:
@@ -22,12 +21,12 @@ package io.bowline.raft;
  */
 public interface ComparableState {
   /**
-   * Captures an immutable view of the current state, such that equal states write equal bytes. Omit
-   * everything that is local to a replica, including the library's records of a {@link
-   * DurableState}. Called between two calls of {@code apply}, which waits, so it must be quick. The
-   * view is written on a background thread, possibly while a snapshot is written too, and is closed
-   * before a restore starts. The {@linkplain #scrubbingView scrubber's view}, or that of an
-   * abandoned comparison, may be open at the same time.
+   * Captures a view of the current state, such that equal states write equal bytes. Omit everything
+   * that is local to a replica, including the library's records of a {@link DurableState}. Called
+   * between two calls of {@code apply}, which waits, so it must be quick. The view is hashed before
+   * the next command, unless it is {@linkplain StateSnapshot#isIsolated isolated}. It is closed
+   * before a restore starts. A snapshot, the {@linkplain #scrubbingView scrubber's view}, or that
+   * of an abandoned comparison may be open at the same time.
    *
    * @return a view of the state after the last applied command
    * @throws Exception if the state cannot be captured; this replica is then left out of the

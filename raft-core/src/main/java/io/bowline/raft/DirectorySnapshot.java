@@ -130,6 +130,12 @@ public final class DirectorySnapshot implements StateSnapshot {
     return new DirectorySnapshot(directory, true);
   }
 
+  /** Returns true, because the directory does not change while this snapshot is open. */
+  @Override
+  public boolean isIsolated() {
+    return true;
+  }
+
   /**
    * Writes the directory. Equal directories give equal bytes.
    *

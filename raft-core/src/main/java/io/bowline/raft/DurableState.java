@@ -275,7 +275,7 @@ public interface DurableState extends Snapshottable {
     }
     StoppedDatabase database = new StoppedDatabase(state.stored());
     database.backUp(
-        () -> StateMachineAdapter.adapt(state.snapshot(), "Snapshottable.snapshot"),
+        () -> StateMachineAdapter.adapt(state, state.snapshot(), "Snapshottable.snapshot"),
         initial,
         disk,
         backup.toAbsolutePath(),

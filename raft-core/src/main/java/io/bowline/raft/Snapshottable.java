@@ -8,18 +8,17 @@ import java.io.InputStream;
  * interface the log grows without limit.
  *
  * <p>{@code apply}, {@code query}, {@link #snapshot} and {@link #restore} are never called
- * concurrently. A {@link StateSnapshot} is written and closed on another thread, in parallel with
- * {@code apply} and {@code query}. It is always closed before {@code restore} is called, and before
- * the node finishes closing. The library adds the sessions and their replies to each snapshot
- * itself.
+ * concurrently. An {@linkplain StateSnapshot#isIsolated isolated} snapshot is written and closed on
+ * another thread, in parallel with {@code apply} and {@code query}. A snapshot is always closed
+ * before {@code restore} is called, and before the node finishes closing. The library adds the
+ * sessions and their replies to each snapshot itself.
  */
 public interface Snapshottable {
   /**
-   * Captures the current state, between two batches. No commands are applied during the call, so it
-   * must return quickly however large the state is. Use a persistent data structure or
-   * copy-on-write.
+   * Captures the current state, between two batches. No commands are applied during the call, nor
+   * while the result is written, unless it is {@linkplain StateSnapshot#isolated isolated}.
    *
-   * @return a view that later batches do not change; the library writes it once and then closes it
+   * @return a view of the state; the library writes it once and then closes it
    * @throws Exception to abandon this snapshot; the node keeps its log and tries again later
    */
   StateSnapshot snapshot() throws Exception;

@@ -168,19 +168,25 @@ record StateMachineAdapter<C, R>(
     ComparableState machine = (ComparableState) stateMachine;
     return new CanonicalForm(
         machine.canonicalVersion(),
-        adapt(machine.canonicalForm(), "ComparableState.canonicalForm"));
+        adapt(machine, machine.canonicalForm(), "ComparableState.canonicalForm"));
   }
 
   @Override
   public Captured scrubbingView() throws Exception {
-    return adapt(((ComparableState) stateMachine).scrubbingView(), "ComparableState.scrubbingView");
+    ComparableState machine = (ComparableState) stateMachine;
+    return adapt(machine, machine.scrubbingView(), "ComparableState.scrubbingView");
   }
 
-  static Captured adapt(StateSnapshot taken, String source) {
+  static Captured adapt(Object machine, StateSnapshot taken, String source) {
     if (taken == null) {
       throw new IllegalStateException(source + " returned null instead of a StateSnapshot");
     }
     return new Captured() {
+      @Override
+      public boolean isIsolated() {
+        return machine instanceof DurableState || taken.isIsolated();
+      }
+
       @Override
       public void writeTo(OutputStream out) throws Exception {
         taken.writeTo(out);
@@ -197,7 +203,7 @@ record StateMachineAdapter<C, R>(
   private record SnapshotAdapter(Snapshottable machine) implements Snapshots {
     @Override
     public Captured capture() throws Exception {
-      return adapt(machine.snapshot(), "Snapshottable.snapshot");
+      return adapt(machine, machine.snapshot(), "Snapshottable.snapshot");
     }
 
     @Override

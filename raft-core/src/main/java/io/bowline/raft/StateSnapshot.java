@@ -1,19 +1,71 @@
 package io.bowline.raft;
 
+import static java.util.Objects.requireNonNull;
+
 import io.bowline.raft.storage.snapshot.StateSource;
 import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * An immutable view of the state of a {@link Snapshottable} state machine at one log index. For a
- * state in files, use {@link DirectorySnapshot}.
+ * A view of the state of a {@link Snapshottable} state machine at one log index.
+ *
+ * <p>By default, the node writes and closes the view before it applies the next command, so the
+ * view may read the live state. The group waits for that. A large state can keep serving, by
+ * returning an {@linkplain #isolated isolated} view:
+ *
+ * <pre>{@code
+ * public StateSnapshot snapshot() {
+ *   Accounts captured = accounts; // immutable: apply replaces it
+ *   return StateSnapshot.isolated(out -> captured.writeTo(out));
+ * }
+ * }</pre>
+ *
+ * <p>For a state in files, use {@link DirectorySnapshot}.
  */
 @FunctionalInterface
 public interface StateSnapshot extends StateSource {
   /**
-   * Writes the entire state. Called at most once, on a background thread, while the state machine
-   * continues to apply commands. Writes to the stream may block because of the snapshot rate limit.
-   * They throw if the node must close or restore a newer snapshot, which waits for this method.
+   * Declares that later commands cannot change what a view writes.
+   *
+   * @param view must share no mutable object with the state. A copy of a map still shares the map's
+   *     values
+   * @return a view that writes and closes {@code view}, and {@linkplain #isIsolated is isolated}
+   */
+  static StateSnapshot isolated(StateSnapshot view) {
+    requireNonNull(view, "view");
+    return new StateSnapshot() {
+      @Override
+      public boolean isIsolated() {
+        return true;
+      }
+
+      @Override
+      public void writeTo(OutputStream out) throws Exception {
+        view.writeTo(out);
+      }
+
+      @Override
+      public void close() throws IOException {
+        view.close();
+      }
+    };
+  }
+
+  /**
+   * Tells whether later commands cannot change what {@link #writeTo} writes. The node writes such a
+   * view on a background thread, while it applies commands. It treats every view of a {@link
+   * DurableState} that way, whatever this method returns.
+   *
+   * @return false by default
+   */
+  default boolean isIsolated() {
+    return false;
+  }
+
+  /**
+   * Writes the entire state. Called at most once. On a background thread, writes to the stream may
+   * block because of the snapshot rate limit. They throw if the node must close or restore a newer
+   * snapshot, which waits for this method.
    *
    * @param out accepts any amount of data; valid only during the call, and need not be closed
    * @throws Exception to abandon this snapshot. The node deletes the partial file, keeps its log

@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  * expiries.removeDue(batch.timeNanos()).forEach(values::remove); // fire
  * }</pre>
  *
- * <p>For a snapshot, copy it with {@link #TimerMap(Map)} and write the entries in iteration order.
- * To restore it, {@link #put} them in that order. Jackson does both for a field or record component
- * declared as {@code TimerMap<K>}, if {@code K} can be the key of a JSON object. Use {@code
- * JacksonCodec.snapshotOf}, because {@code encode} sorts maps by key, and a restored replica would
- * then fire equal deadlines in another order.
+ * <p>For a snapshot, write the entries in iteration order. To restore it, {@link #put} them in that
+ * order. Jackson does both for a field or record component declared as {@code TimerMap<K>}, if
+ * {@code K} can be the key of a JSON object. Use {@code JacksonCodec.snapshotOf}, because {@code
+ * encode} sorts maps by key, and a restored replica would then fire equal deadlines in another
+ * order.
  *
  * <p>Changes take logarithmic time. The entries do not support {@code setValue}. Not thread-safe.
  *

@@ -31,10 +31,10 @@ final class CountingMachine implements StateMachine<String, Long>, Snapshottable
   @Override
   public StateSnapshot snapshot() {
     long then = count;
-    return out -> {
+    return StateSnapshot.isolated(out -> {
       onSnapshot.run();
       new DataOutputStream(out).writeLong(then);
-    };
+    });
   }
 
   @Override

@@ -37,12 +37,12 @@ final class InMemoryChecksumStateMachine implements StateMachine<String, Long>, 
     long countThen = count;
     long sumThen = sum;
     byte[] more = new byte[padding];
-    return out -> {
+    return StateSnapshot.isolated(out -> {
       DataOutputStream data = new DataOutputStream(out);
       data.writeLong(countThen);
       data.writeLong(sumThen);
       data.write(more);
-    };
+    });
   }
 
   @Override

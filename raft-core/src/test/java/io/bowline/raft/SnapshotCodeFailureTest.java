@@ -67,6 +67,7 @@ class SnapshotCodeFailureTest {
   private final CountDownLatch release = new CountDownLatch(1);
   private final PauseSkippingEnvironment clock = new PauseSkippingEnvironment("n1");
   private volatile @Nullable String failingMethod;
+  private volatile boolean isIsolated = true;
   private volatile Fault fault = Fault.EXCEPTION;
 
   @BeforeEach
@@ -92,7 +93,10 @@ class SnapshotCodeFailureTest {
   }
 
   static Stream<Arguments> taking() {
-    return withEachFault(TAKING);
+    return Stream.concat(
+        withEachFault(TAKING).map(both -> Arguments.of(both.get()[0], both.get()[1], true)),
+        withEachFault(List.of("StateSnapshot.writeTo", "StateSnapshot.close"))
+            .map(both -> Arguments.of(both.get()[0], both.get()[1], false)));
   }
 
   static Stream<Arguments> starting() {
@@ -128,9 +132,14 @@ class SnapshotCodeFailureTest {
                 throw e.getCause();
               }
               return result instanceof StateSnapshot taken
-                  ? faulty(taken, StateSnapshot.class)
+                  ? faulty(isIsolated ? taken : undeclared(taken), StateSnapshot.class)
                   : result;
             });
+  }
+
+  @SuppressWarnings("UnnecessaryMethodReference") // it hides isIsolated()
+  private static StateSnapshot undeclared(StateSnapshot view) {
+    return view::writeTo;
   }
 
   /** A custom compression that leaves the data unchanged. */
@@ -186,10 +195,11 @@ class SnapshotCodeFailureTest {
     return taking.orTimeout(20, SECONDS).join();
   }
 
-  @ParameterizedTest(name = "{0} {1}")
+  @ParameterizedTest(name = "{0} {1} isolated={2}")
   @MethodSource("taking")
-  void failureWhileSnapshottingAffectsOnlyThatSnapshot(String method, Fault injected)
-      throws Exception {
+  void failureWhileSnapshottingAffectsOnlyThatSnapshot(
+      String method, Fault injected, boolean isolates) throws Exception {
+    isIsolated = isolates;
     RaftNode<String, Long> node = awaitServing(group(counting()).bootstrap(SINGLE_MEMBER));
 
     fault = injected;
@@ -197,7 +207,7 @@ class SnapshotCodeFailureTest {
     CompletableFuture<SnapshotOutcome> taking = node.admin().within(Duration.ofHours(1)).snapshot();
     assertThat(reached.await(20, SECONDS)).isTrue();
     if (injected == Fault.BLOCKS) {
-      boolean blocksApply = method.equals("Snapshottable.snapshot");
+      boolean blocksApply = method.equals("Snapshottable.snapshot") || !isolates;
       CompletableFuture<Outcome<Long>> call = node.propose("x");
       assertThat(blocksApply ? outcomeInTime(node, call) : outcome(call))
           .isInstanceOf(blocksApply ? Outcome.Unknown.class : Outcome.Committed.class);
@@ -212,6 +222,23 @@ class SnapshotCodeFailureTest {
     committed(node.propose("y"));
     await().until(() -> awaitOutcome(node.snapshot()) instanceof SnapshotOutcome.Taken);
     assertThat(halted).isEmpty();
+  }
+
+  @Test
+  void longWriteOfTheLiveStateLogsTheRemedy() throws Exception {
+    CountingMachine machine = new CountingMachine();
+    machine.onSnapshot = () -> clock.advance(Duration.ofSeconds(2));
+    isIsolated = false;
+    RaftNode<String, Long> node =
+        awaitServing(
+            group(faulty(machine, StateMachine.class, Snapshottable.class))
+                .bootstrap(SINGLE_MEMBER));
+
+    try (LogCapture log = new LogCapture()) {
+      assertThat(awaitOutcome(node.snapshot())).isInstanceOf(SnapshotOutcome.Taken.class);
+
+      assertThat(log.lines("StateSnapshot.isolated")).hasSize(1);
+    }
   }
 
   @ParameterizedTest(name = "{0} {1}")

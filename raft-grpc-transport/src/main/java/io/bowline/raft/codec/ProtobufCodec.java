@@ -75,7 +75,8 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
 
   /**
    * Returns a snapshot of a message, for {@code Snapshottable.snapshot}. Map fields keep their
-   * iteration order.
+   * iteration order. The snapshot is {@linkplain StateSnapshot#isIsolated isolated}, because a
+   * message is immutable.
    *
    * <p>The snapshot is read back. If it is unreadable or differs from the state, {@code writeTo}
    * throws an {@link IOException}, and the node keeps its log. The check needs memory for the bytes
@@ -86,13 +87,14 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
    * @return the snapshot
    */
   public StateSnapshot snapshotOf(T state) {
-    return checker.checking(
-        state::writeTo,
-        (written, reserve) ->
-            state.equals(read(written))
-                ? null
-                : "the protobuf snapshot would not restore the state. Remove extensions from the"
-                    + " message, and strings with an unpaired surrogate");
+    return StateSnapshot.isolated(
+        checker.checking(
+            state::writeTo,
+            (written, reserve) ->
+                state.equals(read(written))
+                    ? null
+                    : "the protobuf snapshot would not restore the state. Remove extensions from the"
+                        + " message, and strings with an unpaired surrogate"));
   }
 
   /**

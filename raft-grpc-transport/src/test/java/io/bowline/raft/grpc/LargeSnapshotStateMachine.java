@@ -44,7 +44,7 @@ final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Sna
   @Override
   public StateSnapshot snapshot() {
     long snapshotCount = count;
-    return out -> {
+    return StateSnapshot.isolated(out -> {
       DataOutputStream data = new DataOutputStream(out);
       data.writeLong(snapshotCount);
       SplittableRandom content = new SplittableRandom(snapshotCount);
@@ -53,7 +53,7 @@ final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Sna
         content.nextBytes(piece);
         data.write(piece);
       }
-    };
+    });
   }
 
   @Override

@@ -102,7 +102,8 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
     if (bug == Bug.SNAPSHOT_OMITS_A_KEY) {
       captured.remove("a");
     }
-    return out -> out.write(String.join("\n", captured.values()).getBytes(StandardCharsets.UTF_8));
+    return StateSnapshot.isolated(
+        out -> out.write(String.join("\n", captured.values()).getBytes(StandardCharsets.UTF_8)));
   }
 
   @Override

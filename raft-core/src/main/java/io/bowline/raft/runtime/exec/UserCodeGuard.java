@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class UserCodeGuard {
   private static final GuardedLogger LOG = GuardedLogger.of(UserCodeGuard.class);
   private static final long WARNING_INTERVAL_NANOS = 60_000_000_000L;
+  private static final long LONG_PAUSE_NANOS = 1_000_000_000L;
   private static final Set<String> WARNED_INTERRUPT_SOURCES = ConcurrentHashMap.newKeySet();
 
   private final NodeEnvironment environment;
@@ -115,6 +116,21 @@ public final class UserCodeGuard {
     long suppressed = acquireLogPermit(message);
     if (suppressed >= 0) {
       LOG.withContext(logContext).warn(cause, message, "more", suppressed == 0 ? null : suppressed);
+    }
+  }
+
+  /**
+   * Logs the remedy if the apply stage has spent long on writing a view that is not isolated.
+   *
+   * @param method the state machine's method that returned the view; a constant
+   */
+  public void reportPause(String method, long startNanos) {
+    long nanos = environment.nanoTime() - startNanos;
+    if (nanos >= LONG_PAUSE_NANOS && acquireLogPermit(method) >= 0) {
+      String message =
+          "the group applied no commands while it wrote the state. To write it in the background, return StateSnapshot.isolated(view) for a view that later commands cannot change";
+      LOG.withContext(logContext)
+          .warn(null, message, "method", method, "millis", nanos / 1_000_000);
     }
   }
 

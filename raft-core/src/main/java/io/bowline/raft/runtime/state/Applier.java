@@ -4,6 +4,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.StateRecord;
 import java.io.Closeable;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -187,8 +188,16 @@ public interface Applier {
    * A point-in-time view of the state machine at one log index, from which a snapshot is written.
    */
   interface Captured extends Closeable {
-    /** Serializes the state. May run concurrently with {@link Applier#apply}. */
+    /** Whether {@link #writeTo} may run after, or during, later calls of {@link Applier#apply}. */
+    default boolean isIsolated() {
+      return true;
+    }
+
+    /** Serializes the state. */
     void writeTo(OutputStream out) throws Exception;
+
+    @Override
+    default void close() throws IOException {}
   }
 
   /** Whether the state machine has a {@link #canonicalForm}. Thread-safe. */

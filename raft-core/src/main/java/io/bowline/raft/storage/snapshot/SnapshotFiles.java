@@ -356,7 +356,9 @@ public final class SnapshotFiles {
     }
     boolean begun = false;
     try {
-      disk.createDirectories(directory);
+      if (!disk.exists(directory)) { // the call fsyncs, and commands may be waiting for this one
+        disk.createDirectories(directory);
+      }
       WholeFile.deleteIfThere(disk, directory.resolve(TEMP));
       if (first == SnapshotChunkHeader.Kind.META) {
         requireFreeSpace(expectedBytes);
@@ -397,6 +399,7 @@ public final class SnapshotFiles {
 
   /** Publishes the temporary file that the {@link SnapshotWriter} has fsynced. */
   void publish(SnapshotPace pace, boolean verifies) throws IOException {
+    disk.createDirectories(directory); // its creator may have crashed before making it durable
     receiver.discardIfObsolete(publish(TEMP, pace, verifies).last());
   }
 

@@ -24,13 +24,14 @@ public final class SnapshotWriter implements Closeable {
 
   private final SnapshotFiles files;
   private final SnapshotMeta meta;
-  private final DiskFile file;
+  private final DiskFile plainFile;
   private final SnapshotPace pace;
   private final CRC32C crc = new CRC32C();
 
   /** The current chunk: space for its header, followed by the payload so far. */
   private final ByteBuffer chunk = DiskFile.memory(SnapshotChunkHeader.MAX_CHUNK_BYTES);
 
+  private DiskFile file;
   private long position;
   private long sessionBytes;
   private long stateBytes;
@@ -45,6 +46,7 @@ public final class SnapshotWriter implements Closeable {
       throws IOException {
     this.files = files;
     this.meta = meta;
+    this.plainFile = file;
     this.file = new PeriodicSyncFile(file);
     this.pace = pace;
     chunk.position(SnapshotChunkHeader.HEADER_BYTES);
@@ -54,6 +56,14 @@ public final class SnapshotWriter implements Closeable {
   /** Returns the number of bytes written so far. */
   public long bytes() {
     return position;
+  }
+
+  /**
+   * Leaves all fsyncs to {@link #publish}, for a caller that commands wait for. By default, a large
+   * snapshot is also fsynced while it is written. Call this before the first section.
+   */
+  public void deferSync() {
+    file = plainFile;
   }
 
   /** Returns the stream for client session data. It ends when the next section starts. */

@@ -73,13 +73,13 @@ class DoctorDivergenceTest {
     @Override
     public StateSnapshot canonicalForm() {
       int captured = value;
-      return out -> {
+      return StateSnapshot.isolated(out -> {
         onHash.run();
         if (isUnreadable) {
           throw new IOException("checksum mismatch");
         }
         out.write(captured);
-      };
+      });
     }
 
     @Override

@@ -41,7 +41,7 @@ final class FaultyWordCounter implements StateMachine<String, Long>, Snapshottab
   @Override
   public StateSnapshot snapshot() {
     Map<String, Long> copy = new TreeMap<>(counts);
-    return out -> {
+    return StateSnapshot.isolated(out -> {
       await().forever().until(() -> !hasFault.test("snapshot-stalls"));
       if (hasFault.test("snapshot-throws")) {
         throw new IOException("the store is closed");
@@ -49,7 +49,7 @@ final class FaultyWordCounter implements StateMachine<String, Long>, Snapshottab
       for (Map.Entry<String, Long> count : copy.entrySet()) {
         out.write((count + "\n").getBytes(UTF_8));
       }
-    };
+    });
   }
 
   @Override

@@ -35,12 +35,10 @@ final class Store implements StateMachine<String, String>, Snapshottable {
 
   @Override
   public StateSnapshot snapshot() {
-    // Copy now, because the lambda runs on another thread while apply() continues.
-    Map<String, String> copy = new TreeMap<>(values);
     return stream -> {
       DataOutputStream out = new DataOutputStream(stream);
-      out.writeInt(copy.size());
-      for (Map.Entry<String, String> entry : copy.entrySet()) {
+      out.writeInt(values.size());
+      for (Map.Entry<String, String> entry : values.entrySet()) {
         write(out, entry.getKey());
         write(out, entry.getValue());
       }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** Infers a process's current {@link SnapshotStep} from the names of the files that it modifies. */
 public final class SnapshotStepTracker {
   private static final Path RECEIVED = Path.of("received.tmp");
-  private static final Path OWN = Path.of("new.tmp");
+  static final Path OWN = Path.of("new.tmp");
   private static final Path LOG = Path.of("log");
 
   /**

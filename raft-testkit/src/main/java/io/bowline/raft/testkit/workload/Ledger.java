@@ -18,6 +18,7 @@ import io.bowline.raft.testkit.service.Served;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -177,15 +178,22 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
       return Prng.mix(Prng.mix(answer.sum() + account) + answer.chain());
     }
 
+    /** Reads the live state, so that a run fails if the node writes it after a later command. */
     @Override
     public StateSnapshot snapshot() {
+      return out -> write(accounts, out);
+    }
+
+    StateSnapshot copyAccounts() {
       LedgerAnswer[] copy = accounts.clone();
-      return out -> {
-        for (LedgerAnswer account : copy) {
-          out.write(LedgerAnswer.CODEC.encode(account));
-        }
-        out.write(snapshotPadding(copy[0]));
-      };
+      return out -> write(copy, out);
+    }
+
+    private static void write(LedgerAnswer[] accounts, OutputStream out) throws IOException {
+      for (LedgerAnswer account : accounts) {
+        out.write(LedgerAnswer.CODEC.encode(account));
+      }
+      out.write(snapshotPadding(accounts[0]));
     }
 
     @Override
@@ -248,7 +256,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     }
   }
 
-  /** Adds timers. They change the state hash, but no reply. */
+  /** Adds timers, which change the state hash but no reply. Its snapshots are isolated. */
   private static final class TimedMachine extends Machine
       implements TimedStateMachine<LedgerOp, LedgerAnswer> {
     private LedgerTimers timers = new LedgerTimers();
@@ -271,11 +279,11 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     @Override
     public StateSnapshot snapshot() {
       byte[] encodedTimers = timers.encode();
-      StateSnapshot accounts = super.snapshot();
-      return out -> {
+      StateSnapshot accounts = copyAccounts();
+      return StateSnapshot.isolated(out -> {
         out.write(encodedTimers);
         accounts.writeTo(out);
-      };
+      });
     }
 
     @Override

@@ -60,7 +60,7 @@ class BackupResumeTest {
     @Override
     public StateSnapshot snapshot() {
       snapshots.incrementAndGet();
-      return out -> out.write(new byte[STATE_BYTES]);
+      return StateSnapshot.isolated(out -> out.write(new byte[STATE_BYTES]));
     }
 
     @Override

@@ -33,7 +33,7 @@ record CountersWithPaddedSnapshots(Counters counters, long paddingBytes) impleme
   @Override
   public StateSnapshot snapshot() {
     StateSnapshot state = counters.snapshot();
-    return out -> {
+    return StateSnapshot.isolated(out -> {
       DataOutputStream data = new DataOutputStream(out);
       data.writeLong(paddingBytes);
       SplittableRandom padding = new SplittableRandom(paddingBytes);
@@ -43,7 +43,7 @@ record CountersWithPaddedSnapshots(Counters counters, long paddingBytes) impleme
         data.write(chunk);
       }
       state.writeTo(out);
-    };
+    });
   }
 
   @Override

@@ -60,7 +60,7 @@ public final class Counters
   @Override
   public StateSnapshot snapshot() {
     PersistentMap<Count> now = counts; // immutable, so no copy is needed
-    return out -> out.write(CountCodec.encode(now.values()));
+    return StateSnapshot.isolated(out -> out.write(CountCodec.encode(now.values())));
   }
 
   @Override

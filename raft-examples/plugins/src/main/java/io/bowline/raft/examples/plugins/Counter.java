@@ -28,8 +28,7 @@ final class Counter implements StateMachine<Long, Long>, Snapshottable {
 
   @Override
   public StateSnapshot snapshot() {
-    long captured = total;
-    return out -> new DataOutputStream(out).writeLong(captured);
+    return out -> new DataOutputStream(out).writeLong(total);
   }
 
   @Override

@@ -38,8 +38,7 @@ final class Counter implements StateMachine<Long, Long>, Snapshottable {
 
   @Override
   public StateSnapshot snapshot() {
-    long copy = total; // Another thread writes the snapshot while apply continues.
-    return out -> new DataOutputStream(out).writeLong(copy);
+    return out -> new DataOutputStream(out).writeLong(total);
   }
 
   @Override

@@ -69,7 +69,7 @@ final class Presence
 
   @Override
   public StateSnapshot snapshot() {
-    return STATE.snapshotOf(new TimerMap<>(workers));
+    return STATE.snapshotOf(workers);
   }
 
   @Override

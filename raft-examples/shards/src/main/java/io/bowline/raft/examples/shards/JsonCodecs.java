@@ -29,6 +29,6 @@ final class JsonCodecs {
   }
 
   static StateSnapshot snapshot(Object immutableState) {
-    return out -> out.write(GSON.toJson(immutableState).getBytes(UTF_8));
+    return StateSnapshot.isolated(out -> out.write(GSON.toJson(immutableState).getBytes(UTF_8)));
   }
 }

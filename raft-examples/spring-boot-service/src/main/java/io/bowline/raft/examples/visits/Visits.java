@@ -31,12 +31,10 @@ final class Visits implements StateMachine<String, Long>, Snapshottable {
 
   @Override
   public StateSnapshot snapshot() {
-    // Copy now, because the lambda runs on another thread while apply() continues.
-    Map<String, Long> copy = new TreeMap<>(counts);
     return stream -> {
       DataOutputStream out = new DataOutputStream(stream);
-      out.writeInt(copy.size());
-      for (Map.Entry<String, Long> entry : copy.entrySet()) {
+      out.writeInt(counts.size());
+      for (Map.Entry<String, Long> entry : counts.entrySet()) {
         byte[] guest = entry.getKey().getBytes(UTF_8);
         out.writeInt(guest.length);
         out.write(guest);

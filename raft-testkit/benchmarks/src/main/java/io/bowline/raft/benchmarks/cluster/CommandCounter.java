@@ -32,7 +32,7 @@ public final class CommandCounter implements StateMachine<byte[], Long>, Snapsho
   @Override
   public StateSnapshot snapshot() {
     long then = count;
-    return out -> new DataOutputStream(out).writeLong(then);
+    return StateSnapshot.isolated(out -> new DataOutputStream(out).writeLong(then));
   }
 
   @Override

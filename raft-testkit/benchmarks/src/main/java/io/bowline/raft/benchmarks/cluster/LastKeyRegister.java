@@ -38,7 +38,7 @@ public final class LastKeyRegister implements QueryableStateMachine<byte[], Long
   @Override
   public StateSnapshot snapshot() {
     byte[] then = last.getBytes(UTF_8);
-    return out -> out.write(then);
+    return StateSnapshot.isolated(out -> out.write(then));
   }
 
   @Override

@@ -45,7 +45,7 @@ final class HashingStateMachine implements StateMachine<String, Long>, Snapshott
   @Override
   public StateSnapshot snapshot() {
     byte[] state = ByteBuffer.allocate(2 * Long.BYTES).putLong(count).putLong(hash).array();
-    return out -> out.write(state);
+    return StateSnapshot.isolated(out -> out.write(state));
   }
 
   @Override

@@ -120,13 +120,13 @@ class DamagedDatabaseTest {
     @Override
     public StateSnapshot snapshot() {
       StateSnapshot view = state.snapshot();
-      return out -> {
+      return StateSnapshot.isolated(out -> {
         if (failsToCopy.contains(slot)) {
           throw new IOException("no copy");
         }
         view.writeTo(out);
         out.write(new byte[1 << 20]);
-      };
+      });
     }
 
     @Override

@@ -67,10 +67,10 @@ class DiskSpacePolicyTest {
     @Override
     public StateSnapshot snapshot() {
       StateSnapshot view = state.snapshot();
-      return out -> {
+      return StateSnapshot.isolated(out -> {
         view.writeTo(out);
         out.write(new byte[STATE_BYTES]);
-      };
+      });
     }
 
     @Override

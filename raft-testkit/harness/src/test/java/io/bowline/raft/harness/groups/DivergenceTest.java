@@ -78,20 +78,21 @@ class DivergenceTest {
     public StateSnapshot snapshot() {
       long captured = count + hidden;
       openViews++;
-      return new StateSnapshot() {
-        @Override
-        public void writeTo(OutputStream out) throws IOException {
-          if (failsToWrite) {
-            throw new IOException("unreadable table");
-          }
-          new DataOutputStream(out).writeLong(captured);
-        }
+      return StateSnapshot.isolated(
+          new StateSnapshot() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+              if (failsToWrite) {
+                throw new IOException("unreadable table");
+              }
+              new DataOutputStream(out).writeLong(captured);
+            }
 
-        @Override
-        public void close() {
-          openViews--;
-        }
-      };
+            @Override
+            public void close() {
+              openViews--;
+            }
+          });
     }
 
     @Override

@@ -99,14 +99,14 @@ class MetadataSnapshotTest {
     @Override
     public StateSnapshot snapshot() {
       StateSnapshot view = state.snapshot();
-      return out -> {
+      return StateSnapshot.isolated(out -> {
         if (failsToWrite.getAsBoolean()) {
           throw new IOException("no room for a copy of the database");
         }
         view.writeTo(out);
         out.write(new byte[STATE_BYTES]);
         onWritten.run();
-      };
+      });
     }
 
     @Override

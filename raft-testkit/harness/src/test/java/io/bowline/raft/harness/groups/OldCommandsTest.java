@@ -78,13 +78,13 @@ class OldCommandsTest {
     @Override
     public StateSnapshot snapshot() {
       StateSnapshot view = state.snapshot();
-      return out -> {
+      return StateSnapshot.isolated(out -> {
         if (failsSnapshots) {
           throw new IOException("no room for a copy");
         }
         view.writeTo(out);
         out.write(new byte[stateBytes]);
-      };
+      });
     }
 
     @Override

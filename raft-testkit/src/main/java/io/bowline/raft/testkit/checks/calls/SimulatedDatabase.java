@@ -228,7 +228,7 @@ public final class SimulatedDatabase<C, R>
   public void apply(CommittedBatch<C, R> batch) throws Exception {
     machine.apply(batch);
     requireReadable();
-    StateSnapshot state = ((Snapshottable) machine).snapshot();
+    StateSnapshot state = isolate(((Snapshottable) machine).snapshot());
     if (batch.index() > holdIndex) {
       held.add(new HeldBatch(batch.index(), state, List.copyOf(batch.records())));
     } else {
@@ -287,7 +287,7 @@ public final class SimulatedDatabase<C, R>
 
   @Override
   public StateSnapshot snapshot() throws Exception {
-    StateSnapshot view = ((Snapshottable) machine).snapshot();
+    StateSnapshot view = isolate(((Snapshottable) machine).snapshot());
     return checked(out -> {
       out.write(new byte[paddingBytes]);
       view.writeTo(out);
@@ -296,12 +296,26 @@ public final class SimulatedDatabase<C, R>
 
   @Override
   public StateSnapshot canonicalForm() throws Exception {
-    return machine instanceof ComparableState own ? checked(own.canonicalForm()) : snapshot();
+    return machine instanceof ComparableState own
+        ? checked(isolate(own.canonicalForm()))
+        : snapshot();
   }
 
   @Override
   public int canonicalVersion() {
     return machine instanceof ComparableState own ? own.canonicalVersion() : 0;
+  }
+
+  /** A database's views outlast later commands, but those of the machine in it need not. */
+  private static StateSnapshot isolate(StateSnapshot view) throws Exception {
+    if (view.isIsolated()) {
+      return view;
+    }
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (view) {
+      view.writeTo(bytes);
+    }
+    return bytes::writeTo;
   }
 
   private StateSnapshot checked(StateSnapshot view) {

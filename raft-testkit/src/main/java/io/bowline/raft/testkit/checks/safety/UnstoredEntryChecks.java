@@ -10,7 +10,8 @@ import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
  *
  * <ul>
  *   <li>{@code APPLIED_IS_DURABLE}: the node has waited wherever it must.
- *   <li>{@code LOG_FIRST}: no snapshot, database write or sync contains an unstored entry.
+ *   <li>{@code LOG_FIRST}: no published snapshot, database write or sync contains an unstored
+ *       entry.
  *   <li>{@code HINTS_ARE_DURABLE}, in {@link StorageChecks}: neither does a stored commit index.
  * </ul>
  */

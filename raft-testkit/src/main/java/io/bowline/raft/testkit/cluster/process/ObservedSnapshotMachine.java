@@ -112,10 +112,8 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
     private final long index;
     private final long hash;
 
-    /** The last applied entry, which need not be a command. */
-    private final long applied = checks == null ? 0 : checks.hints().applied();
-
-    private final boolean awaitsLog = checks != null && !checks.unstored().isStored(applied);
+    private final boolean awaitsLog =
+        checks != null && !checks.unstored().isStored(checks.hints().applied());
 
     HashedSnapshot(StateSnapshot snapshot, long index, long hash) {
       this.snapshot = snapshot;
@@ -124,10 +122,12 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
     }
 
     @Override
+    public boolean isIsolated() {
+      return snapshot.isIsolated();
+    }
+
+    @Override
     public void writeTo(OutputStream to) throws Exception {
-      if (checks != null) {
-        checks.unstored().requireStored(applied, "writes a snapshot");
-      }
       marks.hitIf(awaitsLog, SnapshotCoverage.SNAPSHOT_WAITED_FOR_LOG);
       userCode.called(Seam.WRITE_SNAPSHOT);
       DataOutputStream out = new DataOutputStream(to);

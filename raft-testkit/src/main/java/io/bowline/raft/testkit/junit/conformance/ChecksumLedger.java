@@ -50,14 +50,14 @@ final class ChecksumLedger implements StateMachine<byte[], byte[]>, Snapshottabl
   @Override
   public StateSnapshot snapshot() {
     List<Long> captured = checksums();
-    return out -> {
+    return StateSnapshot.isolated(out -> {
       DataOutputStream data = new DataOutputStream(out);
       data.write(PADDING);
       data.writeInt(captured.size());
       for (long checksum : captured) {
         data.writeLong(checksum);
       }
-    };
+    });
   }
 
   @Override
