@@ -10,6 +10,7 @@ import io.bowline.raft.rocksdb.RocksView;
 import io.bowline.raft.rocksdb.Table;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -39,7 +40,7 @@ class MessageQueue {
     }
   }
 
-  /** A consumer group, with the offset of its first unprocessed message in each partition. */
+  /** A consumer group, with the offset from which it has processed nothing in each partition. */
   record Group(TreeSet<String> consumers, ArrayList<Long> offsets) {
     boolean owns(String consumer, int partition) {
       return consumers.contains(consumer)
@@ -70,6 +71,7 @@ class MessageQueue {
 
   RocksService service() {
     return RocksService.of(GROUPS, Recipes.COUNTERS)
+        .applicationLevel(Recipes.SKIP_LEVEL)
         .tables(MESSAGES.toArray(Table<?, ?>[]::new))
         .command(SEND, MessageQueue::send)
         .command(JOIN, MessageQueue::join)
@@ -81,16 +83,22 @@ class MessageQueue {
   /** A String's hash code is the same in every JVM. That of an enum or an array is not. */
   private static String send(Send in, RocksTransaction tx) {
     int partition = Math.floorMod(in.key().hashCode(), PARTITIONS);
-    long offset = Recipes.current(tx, "sent " + partition);
-    if (offset - Recipes.current(tx, "deleted " + partition) >= MAX_MESSAGES) {
+    long end = Recipes.current(tx, "sent " + partition);
+    long sent = end - Recipes.current(tx, "skipped " + partition);
+    if (sent - Recipes.current(tx, "deleted " + partition) >= MAX_MESSAGES) {
       return "full";
     }
+    // A restore leaves a gap, because consumers may have processed the offsets that it lost.
+    long offset = Recipes.after(end - 1, tx);
+    if (offset > end) {
+      tx.put(Recipes.COUNTERS, "skipped " + partition, offset - sent);
+    }
     tx.put(MESSAGES.get(partition), offset, in.text());
-    Recipes.next(tx, "sent " + partition);
+    tx.put(Recipes.COUNTERS, "sent " + partition, offset + 1);
     return "sent " + partition + " " + offset;
   }
 
-  /** Returns the consumer group. A new one starts at the oldest message that is still stored. */
+  /** Returns the consumer group. A new one starts at or before the oldest stored message. */
   private static Group group(RocksView view, String name) {
     Group empty = new Group(new TreeSet<>(), new ArrayList<>());
     for (int partition = 0; partition < PARTITIONS; partition++) {
@@ -120,15 +128,13 @@ class MessageQueue {
     if (!group.owns(in.consumer(), in.partition())) {
       return "not yours";
     }
-    Table<Long, String> messages = MESSAGES.get(in.partition());
-    if (in.offset() != group.offsets().get(in.partition())
-        || tx.get(messages, in.offset()).isEmpty()) {
+    if (next(tx, group, in.partition()).filter(row -> row.getKey() == in.offset()).isEmpty()) {
       return "not next";
     }
     group.offsets().set(in.partition(), in.offset() + 1);
     tx.put(GROUPS, in.group(), group);
     if (isCommittedByAllGroups(in, tx)) {
-      tx.delete(messages, in.offset());
+      tx.delete(MESSAGES.get(in.partition()), in.offset());
       Recipes.next(tx, "deleted " + in.partition());
     }
     return "committed";
@@ -139,14 +145,19 @@ class MessageQueue {
         .allMatch(row -> row.getValue().offsets().get(in.partition()) > in.offset());
   }
 
+  /** Returns the consumer group's first unprocessed message in the partition. */
+  private static Optional<Map.Entry<Long, String>> next(RocksView view, Group group, int partition) {
+    long from = group.offsets().get(partition);
+    return view.scan(MESSAGES.get(partition).range().from(from)).findFirst();
+  }
+
   private static String poll(RocksView view, Member in) {
     Group group = group(view, in.group());
     List<String> next = new ArrayList<>();
     for (int partition = 0; partition < PARTITIONS; partition++) {
-      long offset = group.offsets().get(partition);
-      Optional<String> text = view.get(MESSAGES.get(partition), offset);
-      if (text.isPresent() && group.owns(in.consumer(), partition)) {
-        next.add(partition + " " + offset + " " + text.get());
+      Optional<Map.Entry<Long, String>> row = next(view, group, partition);
+      if (row.isPresent() && group.owns(in.consumer(), partition)) {
+        next.add(partition + " " + row.get().getKey() + " " + row.get().getValue());
       }
     }
     return next.toString();

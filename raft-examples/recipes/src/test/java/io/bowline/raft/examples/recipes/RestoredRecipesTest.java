@@ -40,8 +40,10 @@ class RestoredRecipesTest {
   void earlierApplicationLevelCountsAsBefore() throws Exception {
     level = Recipes.SKIP_LEVEL - 1;
     term = RESTORED_TERM;
-    try (var locks = new Locks().service().inMemory()) {
+    try (var locks = new Locks().service().inMemory();
+        var queue = new MessageQueue().service().inMemory()) {
       assertThat(acquire(locks, "a")).isEqualTo(1);
+      assertThat(send(queue)).isEqualTo("sent 1 0");
     }
   }
 
@@ -73,6 +75,42 @@ class RestoredRecipesTest {
       apply(store, new Published(revision));
       assertThat(apply(store, new Put("a", "next")).status()).isEqualTo(Status.OK);
     }
+  }
+
+  @Test
+  void queueSkipsTheLostOffsetsAndDeliversAcrossTheGap() throws Exception {
+    try (var queue = new MessageQueue().service().inMemory()) {
+      var ann = new MessageQueue.Member("billing", "ann");
+      apply(queue, MessageQueue.JOIN.command(ann));
+      assertThat(send(queue)).isEqualTo("sent 1 0");
+      term = RESTORED_TERM;
+
+      long offset = Long.parseLong(send(queue).substring("sent 1 ".length()));
+
+      assertThat(offset).isGreaterThan(LOST);
+      assertThat(commit(queue, offset)).isEqualTo("not next");
+      assertThat(commit(queue, 0)).isEqualTo("committed");
+      assertThat(queue.call(MessageQueue.POLL, ann)).isEqualTo("[1 " + offset + " text]");
+      var eve = new MessageQueue.Member("audit", "eve");
+      apply(queue, MessageQueue.JOIN.command(eve));
+      assertThat(queue.call(MessageQueue.POLL, eve)).isEqualTo("[1 " + offset + " text]");
+      apply(queue, MessageQueue.COMMIT.command(new MessageQueue.Commit("audit", "eve", 1, offset)));
+      assertThat(commit(queue, offset)).isEqualTo("committed");
+      for (int i = 1; i <= MessageQueue.MAX_MESSAGES; i++) {
+        assertThat(send(queue)).isEqualTo("sent 1 " + (offset + i));
+      }
+      assertThat(send(queue)).isEqualTo("full");
+    }
+  }
+
+  private String send(StateMachine<Command, Reply> queue) throws Exception {
+    var send = MessageQueue.SEND.command(new MessageQueue.Send("a", "text"));
+    return apply(queue, send).value(MessageQueue.SEND);
+  }
+
+  private String commit(StateMachine<Command, Reply> queue, long offset) throws Exception {
+    var commit = MessageQueue.COMMIT.command(new MessageQueue.Commit("billing", "ann", 1, offset));
+    return apply(queue, commit).value(MessageQueue.COMMIT);
   }
 
   private long acquire(StateMachine<Command, Reply> locks, String lock) throws Exception {
