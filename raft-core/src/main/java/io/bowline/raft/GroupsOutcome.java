@@ -1,20 +1,24 @@
 package io.bowline.raft;
 
 import io.bowline.raft.host.common.HostResult;
+import io.bowline.raft.model.FoundingId;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of an operation on several groups or several hosts.
  *
  * @param problems an error message for each group or host on which the operation is not known to
  *     have succeeded; it is safe to retry
+ * @param existing the group's bootstrap ID if {@link GroupAdmin#create} failed because the group
+ *     exists and has a leader, and otherwise null. Each problem then starts with {@code EXISTS}
  * @param <K> the type of the group or host ID
  */
-public record GroupsOutcome<K>(Map<K, String> problems) {
+public record GroupsOutcome<K>(Map<K, String> problems, @Nullable FoundingId existing) {
   /**
    * Returns whether the operation succeeded everywhere.
    *
@@ -49,7 +53,7 @@ public record GroupsOutcome<K>(Map<K, String> problems) {
                   problems.put(key, result.join().text());
                 }
               });
-              return new GroupsOutcome<>(Collections.unmodifiableMap(problems));
+              return new GroupsOutcome<>(Collections.unmodifiableMap(problems), null);
             },
             callbacks);
   }

@@ -147,9 +147,11 @@ final class ShardHost implements AutoCloseable {
         instanceof MembershipOutcome.Done;
   }
 
-  /** Returns the problems of the attempt, or "{}". */
+  /** Returns the problems of the attempt, or "{}" if it or an earlier one created the group. */
   String create(String group) {
-    return GroupAdmin.of(host, TIMEOUT).create(GroupId.of(group)).join().problems().toString();
+    var problems = GroupAdmin.of(host, TIMEOUT).create(GroupId.of(group)).join().problems();
+    // The release has no GroupsOutcome.existing.
+    return problems.toString().contains("=EXISTS: ") ? "{}" : problems.toString();
   }
 
   /** Returns the placed groups that have a replica here. */

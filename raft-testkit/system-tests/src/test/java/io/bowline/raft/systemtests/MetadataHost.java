@@ -273,7 +273,8 @@ final class MetadataHost {
   }
 
   private static String reply(CompletableFuture<GroupsOutcome<NodeId>> call) {
-    return reply(call.join().isDone(), call.join());
+    // A group that exists is that of an earlier attempt.
+    return reply(call.join().isDone() || call.join().existing() != null, call.join());
   }
 
   private static String reply(boolean isDone, Object outcome) {

@@ -125,7 +125,9 @@ final class ShopCluster implements AutoCloseable {
     if (hasHostDirectories) {
       await()
           .atMost(TIMEOUT)
-          .until(() -> root("n1").admin().groups().create(GroupId.of("stock")).join().isDone());
+          .until(
+              () -> root("n1").admin().groups().create(GroupId.of("stock")).join(),
+              outcome -> outcome.isDone() || outcome.existing() != null);
     }
   }
 

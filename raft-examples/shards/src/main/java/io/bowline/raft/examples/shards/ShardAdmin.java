@@ -58,12 +58,21 @@ final class ShardAdmin implements AutoCloseable {
    * serves no keys until hash slots are moved to it.
    */
   void createShard(String id, List<String> on) throws IOException, InterruptedException {
+    GroupId group = GroupId.of(id);
+    if (group.equals(ShardMapStateMachine.GROUP)) {
+      throw new IllegalArgumentException("'" + id + "' names the shard map: choose another name");
+    }
     ShardMap map = shards.refreshMap();
+    GroupsOutcome<NodeId> outcome;
     if (hasAutopilot) {
-      require(groups.create(GroupId.of(id)).join());
+      outcome = groups.create(group).join();
     } else {
       List<String> members = on.stream().map(host -> host + "=" + address(map, host)).toList();
-      require(groups.create(GroupId.of(id), Membership.parse(String.join(",", members))).join());
+      outcome = groups.create(group, Membership.parse(String.join(",", members))).join();
+    }
+    // Every other group is a shard, so one that exists comes from an earlier call for this shard.
+    if (outcome.existing() == null) {
+      require(outcome);
     }
     shards.change(ShardMapStateMachine.Kind.SHARD, id, on, 0, 0);
   }

@@ -234,6 +234,9 @@ class ScaleOutTest {
     assertThat(sendHttp("GET", "/keys/colour", "")).isEqualTo("200 red");
     assertThat(sendHttp("DELETE", "/keys/colour", "")).isEqualTo("200 done");
     assertThat(sendHttp("POST", "/keys/colour", "7")).isEqualTo("200 7");
+    assertThat(sendHttp("PUT", "/shards/a", "n2")).as("a repeated call").isEqualTo("200 done");
+    assertThat(sendHttp("PUT", "/shards/" + ShardMapStateMachine.GROUP, "n2"))
+        .contains("400", "names the shard map");
     assertThat(sendHttp("PUT", slot, "z")).isEqualTo("400 there is no shard 'z': make it first");
     assertThat(sendHttp("GET", "/metrics", "")).contains("bowline_commit_index", "group=\"b\"");
   }

@@ -308,7 +308,10 @@ class PlacementTest {
     cluster.list(1, 2, 3);
     assertThat(create(group).problems()).isEmpty();
     FoundingId first = cluster.leaderStatus(group).founding().founding();
-    assertThat(create(group).problems()).isEmpty();
+    GroupsOutcome<NodeId> repeated = create(group);
+    assertThat(repeated.problems().values()).singleElement().asString().contains("EXISTS", first.toString());
+    assertThat(repeated.existing()).isEqualTo(first);
+    assertThat(create(GROUP).isDone()).as("the root group").isFalse();
     assertThat(cluster.leaderStatus(group).founding().founding()).isEqualTo(first);
   }
 

@@ -88,7 +88,10 @@ class RecreatedGroupTest {
     destroy(STRAGGLER);
     assertThat(create(0, 1, 2, 3).problems()).isEmpty();
     cluster.leader(REUSED);
-    assertThat(create(0, 1, 2, 3).problems()).as("a repeated call").isEmpty();
+    GroupsOutcome<NodeId> repeated = create(0, 1, 2, 3);
+    assertThat(repeated.problems()).hasSize(4);
+    assertThat(repeated.problems().values()).allMatch(problem -> problem.startsWith("EXISTS: "));
+    assertThat(repeated.existing()).isNotNull().isNotEqualTo(oldId);
   }
 
   @Test
