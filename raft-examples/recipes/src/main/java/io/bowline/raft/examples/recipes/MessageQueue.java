@@ -146,7 +146,8 @@ class MessageQueue {
   }
 
   /** Returns the consumer group's first unprocessed message in the partition. */
-  private static Optional<Map.Entry<Long, String>> next(RocksView view, Group group, int partition) {
+  private static Optional<Map.Entry<Long, String>> next(
+      RocksView view, Group group, int partition) {
     long from = group.offsets().get(partition);
     return view.scan(MESSAGES.get(partition).range().from(from)).findFirst();
   }

@@ -309,7 +309,10 @@ class PlacementTest {
     assertThat(create(group).problems()).isEmpty();
     FoundingId first = cluster.leaderStatus(group).founding().founding();
     GroupsOutcome<NodeId> repeated = create(group);
-    assertThat(repeated.problems().values()).singleElement().asString().contains("EXISTS", first.toString());
+    assertThat(repeated.problems().values())
+        .singleElement()
+        .asString()
+        .contains("EXISTS", first.toString());
     assertThat(repeated.existing()).isEqualTo(first);
     assertThat(create(GROUP).isDone()).as("the root group").isFalse();
     assertThat(cluster.leaderStatus(group).founding().founding()).isEqualTo(first);
