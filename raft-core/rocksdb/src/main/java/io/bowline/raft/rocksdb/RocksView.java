@@ -8,6 +8,7 @@ import io.bowline.raft.rocksdb.engine.HeldRows;
 import io.bowline.raft.rocksdb.engine.KeySpan;
 import io.bowline.raft.runtime.exec.UndecodableRowException;
 import io.bowline.raft.threads.QueryHeapGuard;
+import io.bowline.raft.validation.LossyWrites;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -195,27 +196,27 @@ public sealed class RocksView permits RocksTransaction {
 
   final void requireUsable(Table<?, ?> table) {
     requireUsable();
-    if (checker != null) {
-      try {
-        checker.onUse(table.id);
-      } catch (IllegalStateException e) {
-        failure = e;
-        throw e;
-      }
-    }
+    check(tables -> tables.onUse(table.id));
   }
 
   final <K, V> byte[] encodeChecked(Table<K, V> table, K key, byte[] storedKey, V value) {
-    byte[] encoded = table.encodeValue(value);
+    byte[] encoded =
+        LossyWrites.handledBy(problem -> check(tables -> tables.onLossyWrite(table, problem)))
+            .call(() -> table.encodeValue(value));
+    check(tables -> tables.onWrite(table, key, storedKey, value, encoded));
+    return encoded;
+  }
+
+  /** Records a failed check, so that a handler cannot hide it by catching the exception. */
+  private void check(Consumer<TableChecker> check) {
     if (checker != null) {
       try {
-        checker.onWrite(table, key, storedKey, value, encoded);
+        check.accept(checker);
       } catch (IllegalStateException e) {
         failure = e;
         throw e;
       }
     }
-    return encoded;
   }
 
   final void requireUsable() {

@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  *       cut.
  *   <li>A handler uses an undeclared table. On disk this is only reported, because throwing on the
  *       upgraded members alone would make them diverge. In memory it fails the test.
- *   <li>A handler writes a value that does not decode, or a string that UTF-8 changes. This is
+ *   <li>A handler writes a value that does not decode, or that would read back changed. This is
  *       checked only in memory, where it fails the test. Without declared tables the former is only
  *       reported, because a correct service may never read a table with the codec that wrote it.
  * </ol>
@@ -91,6 +91,16 @@ final class TableChecker {
     if (failsOnUse && !reportedUndecodable.contains(table.id)) {
       checkDecoding(table, "key", key, () -> table.decodeKey(storedKey));
       checkDecoding(table, "value", value, () -> table.decodeValue(storedValue));
+    }
+  }
+
+  /**
+   * Called when a codec reports that a handler's value would read back changed, as a map with a
+   * comparator does. Earlier releases store such a value, so a database on disk must store it too.
+   */
+  void onLossyWrite(Table<?, ?> table, String problem) {
+    if (failsOnUse) {
+      throw new IllegalStateException(table + " cannot store a value: " + problem);
     }
   }
 
