@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,16 +35,17 @@ class NativeLibraryTest {
     }
   }
 
-  private Process start(Path libraries) throws IOException {
+  private Process start(String option, String libraries) throws IOException {
     ProcessBuilder builder =
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
+            option,
             "-cp",
             System.getProperty("java.class.path"),
             Child.class.getName(),
             directory.resolve("database" + children.size()).toString());
-    builder.environment().put("ROCKSDB_SHAREDLIB_DIR", libraries.toString());
+    builder.environment().put("ROCKSDB_SHAREDLIB_DIR", libraries);
     Process child = builder.start();
     children.add(child);
     return child;
@@ -63,22 +63,31 @@ class NativeLibraryTest {
   }
 
   @Test
-  void liveProcessesGetTheirOwnCopiesAndLaterOnesReplaceThem() throws Exception {
-    for (int round = 0; round < 2; round++) {
-      for (Process child : List.of(start(directory), start(directory))) {
-        assertThat(results(child)).containsExactly("opened", "opened");
-      }
-      killChildren();
-    }
+  void killedProcessesLeaveNoCopy() throws Exception {
+    Path libraries = Files.createDirectory(directory.resolve("libraries"));
+    String missing = "-Djava.io.tmpdir=" + directory.resolve("missing");
 
-    try (Stream<Path> files = Files.walk(directory)) {
-      assertThat(files.filter(file -> file.toString().contains("librocksdbjni"))).hasSize(2);
+    for (Process child :
+        List.of(start("-Djava.io.tmpdir=" + libraries, ""), start(missing, "" + libraries))) {
+      assertThat(results(child)).containsExactly("opened", "opened");
     }
+    killChildren();
+
+    assertThat(libraries).isEmptyDirectory();
+  }
+
+  @Test
+  void everyLoadWithoutNativeAccessNamesTheOption() throws Exception {
+    assertThat(results(start("--illegal-native-access=deny", "")))
+        .hasSize(2)
+        .allSatisfy(text -> assertThat(text).endsWith("--enable-native-access=ALL-UNNAMED"));
   }
 
   @Test
   void everyFailedLoadNamesTheCauseAndTheVariable() throws Exception {
-    assertThat(results(start(directory.resolve("missing"))))
+    String missing = directory.resolve("missing").toString();
+
+    assertThat(results(start("--enable-native-access=ALL-UNNAMED", missing)))
         .hasSize(2)
         .allSatisfy(text -> assertThat(text).contains("does not exist", "ROCKSDB_SHAREDLIB_DIR"));
   }

@@ -57,7 +57,13 @@ final class MixedProcesses implements AutoCloseable {
   static List<String> java(String classPath) {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     return List.of(
-        java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-cp", classPath);
+        java,
+        "-XX:TieredStopAtLevel=1",
+        "-XX:+UseSerialGC",
+        "-Xmx256m",
+        "--enable-native-access=ALL-UNNAMED",
+        "-cp",
+        classPath);
   }
 
   String ask(NodeProcess process, String request) {

@@ -17,7 +17,7 @@ final class RunbookShell {
   /** Defines the pages' programs. The test's class path replaces that of the service. */
   private static final String PROLOGUE =
       """
-      jvm() { "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC "$@"; }
+      jvm() { "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED "$@"; }
       bowline() { jvm io.bowline.raft.cli.BowlineMain "$@"; }
       systemctl() { echo "$*"; }
       """;
