@@ -69,6 +69,17 @@ public interface CommittedBatch<C, R> {
   }
 
   /**
+   * Returns the group's feature level (the version of Bowline's behavior that is enabled) at the
+   * current command. Like the {@link #applicationLevel}, it is the same on every replica.
+   *
+   * @return at least 1; the default implementation, meant for tests, returns 1, so a wrapper must
+   *     forward the call
+   */
+  default int featureLevel() {
+    return 1;
+  }
+
+  /**
    * Decodes the current command from its log entry. Each call decodes it again.
    *
    * @return the command

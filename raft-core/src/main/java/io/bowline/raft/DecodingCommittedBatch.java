@@ -41,6 +41,11 @@ final class DecodingCommittedBatch<C, R> implements CommittedBatch<C, R> {
   }
 
   @Override
+  public int featureLevel() {
+    return cursor.featureLevel();
+  }
+
+  @Override
   public int applicationLevel() {
     return cursor.applicationLevel();
   }

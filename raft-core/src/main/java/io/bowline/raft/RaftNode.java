@@ -1,5 +1,8 @@
 package io.bowline.raft;
 
+import io.bowline.raft.runtime.date.DateEstimateReceiver;
+import io.bowline.raft.runtime.DateCorrector;
+import io.bowline.raft.runtime.exec.BuiltInCommand;
 import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
@@ -207,12 +210,44 @@ public final class RaftNode<C, R> implements AutoCloseable {
         command, bytes -> propose(EntryType.COMMAND, null, bytes, term, isTick));
   }
 
+  /** Implements {@link BuiltInCommand.Proposer} for one term. */
+  @SuppressWarnings("unchecked") // Only services with typed commands have built-in ones.
+  CompletableFuture<Outcome<R>> proposeBuiltIn(BuiltInCommand command, long term) {
+    return withEncodedCommand(
+        (C) command.toCommand(),
+        bytes -> {
+          Payload payload = Payload.of(bytes);
+          long deadline = deadline();
+          LocalProposal<R> proposal =
+              new LocalProposal<>(
+                  runtime, adapter.replies(), EntryType.COMMAND, null, payload, deadline);
+          proposal.requiredTerm = term;
+          proposal.isInternal = true;
+          proposal.correctsDate = command.kind() == BuiltInCommand.Kind.DATE_CORRECTION;
+          Refusal tooEarly =
+              runtime.hasBuiltInCommands()
+                  ? null
+                  : new Refusal.Invalid("a built-in command needs feature level 4");
+          return submit(proposal, payload, deadline, tooEarly);
+        });
+  }
+
   /** Registers the state machine's timers and the leader tasks. Called before the node starts. */
   void addLeaderServices(
       @Nullable C tick, List<LeaderTask<C, R>> tasks, GuardedEnvironment environment) {
     if (tick != null && adapter.stateMachine() instanceof TimedStateMachine<C, R> timed) {
       runtime.addLeaderService(
           new TickScheduler(runtime, timed::nextDeadline, term -> proposeInTerm(tick, term, true)));
+    }
+    if (adapter.stateMachine() instanceof QueryableStateMachine<C, R> service
+        && service.serviceDeclaration().usesDates()) {
+      DateCorrector dates =
+          new DateCorrector(
+              runtime, host.services.clocks, term -> command -> proposeBuiltIn(command, term));
+      runtime.addLeaderService(dates);
+      if (service instanceof DateEstimateReceiver receiver) {
+        receiver.attachDateEstimate(dates::agreedMillis);
+      }
     }
     for (LeaderTask<C, R> task : tasks) {
       int number = leaderTasksStopped.size() + 1;
@@ -262,7 +297,12 @@ public final class RaftNode<C, R> implements AutoCloseable {
     proposal.requiredTerm = term;
     proposal.isInternal = isTick;
     runtime.tracer().onSubmitted(proposal, proposal.outcome());
-    Refusal refusal = validator.check(bytes, self);
+    return submit(proposal, bytes, deadline, validator.check(bytes, self));
+  }
+
+  private CompletableFuture<Outcome<R>> submit(
+      LocalProposal<R> proposal, Payload bytes, long deadline, @Nullable Refusal invalid) {
+    Refusal refusal = invalid;
     if (refusal == null && validator.checkLevel(bytes) != null) {
       validator.proposeIfLevelAllows(proposal, bytes, deadline, proposal::refused);
     } else if (refusal == null) {

@@ -14,13 +14,15 @@ import java.util.Set;
  * @param tables maps each table's label, such as {@code table 'accounts'}, to the shape of its
  *     keys, such as {@code utf8}. Empty if the service does not declare its tables
  * @param retiredTables the labels of the tables that this version has given up on purpose
+ * @param usesDates whether the leader must keep the group's date
  */
 public record ServiceDeclaration(
     int applicationLevel,
     int impliedLevel,
     int oldestApplicationLevel,
     Map<String, String> tables,
-    Set<String> retiredTables) {
+    Set<String> retiredTables,
+    boolean usesDates) {
   /**
    * Creates a declaration.
    *
@@ -29,6 +31,7 @@ public record ServiceDeclaration(
    * @param oldestApplicationLevel 0 if it is not set
    * @param tables is copied
    * @param retiredTables is copied
+   * @param usesDates false unless the state machine applies built-in commands
    */
   public ServiceDeclaration {
     tables = Map.copyOf(tables);
@@ -42,7 +45,7 @@ public record ServiceDeclaration(
    * @return the declaration
    */
   public static ServiceDeclaration implying(int impliedLevel) {
-    return new ServiceDeclaration(0, impliedLevel, 0, Map.of(), Set.of());
+    return new ServiceDeclaration(0, impliedLevel, 0, Map.of(), Set.of(), false);
   }
 
   /**

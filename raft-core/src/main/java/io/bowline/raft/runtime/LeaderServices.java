@@ -7,13 +7,16 @@ import java.util.function.LongPredicate;
 
 /**
  * Notifies the components that work only on a leader whose state is up to date: the scheduler of
- * ticks, and the application's leader tasks.
+ * ticks, the corrector of the date, and the application's leader tasks.
  *
  * <p>Services are added before the node starts.
  */
 public final class LeaderServices {
   /** A component that works while the node leads. Its methods must not wait for other stages. */
   public interface Service {
+    /** Called once, when the node starts. */
+    default void start() {}
+
     /**
      * Called on the apply stage after each batch that ends in the term which this node leads. The
      * leadership may end at any moment, even before this call.
@@ -22,6 +25,9 @@ public final class LeaderServices {
 
     /** Called on the Raft stage after the role, term or known leader changed. */
     void onRoleChanged();
+
+    /** Called on the Raft stage after the effective membership or its settings changed. */
+    default void onMembershipChanged() {}
 
     /** Called once on the Raft stage, when the node closes or halts. */
     void stop();
@@ -57,6 +63,14 @@ public final class LeaderServices {
 
   void onRoleChanged() {
     services.forEach(Service::onRoleChanged);
+  }
+
+  void onMembershipChanged() {
+    services.forEach(Service::onMembershipChanged);
+  }
+
+  void start() {
+    services.forEach(Service::start);
   }
 
   void stop() {

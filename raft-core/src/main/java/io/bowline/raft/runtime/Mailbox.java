@@ -123,6 +123,13 @@ public final class Mailbox implements LogWriter.Listener {
   /** Queues the proposals and returns null, or returns a refusal that names the exceeded limit. */
   public @Nullable Refusal offer(Proposals waiting) {
     int count = waiting.proposals().size();
+    if (count == 1 && waiting.proposals().getFirst().correctsDate) {
+      // The proposals that wait for the date may fill every limit. A leader has one such at a time.
+      callerItems.incrementAndGet();
+      admission.admitBeyondLimits(waiting.proposals().getFirst());
+      items.add(waiting);
+      return null;
+    }
     Refusal refusal = reserveItems(count);
     if (refusal == null) {
       refusal =

@@ -147,6 +147,11 @@ final class NodeLoop extends Actor {
     return core == null ? 0 : core.replicatedTimeAt(nowNanos);
   }
 
+  /** See {@link ProposalTracker#setAwaitingDate}. */
+  void setAwaitingDate(boolean awaits) {
+    proposals.setAwaitingDate(awaits);
+  }
+
   // ---- one iteration
 
   @Override

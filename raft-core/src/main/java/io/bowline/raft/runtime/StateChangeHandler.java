@@ -60,6 +60,7 @@ final class StateChangeHandler {
         peers.setMembership(change.membership());
         observer.onMembershipChanged(change.index(), change.membership());
         handshake.onMembershipChanged();
+        leaderServices.onMembershipChanged();
         observer.setLeaderAddress(peers.addressOf(observer.view().leader()));
       }
       case Effect.MembershipCommitted committed ->

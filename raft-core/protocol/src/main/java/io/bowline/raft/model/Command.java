@@ -48,7 +48,20 @@ public final class Command {
     return TICK;
   }
 
-  /** Returns a codec that encodes any command, and decodes the given types and the tick. */
+  /** For the library: wraps one of its own commands. A node refuses it from every caller. */
+  public static Command builtIn(byte[] content) {
+    return CommandType.BUILT_IN.command(content);
+  }
+
+  /**
+   * Returns whether the leader created this command for the library, for example to correct the
+   * date. A state machine that wraps a {@code RocksService} must pass it on unchanged.
+   */
+  public boolean isBuiltIn() {
+    return is(CommandType.BUILT_IN);
+  }
+
+  /** Returns a codec that encodes any command, and decodes the given types and the library's. */
   public static Codec<Command> codec(Collection<? extends CommandType<?, ?>> types) {
     return new TypedCodec(List.copyOf(types), CommandType.finder(NameHeader.COMMAND, types));
   }
@@ -122,6 +135,9 @@ public final class Command {
 
   @Override
   public String toString() {
+    if (isBuiltIn()) {
+      return "built-in command";
+    }
     return equals(TICK) ? "tick" : type.name() + " " + request;
   }
 }

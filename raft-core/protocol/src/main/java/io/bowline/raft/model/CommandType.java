@@ -35,6 +35,9 @@ public final class CommandType<Q, A> {
   /** No application can declare the empty name. */
   static final CommandType<Boolean, Boolean> TICK = create("", EMPTY, EMPTY);
 
+  /** No application can declare a name with a slash, and a release before level 4 refuses it. */
+  static final CommandType<byte[], Boolean> BUILT_IN = create("/", Codec.bytes(), EMPTY);
+
   private final String name;
   private final Codec<Q> requests;
   private final Codec<A> replies;
@@ -170,6 +173,9 @@ public final class CommandType<Q, A> {
 
   @Override
   public String toString() {
+    if (name.equals(BUILT_IN.name)) {
+      return "a built-in command";
+    }
     return name.isEmpty() ? "the tick" : "command '" + name + "'";
   }
 
@@ -199,6 +205,7 @@ public final class CommandType<Q, A> {
       NameHeader header, Collection<? extends CommandType<?, ?>> types) {
     Map<String, CommandType<?, ?>> byName = new TreeMap<>();
     types.forEach(type -> byName.put(type.name(), type));
+    Map<String, CommandType<?, ?>> reserved = Map.of(TICK.name, TICK, BUILT_IN.name, BUILT_IN);
     return bytes -> {
       String name = header.nameIn(bytes).orElse(null);
       if (name == null) {
@@ -207,7 +214,7 @@ public final class CommandType<Q, A> {
                 + " log, start the previous version again, and see"
                 + " docs/guide/low-level.md#switch-to-typed-commands");
       }
-      CommandType<?, ?> type = name.isEmpty() ? TICK : byName.get(name);
+      CommandType<?, ?> type = byName.getOrDefault(name, reserved.get(name));
       if (type == null) {
         throw new ConfigException(
             "the service has no command '"

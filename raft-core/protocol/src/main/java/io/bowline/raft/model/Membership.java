@@ -27,7 +27,7 @@ public record Membership(
    * it is bootstrapped {@linkplain #withFeatureLevel with a lower one}, or an initial member runs
    * an older release. An existing group keeps its level until an operator raises it.
    */
-  public static final int FEATURE_LEVEL = 3;
+  public static final int FEATURE_LEVEL = 4;
 
   /** The maximum number of members in a group. */
   public static final int MAX_MEMBERS = 64;

@@ -35,7 +35,8 @@ record DeclaredTables(boolean isComplete, Map<TableId, Table<?, ?>> active, Set<
   DeclaredTables withRetired(List<String> names, boolean areTimerTables) {
     Set<TableId> all = new HashSet<>(retired);
     for (String name : names) {
-      TableId id = new TableId(Table.requireValidName(name), areTimerTables);
+      Table.requireValidName(areTimerTables ? name.replaceFirst(DateTable.SUFFIX + "$", "") : name);
+      TableId id = new TableId(name, areTimerTables);
       if (!all.add(id) || active.containsKey(id)) {
         throw duplicate(id);
       }
@@ -49,7 +50,7 @@ record DeclaredTables(boolean isComplete, Map<TableId, Table<?, ?>> active, Set<
   }
 
   boolean allowsUse(TableId id) {
-    return !isComplete || active.containsKey(id) || retired.contains(id);
+    return !isComplete || active.containsKey(id) || retired.contains(id) || id.isBuiltIn();
   }
 
   /** Implements {@link io.bowline.raft.ServiceDeclaration#tables}. */

@@ -1,5 +1,8 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.model.Membership;
+import java.time.Instant;
+import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
@@ -15,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Stands in for the node in a unit test, and serves as each batch of one command. */
 final class DirectCaller implements CommittedBatch<Command, Reply> {
+  static final Instant FIRST_DATE = Instant.parse("2030-01-01T00:00:00Z");
+
   private final RocksStateMachine<Command, Reply> machine;
   private final TypedApplication application;
   private long index;
@@ -75,6 +80,20 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
     return transfer(answer, handler.type().replies(), type.replies());
   }
 
+  void setNow(Instant date) {
+    if (!application.declaration.usesDates()) {
+      throw new IllegalStateException("the service has no date: add RocksService.usingDates()");
+    }
+    long offset = date.toEpochMilli() - GroupDate.toMillis(timeNanos);
+    GroupDate before = machine.inspect(RocksView::storedDate);
+    if (before != null && date.toEpochMilli() < before.millisAt(timeNanos)) {
+      // After a small step back, the date would only stand still.
+      apply(GroupDate.correction(offset - Duration.ofDays(1).toMillis()).toCommand());
+    }
+    apply(GroupDate.correction(offset).toCommand());
+    letPass(Duration.ZERO);
+  }
+
   void letPass(Duration duration) {
     if (duration.isNegative()) {
       throw new IllegalArgumentException("duration=" + duration + ": pass zero or more");
@@ -130,6 +149,11 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
   @Override
   public long timeNanos() {
     return timeNanos;
+  }
+
+  @Override
+  public int featureLevel() {
+    return Membership.FEATURE_LEVEL;
   }
 
   @Override

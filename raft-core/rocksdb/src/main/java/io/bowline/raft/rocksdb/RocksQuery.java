@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.rocksdb.engine.HoldingEngine;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * A query type and the function that answers it from the tables. Immutable.
@@ -57,14 +57,14 @@ public final class RocksQuery<Q, A> {
     return new RocksQuery<>(type, answerer, true);
   }
 
-  QueryType.Handler<Q, A> handler(HoldingEngine engine, LongSupplier clock, TableChecker tables) {
+  QueryType.Handler<Q, A> handler(HoldingEngine engine, Supplier<QueryClock> clock, TableChecker tables) {
     return onView
         ? type.handledOnView(
             engine::openView,
             (view, request, cancelled) ->
-                answer(new RocksView(view, cancelled, clock), tables, request))
+                answer(new RocksView(view, cancelled, clock.get()), tables, request))
         : type.handledBy(request ->
-            answer(new RocksView(engine.latestForQueries(), () -> false, clock), tables, request));
+            answer(new RocksView(engine.latestForQueries(), () -> false, clock.get()), tables, request));
   }
 
   private A answer(RocksView view, TableChecker tables, Q request) throws Exception {

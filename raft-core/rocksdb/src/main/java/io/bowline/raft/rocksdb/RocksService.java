@@ -167,7 +167,7 @@ public final class RocksService
 
   /**
    * Names timer tables that the service has given up on purpose. A node still refuses a database in
-   * which one has a pending timer, because only the older members would fire it.
+   * which one has a pending timer, because only the older members would fire it. A {@link DateTable} is named {@code NAME@date} here.
    *
    * @throws IllegalArgumentException if a name is invalid, or is already declared or retired
    */
@@ -246,6 +246,26 @@ public final class RocksService
    */
   public <K> RocksService timers(TimerTable<K> table, BiConsumer<K, RocksTransaction> handler) {
     return with(handlers.withTimers(table, requireNonNull(handler, "handler"))).timerTables(table);
+  }
+
+  /**
+   * Adds a set of timers for instants, and implies {@link #usingDates}. They fire as {@link
+   * #timers(TimerTable, BiConsumer)} describes, and wait while the date is unknown.
+   *
+   * @throws IllegalArgumentException if the service has a date table of that name
+   */
+  public <K> RocksService timers(DateTable<K> table, BiConsumer<K, RocksTransaction> handler) {
+    return timers(table.timers, handler).usingDates();
+  }
+
+  /**
+   * Makes the hosts compare their wall clocks, so that {@link RocksTransaction#now} has a date. The
+   * group needs feature level 4, and opens only on a transport that supports host messages. A
+   * deployed service may add this call in any release, and use the date from a new application
+   * level on.
+   */
+  public RocksService usingDates() {
+    return with(handlers.usingDates());
   }
 
   /**
@@ -391,7 +411,8 @@ public final class RocksService
             impliedLevel,
             levels.oldest(),
             tables.keyShapes(),
-            tables.retiredLabels());
+            tables.retiredLabels(),
+            handlers.usesDates());
     return new TypedApplication(handlers, tables, declaration, rejections, hasWarnedInSimulation);
   }
 }

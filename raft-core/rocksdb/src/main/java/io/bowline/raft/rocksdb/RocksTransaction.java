@@ -1,5 +1,8 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.runtime.exec.BuiltInCommand;
+import java.time.Instant;
+import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Rejection;
@@ -250,6 +253,38 @@ public final class RocksTransaction extends RocksView {
   public long timeNanos() {
     requireUsable();
     return batch.timeNanos();
+  }
+
+  /**
+   * Returns the command's date, to the millisecond. It is equal on all replicas and in every
+   * replay, and follows the wall clocks of a majority of the voters. The service must declare
+   * {@link RocksService#usingDates}.
+   *
+   * <p>The date stands still while it is up to a minute ahead of those clocks, and steps back if it
+   * is further ahead. Measure durations with {@link #timeNanos}.
+   *
+   * @throws Rejection below feature level 4, or if no majority of the clocks has agreed since the
+   *     last election
+   */
+  @Override
+  public Instant now() {
+    requireDateLevel();
+    GroupDate date = dateIn(term());
+    if (date == null) {
+      throw new Rejection(GroupDate.NOT_AGREED);
+    }
+    return Instant.ofEpochMilli(date.millisAt(timeNanos()));
+  }
+
+  void requireDateLevel() {
+    if (batch.featureLevel() < BuiltInCommand.FEATURE_LEVEL) {
+      throw new Rejection(GroupDate.LEVEL_TOO_LOW);
+    }
+  }
+
+  void correctDate(BuiltInCommand correction) {
+    put(DATE, "", GroupDate.after(storedDate(), correction, term(), timeNanos()));
+    keepChanges();
   }
 
   /** Returns the group's {@linkplain CommittedBatch#applicationLevel level} at the command. */

@@ -1,5 +1,8 @@
 package io.bowline.raft.rocksdb;
 
+import java.util.OptionalLong;
+import java.time.Instant;
+import io.bowline.raft.runtime.date.GroupDate;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Rejection;
@@ -21,7 +24,6 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -38,14 +40,13 @@ public sealed class RocksView permits RocksTransaction {
     }
   }
 
-  static final LongSupplier NO_CLOCK =
-      () -> {
-        throw new IllegalStateException("only a node's commands, timers and queries have a time");
-      };
+  /** Has one row, after the first correction of the date. */
+  static final Table<String, GroupDate> DATE =
+      new Table<>(TableId.BUILT_IN_PREFIX + "date", KeyCodec.utf8(), GroupDate.CODEC);
 
   private final Engine.Reader reader;
   private final BooleanSupplier cancelled;
-  private final LongSupplier clock;
+  private final QueryClock clock;
 
   /** The writes of earlier batches that wait for the log. They hide the stored values. */
   private final HeldRows held;
@@ -73,10 +74,10 @@ public sealed class RocksView permits RocksTransaction {
   private @Nullable TableChecker checker;
 
   RocksView(Engine.Reader reader, BooleanSupplier cancelled) {
-    this(reader, cancelled, NO_CLOCK);
+    this(reader, cancelled, QueryClock.NONE);
   }
 
-  RocksView(Engine.Reader reader, BooleanSupplier cancelled, LongSupplier clock) {
+  RocksView(Engine.Reader reader, BooleanSupplier cancelled, QueryClock clock) {
     this.clock = clock;
     this.reader = reader;
     this.cancelled = cancelled;
@@ -92,7 +93,37 @@ public sealed class RocksView permits RocksTransaction {
    */
   public long timeNanos() {
     requireUsable();
-    return clock.getAsLong();
+    return clock.timeNanos().getAsLong();
+  }
+
+  /**
+   * Returns the date, to the millisecond. A command gets its {@linkplain RocksTransaction#now exact
+   * date}. A query gets an estimate, which differs between replicas, can step back, and can be past
+   * an instant whose timer has not fired. If this host sees no majority of agreeing clocks, the
+   * estimate can lag by as long as the group was down.
+   *
+   * @throws Rejection if there is no estimate, as in a service without {@link
+   *     RocksService#usingDates}
+   */
+  public Instant now() {
+    GroupDate stored = storedDate();
+    OptionalLong agreed = clock.agreedMillis().get();
+    if (stored == null) {
+      return Instant.ofEpochMilli(agreed.orElseThrow(() -> new Rejection(GroupDate.NOT_AGREED)));
+    }
+    // The stored date lags whenever the estimate of the replicated time does.
+    return Instant.ofEpochMilli(
+        Math.max(stored.millisAt(timeNanos()), agreed.orElse(Long.MIN_VALUE)));
+  }
+
+  final @Nullable GroupDate storedDate() {
+    return get(DATE, "").orElse(null);
+  }
+
+  /** Returns null unless the leader of this term has corrected the date. */
+  final @Nullable GroupDate dateIn(long term) {
+    GroupDate stored = storedDate();
+    return stored != null && stored.term() == term ? stored : null;
   }
 
   /** Returns the key's value, or empty if the table does not contain the key. */

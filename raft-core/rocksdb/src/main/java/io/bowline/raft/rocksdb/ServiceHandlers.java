@@ -18,9 +18,10 @@ import java.util.function.BiFunction;
 record ServiceHandlers(
     SortedMap<String, CommandHandler<?, ?>> commands,
     SortedMap<String, RocksQuery<?, ?>> queries,
-    SortedMap<String, TimerHandler<?>> timers) {
+    SortedMap<String, TimerHandler<?>> timers,
+    boolean usesDates) {
   static final ServiceHandlers EMPTY =
-      new ServiceHandlers(emptySortedMap(), emptySortedMap(), emptySortedMap());
+      new ServiceHandlers(emptySortedMap(), emptySortedMap(), emptySortedMap(), false);
 
   record CommandHandler<Q, A>(CommandType<Q, A> type, BiFunction<Q, RocksTransaction, A> handler) {
     Reply apply(Command command, RocksTransaction tx) {
@@ -35,18 +36,23 @@ record ServiceHandlers(
     return new ServiceHandlers(
         plus(commands, "command", type.name(), new CommandHandler<>(type, handler)),
         queries,
-        timers);
+        timers,
+        usesDates);
+  }
+
+  ServiceHandlers usingDates() {
+    return new ServiceHandlers(commands, queries, timers, true);
   }
 
   ServiceHandlers withQuery(QueryType<?, ?> type, RocksQuery<?, ?> query) {
-    return new ServiceHandlers(commands, plus(queries, "query", type.name(), query), timers);
+    return new ServiceHandlers(commands, plus(queries, "query", type.name(), query), timers, usesDates);
   }
 
   <K> ServiceHandlers withTimers(TimerTable<K> table, BiConsumer<K, RocksTransaction> handler) {
     return new ServiceHandlers(
         commands,
         queries,
-        plus(timers, "timer table", table.name, new TimerHandler<>(table, handler)));
+        plus(timers, "timer table", table.name, new TimerHandler<>(table, handler)), usesDates);
   }
 
   private static <V> SortedMap<String, V> plus(

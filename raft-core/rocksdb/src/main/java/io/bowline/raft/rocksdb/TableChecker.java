@@ -221,7 +221,7 @@ final class TableChecker {
         return;
       } else {
         TableId id = TableId.ofKey(first.get(0).getKey());
-        if (!id.isTimerTable() || hasPendingTimer(id)) {
+        if (!id.isBuiltIn() && (!id.isTimerTable() || hasPendingTimer(id))) {
           found.add(id);
         }
         rest = rest.descending ? rest.before(id.span().start) : rest.from(id.span().end);

@@ -10,12 +10,20 @@ import io.bowline.raft.rocksdb.engine.KeySpan;
  * keys do.
  */
 record TableId(String name, boolean isTimerTable) implements Comparable<TableId> {
+  /** Starts the names of the library's own tables, and is invalid in an application's. */
+  static final String BUILT_IN_PREFIX = "$";
+
   static TableId ofKey(byte[] key) {
     int end = 0;
     while (key[end] != 0 && key[end] != '/') {
       end++;
     }
     return new TableId(new String(key, 0, end, US_ASCII), key[end] == '/');
+  }
+
+  /** Whether every service has this table without declaring it. */
+  boolean isBuiltIn() {
+    return name.startsWith(BUILT_IN_PREFIX);
   }
 
   KeySpan span() {

@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.TimerMap;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.rocksdb.engine.KeySpan;
@@ -68,8 +69,12 @@ public final class TimerTable<K> {
 
   final String name;
 
-  private TimerTable(String name, KeyCodec<K> keys) {
+  /** Whether this is a {@link DateTable}'s, whose deadlines are in milliseconds since 1970. */
+  private final boolean hasDates;
+
+  TimerTable(String name, KeyCodec<K> keys) {
     this.name = name;
+    this.hasDates = name.endsWith(DateTable.SUFFIX);
     // An application's table names cannot contain a slash.
     slots = new Table<>(name + "/slots", keys, SLOTS);
     queue =
@@ -111,12 +116,42 @@ public final class TimerTable<K> {
     tx.put(slots, key, slot);
     tx.put(queue, slot, key);
     tx.timerGaps(name).onTimerAdded(slot);
-    tx.hasSetDueTimer |= deadlineNanos <= tx.timeNanos();
+    tx.hasSetDueTimer |= deadlineNanos <= now(tx);
     Slot head = tx.get(marks, HEAD).orElse(Slot.END);
     if (slot.isBefore(head)) {
       tx.timerGaps(name).add(slot.next(), head);
       tx.put(marks, HEAD, slot);
     }
+  }
+
+  /** Returns the time in the unit of the deadlines. An unknown date is before all of them. */
+  private long now(RocksTransaction tx) {
+    if (!hasDates) {
+      return tx.timeNanos();
+    }
+    GroupDate date = tx.dateIn(tx.term());
+    return date == null ? Long.MIN_VALUE : date.millisAt(tx.timeNanos());
+  }
+
+  /** Sets a timer again, after its handler has failed. */
+  void retry(RocksTransaction tx, K key, Duration delay) {
+    if (hasDates) {
+      put(tx, key, now(tx) + delay.toMillis());
+    } else {
+      schedule(tx, key, delay);
+    }
+  }
+
+  /** Returns the replicated time of the first timer, or empty if none can fire in this term. */
+  OptionalLong nextDueTime(RocksView view, long term) {
+    OptionalLong next = nextDeadline(view);
+    if (!hasDates || next.isEmpty()) {
+      return next;
+    }
+    GroupDate date = view.dateIn(term);
+    return date == null
+        ? OptionalLong.empty()
+        : OptionalLong.of(date.timeNanosOf(next.getAsLong()));
   }
 
   /** Cancels the key's timer, if it has one. */
@@ -148,7 +183,7 @@ public final class TimerTable<K> {
    * @param limit the most timers to remove; not negative
    */
   public List<K> removeDue(RocksTransaction tx, int limit) {
-    long now = tx.timeNanos();
+    long now = now(tx);
     Optional<Slot> head = tx.get(marks, HEAD);
     if (head.isEmpty() || head.get().deadline() > now) {
       return List.of();

@@ -235,7 +235,7 @@ class RocksStateMachineTest {
               query
                   .handler(
                       new HoldingEngine(engine),
-                      RocksView.NO_CLOCK,
+                      () -> QueryClock.NONE,
                       new TableChecker(engine, DeclaredTables.NONE, false))
                   .answerer();
 

@@ -61,6 +61,10 @@ public final class FailureTracker {
     LEADER_TASK,
     /** Firing the state machine's timers. */
     TICK,
+    /** Keeping this host's wall clock close to those of a majority of the voters. */
+    CLOCK,
+    /** Finding a majority of the voters whose wall clocks agree. */
+    DATE,
     /** Loading the transport's renewed certificates. */
     CERTIFICATE_RELOAD,
     /** Using the database's tables, which do not match the service's declaration. */

@@ -52,8 +52,12 @@ public final class PendingRequestBudget {
       if (used >= limit && used > heldBytes) {
         return new Refusal.Overloaded("pending bytes of all groups", limit, used);
       }
-      add(payloadBytes + (long) count * REQUEST_BYTES);
+      charge(count, payloadBytes);
       return null;
+    }
+
+    synchronized void charge(int count, long payloadBytes) {
+      add(payloadBytes + (long) count * REQUEST_BYTES);
     }
 
     synchronized void release(int count, long payloadBytes) {

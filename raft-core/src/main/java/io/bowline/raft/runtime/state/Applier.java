@@ -51,6 +51,9 @@ public interface Applier {
      */
     int applicationLevel();
 
+    /** The feature level as of the cursor's position. */
+    int featureLevel();
+
     /** This command's bytes, read-only. */
     ByteBuffer command();
 

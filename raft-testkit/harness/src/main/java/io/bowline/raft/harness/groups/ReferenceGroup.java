@@ -1,5 +1,6 @@
 package io.bowline.raft.harness.groups;
 
+import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
@@ -59,7 +60,7 @@ final class ReferenceGroup {
     this.simulation = simulation;
     this.id = id;
     this.featureLevel =
-        1 + simulation.random("feature level of " + id).nextInt(Membership.FEATURE_LEVEL);
+        ClusterSettings.drawFeatureLevel(simulation.random("feature level of " + id));
     this.slots = new ArrayList<>(slots);
   }
 

@@ -47,7 +47,7 @@ class AutopilotTest {
 
     assertThat(cluster.bootstrap(1)).isInstanceOf(MembershipOutcome.Done.class);
     assertThat(cluster.bootstrap(1)).isInstanceOf(MembershipOutcome.Done.class);
-    assertThat(cluster.membership().settings().featureLevel()).isEqualTo(3);
+    assertThat(cluster.membership().settings().featureLevel()).isEqualTo(4);
 
     for (int host = 1; host <= 3; host++) {
       cluster.wipe(host);
