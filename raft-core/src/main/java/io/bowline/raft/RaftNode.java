@@ -1,8 +1,5 @@
 package io.bowline.raft;
 
-import io.bowline.raft.runtime.date.DateEstimateReceiver;
-import io.bowline.raft.runtime.DateCorrector;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
 import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
@@ -42,9 +39,12 @@ import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.protocol.SessionKey;
+import io.bowline.raft.runtime.DateCorrector;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.SnapshotCall;
 import io.bowline.raft.runtime.TickScheduler;
+import io.bowline.raft.runtime.date.DateEstimateReceiver;
+import io.bowline.raft.runtime.exec.BuiltInCommand;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;

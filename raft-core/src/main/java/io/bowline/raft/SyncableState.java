@@ -7,8 +7,8 @@ import java.util.concurrent.Callable;
  * A {@link DurableState} that can make its writes durable on request, so that the log can be
  * compacted without copying the state.
  *
- * <p>In a group with at least three voters from feature level 3 on, a node compacts its log after a sync
- * and stores only a small <em>metadata snapshot</em>. It calls {@link #snapshot()} only when a
+ * <p>In a group with at least three voters from feature level 3 on, a node compacts its log after a
+ * sync and stores only a small <em>metadata snapshot</em>. It calls {@link #snapshot()} only when a
  * peer, a backup or an operator needs the whole state. The database is then the node's only copy of
  * the compacted entries: if it is lost, the node needs the leader's snapshot. Other groups take
  * full snapshots as usual.

@@ -1,18 +1,18 @@
 package io.bowline.raft.rocksdb;
 
-import io.bowline.raft.model.Membership;
-import java.time.Instant;
-import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.runtime.exec.TimerFailedException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 

@@ -57,14 +57,18 @@ public final class RocksQuery<Q, A> {
     return new RocksQuery<>(type, answerer, true);
   }
 
-  QueryType.Handler<Q, A> handler(HoldingEngine engine, Supplier<QueryClock> clock, TableChecker tables) {
+  QueryType.Handler<Q, A> handler(
+      HoldingEngine engine, Supplier<QueryClock> clock, TableChecker tables) {
     return onView
         ? type.handledOnView(
             engine::openView,
             (view, request, cancelled) ->
                 answer(new RocksView(view, cancelled, clock.get()), tables, request))
         : type.handledBy(request ->
-            answer(new RocksView(engine.latestForQueries(), () -> false, clock.get()), tables, request));
+            answer(
+                new RocksView(engine.latestForQueries(), () -> false, clock.get()),
+                tables,
+                request));
   }
 
   private A answer(RocksView view, TableChecker tables, Q request) throws Exception {

@@ -167,7 +167,8 @@ public final class RocksService
 
   /**
    * Names timer tables that the service has given up on purpose. A node still refuses a database in
-   * which one has a pending timer, because only the older members would fire it. A {@link DateTable} is named {@code NAME@date} here.
+   * which one has a pending timer, because only the older members would fire it. A {@link
+   * DateTable} is named {@code NAME@date} here.
    *
    * @throws IllegalArgumentException if a name is invalid, or is already declared or retired
    */

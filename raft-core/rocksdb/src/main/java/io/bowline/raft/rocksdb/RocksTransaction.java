@@ -1,13 +1,13 @@
 package io.bowline.raft.rocksdb;
 
-import io.bowline.raft.runtime.exec.BuiltInCommand;
-import java.time.Instant;
-import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
+import io.bowline.raft.runtime.date.GroupDate;
+import io.bowline.raft.runtime.exec.BuiltInCommand;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

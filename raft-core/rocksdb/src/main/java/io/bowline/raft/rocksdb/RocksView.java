@@ -1,24 +1,24 @@
 package io.bowline.raft.rocksdb;
 
-import java.util.OptionalLong;
-import java.time.Instant;
-import io.bowline.raft.runtime.date.GroupDate;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.HeldRows;
 import io.bowline.raft.rocksdb.engine.KeySpan;
+import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.runtime.exec.UndecodableRowException;
 import io.bowline.raft.threads.QueryHeapGuard;
 import io.bowline.raft.validation.LossyWrites;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Spliterator;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;

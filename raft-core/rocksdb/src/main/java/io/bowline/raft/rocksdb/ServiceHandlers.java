@@ -45,14 +45,16 @@ record ServiceHandlers(
   }
 
   ServiceHandlers withQuery(QueryType<?, ?> type, RocksQuery<?, ?> query) {
-    return new ServiceHandlers(commands, plus(queries, "query", type.name(), query), timers, usesDates);
+    return new ServiceHandlers(
+        commands, plus(queries, "query", type.name(), query), timers, usesDates);
   }
 
   <K> ServiceHandlers withTimers(TimerTable<K> table, BiConsumer<K, RocksTransaction> handler) {
     return new ServiceHandlers(
         commands,
         queries,
-        plus(timers, "timer table", table.name, new TimerHandler<>(table, handler)), usesDates);
+        plus(timers, "timer table", table.name, new TimerHandler<>(table, handler)),
+        usesDates);
   }
 
   private static <V> SortedMap<String, V> plus(

@@ -1,9 +1,9 @@
 package io.bowline.raft.rocksdb;
 
-import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.TimerMap;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.rocksdb.engine.KeySpan;
+import io.bowline.raft.runtime.date.GroupDate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -51,8 +51,7 @@ public record BuiltInCommand(Kind kind, Payload payload) {
     byte[] bytes = (byte[]) typed.request(typed.type());
     for (Kind kind : Kind.values()) {
       if (kind.code == bytes[0]) {
-        return new BuiltInCommand(
-            kind, Payload.of(Arrays.copyOfRange(bytes, 1, bytes.length)));
+        return new BuiltInCommand(kind, Payload.of(Arrays.copyOfRange(bytes, 1, bytes.length)));
       }
     }
     throw new IllegalArgumentException("a built-in command has the unknown kind " + bytes[0]);

@@ -93,6 +93,8 @@ class HostMessageCodecTest {
               NONCE, null, HostMessage.PlacementState.OPENING, null, List.of()),
           PLACEMENT,
           new HostMessage.Invitation(GROUP),
+          new HostMessage.ClockRequest(NONCE),
+          new HostMessage.ClockReply(NONCE, -5),
           new HostMessage.RootReport(GROUP, new FoundingId(1, 2), true),
           new HostMessage.FindReplica(4, GROUP, 7),
           new HostMessage.Reply(2, HostResult.failed("no")));

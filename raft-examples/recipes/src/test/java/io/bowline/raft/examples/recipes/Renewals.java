@@ -63,7 +63,8 @@ final class Renewals {
   static boolean subscribe(Signup in, RocksTransaction tx) {
     boolean isNew = tx.get(PLANS, in.customer()).isEmpty();
     if (isNew) {
-      tx.put(PLANS, in.customer(), new Plan(LocalDate.ofInstant(tx.now(), in.zone()), in.zone(), 0));
+      tx.put(
+          PLANS, in.customer(), new Plan(LocalDate.ofInstant(tx.now(), in.zone()), in.zone(), 0));
       renew(in.customer(), tx);
     }
     return isNew;

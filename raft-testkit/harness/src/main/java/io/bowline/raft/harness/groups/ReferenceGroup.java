@@ -1,12 +1,12 @@
 package io.bowline.raft.harness.groups;
 
-import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.util.ArrayList;
