@@ -56,7 +56,8 @@ import org.junit.jupiter.params.provider.CsvSource;
   "848ca5ec, 3",
   "4eb4bbc8, 3",
   "712cc152, 3",
-  "e1caec45, 3"
+  "e1caec45, 3",
+  "2b2b76ac, 3"
 })
 class GoldenDataTest {
   private static final NodeId N1 = NodeId.of("n1");

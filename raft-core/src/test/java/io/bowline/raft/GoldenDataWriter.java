@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -91,7 +92,7 @@ final class GoldenDataWriter {
     ConcatenatingStateMachine.Durable machine = new ConcatenatingStateMachine.Durable();
     try (GoldenDataHost n1 = new GoldenDataHost(network, "n1");
         OutputStream backup = Files.newOutputStream(output.resolve("backup"))) {
-      writeHistory(n1, n1.group(GROUP, machine).directory(output.resolve("group")), backup);
+      writeHistory(n1, () -> n1.group(GROUP, machine).directory(output.resolve("group")), backup);
     }
     machine.save(output.resolve("durable-state.txt"));
     StorageProvider copy =
@@ -106,9 +107,10 @@ final class GoldenDataWriter {
           SnapshotConfig.defaults().withCompression(SnapshotCompression.deflate(6));
       writeHistory(
           n1,
-          n1.group(GROUP, new ConcatenatingStateMachine())
-              .storage(directory.place(GROUP))
-              .snapshots(deflate),
+          () ->
+              n1.group(GROUP, new ConcatenatingStateMachine())
+                  .storage(directory.place(GROUP))
+                  .snapshots(deflate),
           OutputStream.nullOutputStream());
       joinFromSnapshot(n1, directory);
 
@@ -219,8 +221,9 @@ final class GoldenDataWriter {
    * backup, restarts the node, and commits "c", "d" and "e".
    */
   private void writeHistory(
-      GoldenDataHost n1, GroupBuilder<String, String> group, OutputStream backup) throws Exception {
-    try (RaftNode<String, String> node = group.bootstrap(alone("n1"))) {
+      GoldenDataHost n1, Supplier<GroupBuilder<String, String>> group, OutputStream backup)
+      throws Exception {
+    try (RaftNode<String, String> node = group.get().bootstrap(alone("n1"))) {
       GoldenDataHost.read(node);
       commit(node, "a");
       commitInNewSession(n1, node, SNAPSHOT_SESSION, "b");
@@ -229,7 +232,7 @@ final class GoldenDataWriter {
       assertThat(node.snapshot().join()).isInstanceOf(SnapshotOutcome.Taken.class);
       node.admin().backup(backup).join();
     }
-    try (RaftNode<String, String> node = group.resume()) {
+    try (RaftNode<String, String> node = group.get().resume()) {
       GoldenDataHost.read(node);
       addLearner(node, "n3");
       requireDone(node.admin().removeLearner(NodeId.of("n2")));

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * a released build. As with {@link GoldenDataTest}, never regenerate the data.
  */
 @ParameterizedClass
-@ValueSource(strings = {"4eb4bbc8", "712cc152", "e1caec45"})
+@ValueSource(strings = {"4eb4bbc8", "712cc152", "e1caec45", "2b2b76ac"})
 class GoldenImportTest {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final GoldenDataHost n1;

@@ -37,7 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
       "848ca5ec",
       "4eb4bbc8",
       "712cc152",
-      "e1caec45"
+      "e1caec45",
+      "2b2b76ac"
     })
 class GoldenJournalsTest {
   private final LoopbackNetwork network = new LoopbackNetwork();

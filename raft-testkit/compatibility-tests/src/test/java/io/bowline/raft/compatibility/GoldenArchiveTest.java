@@ -20,7 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("slow")
 @ParameterizedClass
-@ValueSource(strings = {"bf041975", "8074054a", "848ca5ec", "4eb4bbc8", "712cc152", "e1caec45"})
+@ValueSource(
+    strings = {"bf041975", "8074054a", "848ca5ec", "4eb4bbc8", "712cc152", "e1caec45", "2b2b76ac"})
 class GoldenArchiveTest {
   private final String release;
   @TempDir Path data;

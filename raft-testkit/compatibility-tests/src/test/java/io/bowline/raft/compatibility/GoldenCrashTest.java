@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class GoldenCrashTest {
   @ParameterizedTest
-  @ValueSource(strings = {"712cc152", "e1caec45"})
+  @ValueSource(strings = {"712cc152", "e1caec45", "2b2b76ac"})
   void killedGroupKeepsEveryAcknowledgedWrite(String release, @TempDir Path data) throws Exception {
     ReleasedBuild.unzip(Path.of("src/test/resources/golden", release + "-killed.zip"), data);
 

@@ -43,7 +43,8 @@ import org.rocksdb.RocksDB;
       "848ca5ec",
       "4eb4bbc8",
       "712cc152",
-      "e1caec45"
+      "e1caec45",
+      "2b2b76ac"
     })
 class GoldenDatabaseTest {
   /** A table file ends with a checksum type, 40 bytes, the format version and a magic number. */

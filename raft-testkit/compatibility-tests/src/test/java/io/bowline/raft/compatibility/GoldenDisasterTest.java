@@ -25,7 +25,14 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("slow")
 @ParameterizedClass
-@CsvSource({"d79d6d01, GROUP", "d79d6d01, HOST", "e1caec45, GROUP", "e1caec45, HOST"})
+@CsvSource({
+  "d79d6d01, GROUP",
+  "d79d6d01, HOST",
+  "e1caec45, GROUP",
+  "e1caec45, HOST",
+  "2b2b76ac, GROUP",
+  "2b2b76ac, HOST"
+})
 class GoldenDisasterTest {
   private final String release;
   private final Layout layout;

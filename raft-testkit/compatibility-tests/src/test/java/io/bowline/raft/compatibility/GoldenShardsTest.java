@@ -27,7 +27,8 @@ class GoldenShardsTest {
         "848ca5ec",
         "4eb4bbc8",
         "712cc152",
-        "e1caec45"
+        "e1caec45",
+        "2b2b76ac"
       })
   void placedGroupsContinueWithTheirTypedCommandsAndTimers(String release, @TempDir Path data)
       throws Exception {
