@@ -4,6 +4,7 @@ import io.bowline.raft.core.Effect;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.Peer;
+import io.bowline.raft.runtime.compare.ReplicaComparator;
 import io.bowline.raft.runtime.handshake.HandshakeStage;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.runtime.peer.PeerAddresses;
@@ -27,6 +28,7 @@ final class StateChangeHandler {
   private final NodeLifecycle lifecycle;
   private final NodeObserver observer;
   private final LeaderServices leaderServices;
+  private final ReplicaComparator comparator;
 
   StateChangeHandler(
       Incarnation incarnation,
@@ -37,7 +39,8 @@ final class StateChangeHandler {
       HealthMonitor health,
       NodeLifecycle lifecycle,
       NodeObserver observer,
-      LeaderServices leaderServices) {
+      LeaderServices leaderServices,
+      ReplicaComparator comparator) {
     this.incarnation = incarnation;
     this.peers = peers;
     this.handshake = handshake;
@@ -47,6 +50,7 @@ final class StateChangeHandler {
     this.lifecycle = lifecycle;
     this.observer = observer;
     this.leaderServices = leaderServices;
+    this.comparator = comparator;
   }
 
   void handle(Effect effect) {
@@ -55,6 +59,9 @@ final class StateChangeHandler {
         observer.onRoleChanged(change, peers.addressOf(change.leader()));
         health.setLeaderKnown(change.leader() != null);
         leaderServices.onRoleChanged();
+        if (change.leader() != null) {
+          comparator.onLeaderKnown();
+        }
       }
       case Effect.MembershipChanged change -> {
         peers.setMembership(change.membership());

@@ -64,6 +64,11 @@ final class CoreState {
   private Input.StateLost loss = new Input.StateLost(false, 0);
   private Input.DatabaseDamaged damage = new Input.DatabaseDamaged(false, false);
   private boolean isOutvoted;
+  private Input.PeersCompared compared = new Input.PeersCompared(List.of(), List.of());
+
+  /** The current leader, or the previous one while none is known. */
+  private @Nullable NodeId latestLeader;
+
   private long applied;
   private boolean isStateMachineOverloaded;
   private @Nullable Contradiction contradiction;
@@ -256,6 +261,23 @@ final class CoreState {
 
   boolean isOutvoted() {
     return isOutvoted;
+  }
+
+  /**
+   * Returns whether a follower is outvoted and has a state. Such a follower always declines
+   * leadership, so its heartbeat replies correct a report that is out of date.
+   */
+  boolean isOutvoted(FollowerProgress follower) {
+    return follower.declinesLeadership() && compared.outvoted().contains(follower.peer());
+  }
+
+  void setComparedPeers(Input.PeersCompared peers) {
+    compared = peers;
+  }
+
+  /** Returns whether clients would see other data if this replica succeeded the latest leader. */
+  boolean differsFromLeader() {
+    return latestLeader != null && compared.differing().contains(latestLeader);
   }
 
   /** Returns whether this replica needs a snapshot even if its log matches the leader's. */
@@ -469,6 +491,9 @@ final class CoreState {
 
   /** Emits {@link Effect.RoleChanged} if the role, term or leader has changed. */
   void notifyRole(NodeRole role, @Nullable NodeId leader) {
+    if (leader != null) {
+      latestLeader = leader;
+    }
     if (role != lastRoleChange.role()
         || term() != lastRoleChange.term()
         || !Objects.equals(leader, lastRoleChange.leader())) {

@@ -202,6 +202,14 @@ public sealed interface Input {
   /** Reports whether a majority has found that this replica diverged (protocol.md rule 45). */
   record Outvoted(boolean outvoted) implements Input {}
 
+  /**
+   * Reports what the comparisons have shown about the other members (protocol.md rule 45).
+   *
+   * @param differing the members that differ from this replica, and have no majority against them
+   * @param outvoted the members whose latest report says that they are outvoted
+   */
+  record PeersCompared(List<NodeId> differing, List<Peer> outvoted) implements Input {}
+
   /** Reports that a snapshot for a peer could not be written or read (protocol.md rule 18). */
   record PeerSnapshotFailed() implements Input {}
 

@@ -2,10 +2,10 @@ package io.bowline.raft.core;
 
 /**
  * Decides whether this replica declines leadership, which its heartbeat replies tell the leader
- * (protocol.md rule 18). A replica declines while it is drained, outvoted or has a damaged
- * database, and for a period after it could not replicate, store entries promptly, keep up with
- * requests or write a peer's snapshot as leader. Other nodes cannot detect these reasons, because
- * such a replica follows normally.
+ * (protocol.md rule 18). A replica declines while it is drained, is outvoted, differs from its
+ * leader or has a damaged database, and for a period after it could not replicate, store entries
+ * promptly, keep up with requests or write a peer's snapshot as leader. Other nodes cannot detect
+ * these reasons, because such a replica follows normally.
  *
  * <p>Declining is a preference. The replica still votes, and it leads if no other voter can.
  */
@@ -44,8 +44,7 @@ final class LeadershipWillingness {
   /** Returns whether this replica should let the other voters campaign first. */
   boolean isLastResort() {
     // A replica without state cannot lead at all, which it reports in another way.
-    return isDrained
-        || ((state.isDatabaseDamaged() || state.isOutvoted()) && !state.hasLostState());
+    return isDrained || ((state.isDatabaseDamaged() || hasDiverged()) && !state.hasLostState());
   }
 
   /** Returns whether the drain is so recent that the leader may not have heard of it. */
@@ -73,6 +72,10 @@ final class LeadershipWillingness {
    * only then, or the leader would keep an outdated answer for as long as the group is idle.
    */
   boolean isLastReportFinal() {
-    return declinedInLastReply == (isDrained || state.isOutvoted());
+    return declinedInLastReply == (isDrained || hasDiverged());
+  }
+
+  private boolean hasDiverged() {
+    return state.isOutvoted() || state.differsFromLeader();
   }
 }

@@ -12,6 +12,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Origin;
 import io.bowline.raft.model.Peer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -306,6 +307,11 @@ final class MembershipChangeDriver {
    */
   private boolean keepsGroupAvailable(
       PendingMembershipChange pending, ReconfigurationPlanner next) {
+    Refused diverged = checkOutvoted(next);
+    if (diverged != null) {
+      end(pending, refusal(pending, diverged));
+      return false;
+    }
     List<FollowerProgress> lagging = new ArrayList<>();
     for (Peer promoted : next.promoted()) {
       FollowerProgress learner = replicator.peer(promoted);
@@ -343,6 +349,32 @@ final class MembershipChangeDriver {
           new Refused(Reason.NOT_CAUGHT_UP, lags + ": allow more time, or force the change"));
     }
     return lagging.isEmpty() && passesTentativeCheck(pending, checkNewQuorum(next));
+  }
+
+  /**
+   * Returns a refusal if the change promotes an outvoted learner, or leaves no majority of voters
+   * that serve clients (protocol.md rule 45).
+   */
+  private @Nullable Refused checkOutvoted(ReconfigurationPlanner next) {
+    List<Peer> outvoted = next.voters().stream().filter(this::isOutvoted).toList();
+    if (next.isOneStep()
+        || (2 * outvoted.size() < next.voters().size()
+            && Collections.disjoint(outvoted, next.promoted()))) {
+      return null;
+    }
+    return new Refused(
+        Reason.DIVERGED,
+        "the outvoted replicas "
+            + outvoted.stream().map(Peer::id).toList()
+            + " must not be promoted, or be half of the voters: replace them first, as"
+            + " docs/operations/diverged.md describes");
+  }
+
+  private boolean isOutvoted(Peer member) {
+    FollowerProgress follower = replicator.peer(member);
+    return follower == null
+        ? member.equals(state.selfPeer()) && state.isOutvoted()
+        : state.isOutvoted(follower);
   }
 
   /**

@@ -145,6 +145,7 @@ public final class RaftCore {
           become(new Follower(state, null)); // timers and leader tasks start only with a new term
         }
       }
+      case Input.PeersCompared in -> state.setComparedPeers(in);
       case Input.PeerSnapshotFailed _ -> {
         if (role instanceof Leader leader) {
           leader.onPeerSnapshotFailed();

@@ -196,6 +196,9 @@ final class Replicator {
       return; // the snapshot would spread the disputed state, and so outvote the other side
     }
     SnapshotSendState snapshot = peer.snapshot();
+    if (state.isOutvoted(peer) && !snapshot.isRequestedByFollower(state.now())) {
+      return; // the follower would drop every chunk, while the open transfer pins this leader's log
+    }
     long limit = Math.min(peer.window().bytes(), state.config.maxInflightBytes());
     long requested =
         snapshot.isRequestedByFollower(state.now()) ? Math.max(1, snapshot.requiredIndex()) : 0;

@@ -24,7 +24,7 @@ public enum ServingProblem {
    * able to serve, but should not be chosen to lead.
    */
   DECLINES_LEADERSHIP(
-      "declines leadership because it is drained, is outvoted, has a damaged database or recently"
+      "declines leadership because it is drained, has diverged, has a damaged database or recently"
           + " failed as leader",
       true,
       true);

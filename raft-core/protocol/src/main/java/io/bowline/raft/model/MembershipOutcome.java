@@ -76,8 +76,8 @@ public sealed interface MembershipOutcome {
      */
     NO_QUORUM,
     /**
-     * The change raises a level, which rules out a rollback, but the leader knows that replicas
-     * differ. Forcing the change skips this check.
+     * The leader knows that replicas differ, and the change raises a level, promotes an outvoted
+     * learner, or leaves at least half of the voters outvoted. Forcing the change skips this check.
      */
     DIVERGED,
     /** The member already has the requested address. */

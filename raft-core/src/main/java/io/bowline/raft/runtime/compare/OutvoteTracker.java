@@ -75,6 +75,14 @@ final class OutvoteTracker {
     return disputedIndex;
   }
 
+  /** Returns the members whose latest report has this status. */
+  List<Peer> membersWith(Status reported) {
+    return witnesses.entrySet().stream()
+        .filter(known -> known.getValue().status() == reported)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
   /** Forgets all reports. The replica is outvoted at the index, or trusted if that is 0. */
   void reset(long outvotedIndex) {
     witnesses.clear();

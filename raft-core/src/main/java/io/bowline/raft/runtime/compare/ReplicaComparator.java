@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime.compare;
 
+import io.bowline.raft.core.Input.PeersCompared;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Member;
@@ -80,6 +81,9 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   /** Told whether the replica is outvoted, at each change. Runs under the lock. */
   private final Consumer<Boolean> onOutvoted;
 
+  /** Told what is known of the other members, at each change. Runs under the lock. */
+  private final Consumer<PeersCompared> onPeersCompared;
+
   /** The disputed index when this replica was outvoted, or 0. Written under the lock. */
   private volatile long outvotedIndex;
 
@@ -104,6 +108,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   private HashReport.@Nullable State state;
   private long intervalNanos;
   private long delayNanos;
+  private PeersCompared publishedPeers = new PeersCompared(List.of(), List.of());
 
   /** The first index of the window that was unfinished in the last report. */
   private long unsentIndex;
@@ -124,7 +129,8 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
       GuardedEnvironment environment,
       NodeMetrics metrics,
       EventFeed events,
-      Consumer<Boolean> onOutvoted) {
+      Consumer<Boolean> onOutvoted,
+      Consumer<PeersCompared> onPeersCompared) {
     this.self = self;
     this.applicationLevel = applicationLevel;
     this.hashes = hashes;
@@ -135,6 +141,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     this.events = events;
     this.marks = marks;
     this.onOutvoted = onOutvoted;
+    this.onPeersCompared = onPeersCompared;
     this.votes = new OutvoteTracker(self);
     this.random = environment.random("replica comparison");
     this.stateId = random.nextLong();
@@ -208,6 +215,13 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     state = hashed;
     clearIfStateIsShared();
     inBackground(this::sendReport);
+  }
+
+  /** Tells a new leader at once if this replica is outvoted, because a restart forgets that. */
+  public void onLeaderKnown() {
+    if (isOutvoted()) {
+      inBackground(this::sendReport);
+    }
   }
 
   private synchronized void startTimer() {
@@ -289,6 +303,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     votes.onReport(peer, report, differing, membership.get(), stateId);
     clearIfStateIsShared();
     publishVerdict();
+    publishPeers();
     boolean owesAnswer = before == Status.TRUSTED && report.standing().status() != Status.TRUSTED;
     if (votes.status() != before || owesAnswer) {
       inBackground(this::sendReport);
@@ -414,6 +429,20 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     differences = next;
     if (differences().size() != diverged) {
       inBackground(this::publishGauge);
+    }
+    publishPeers();
+  }
+
+  private void publishPeers() {
+    List<NodeId> differing =
+        votes.membersWith(Status.TRUSTED).stream()
+            .map(Peer::id)
+            .filter(differences()::containsKey)
+            .toList();
+    PeersCompared peers = new PeersCompared(differing, votes.membersWith(Status.OUTVOTED));
+    if (!peers.equals(publishedPeers)) {
+      publishedPeers = peers;
+      onPeersCompared.accept(peers);
     }
   }
 

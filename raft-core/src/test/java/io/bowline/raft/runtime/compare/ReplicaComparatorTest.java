@@ -58,7 +58,8 @@ class ReplicaComparatorTest {
           guarded,
           RecordedMetrics.reportingTo(metrics),
           EventFeeds.recordingTo(events, guarded),
-          verdicts::add);
+          verdicts::add,
+          peers -> {});
 
   ReplicaComparatorTest() throws IOException {}
 

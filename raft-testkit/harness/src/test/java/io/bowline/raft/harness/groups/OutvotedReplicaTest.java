@@ -16,10 +16,12 @@ import io.bowline.raft.harness.groups.DamageCluster.Layout;
 import io.bowline.raft.harness.groups.DamageCluster.Machine;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.TransferOutcome;
+import io.bowline.raft.protocol.Message;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -357,6 +359,116 @@ class OutvotedReplicaTest {
 
     assertThat(counters[odd.slot].count).isNotEqualTo(cluster.acknowledged(GROUP));
     assertThat(outvoted()).containsExactly(odd);
+  }
+
+  /** An open transfer would keep the leader from compacting its log. */
+  @Test
+  void leaderOpensNoTransferToAnOutvotedReplicaThatLags() {
+    start();
+    Machine odd = outvoteLeader();
+    odd.crash();
+    compact();
+    odd.start();
+    run(130);
+    assertThat(sendsSnapshotWithin(60)).isFalse();
+
+    // The next leader has forgotten the verdict, and the next regular report is up to a minute off.
+    cluster.machines.stream().filter(one -> !one.equals(odd)).forEach(Machine::start);
+    run(5);
+    assertThat(sendsSnapshotWithin(60)).isFalse();
+  }
+
+  private boolean sendsSnapshotWithin(int seconds) {
+    boolean[] sends = {false};
+    cluster.network.onSend(
+        (group, to, message) -> sends[0] |= message instanceof Message.SnapshotChunk);
+    run(seconds);
+    return sends[0];
+  }
+
+  @Test
+  void outvotedLearnerIsPromotedOnlyOnceItsStateIsFoundEqual() {
+    start();
+    Machine leader = cluster.leader(GROUP);
+    RaftAdmin admin = leader.node(GROUP).admin();
+    Machine odd = anotherThan(leader);
+    assertThat(cluster.get(() -> admin.demote(odd.id))).isInstanceOf(MembershipOutcome.Done.class);
+    fee = slot -> slot == odd.slot ? 30 : 0;
+    add(GROUP);
+    cluster.await("the learner is outvoted", () -> outvoted().contains(odd));
+    run(1);
+
+    assertThat(cluster.get(() -> admin.promote(odd.id)))
+        .asString()
+        .contains("DIVERGED", odd.id.value(), "diverged.md");
+
+    counters[odd.slot].count = counters[leader.slot].count;
+    compareStates();
+    assertThat(cluster.get(() -> admin.promote(odd.id))).isInstanceOf(MembershipOutcome.Done.class);
+  }
+
+  @Test
+  void autopilotLeavesNoMajorityOfOutvotedVoters() {
+    AutopilotCluster piloted = new AutopilotCluster(Layout.GROUP_DIRECTORY, 1);
+    cluster = piloted.hosts;
+    cluster.stateMachines = (group, slot) -> new Counter(slot);
+    piloted.settings = config -> config.withVoters(5);
+    piloted.list(1, 2, 3, 4, 5);
+    piloted.start(4, 5);
+    piloted.form();
+    run(2);
+    fee = slot -> slot < 2 ? 30 : 0;
+    add(GROUP);
+    cluster.await("n1 and n2 are outvoted", () -> outvoted().size() == 2);
+    run(130);
+
+    piloted.list(1, 2, 3);
+    piloted.start(3, 4, 5); // so that no possible leader remembers the verdicts
+    run(90);
+    assertThat(piloted.members()).isEqualTo("n1 n2 n3 n4 n5");
+    assertThat(piloted.plan().blockedBy().orElseThrow()).contains("n1, n2", "diverged.md");
+
+    piloted.list(2, 3, 4);
+    piloted.awaitMembers("(n1) n2 n3 n4 (n5)");
+  }
+
+  @Test
+  void voterThatDiffersFromItsLeaderLeadsOnlyIfNoOtherCan() {
+    start();
+    Machine first = cluster.leader(GROUP);
+    fee = slot -> slot;
+    add(GROUP);
+    run(70);
+    assertThat(outvoted()).isEmpty();
+
+    RaftAdmin admin = first.node(GROUP).admin();
+    assertThat(cluster.get(() -> admin.transfer(anotherThan(first).id)))
+        .asString()
+        .contains("Refused", "declines leadership");
+
+    first.crash();
+    assertThat(add(GROUP).hasReply()).isTrue();
+  }
+
+  @Test
+  void twoVotersThatDifferKeepTheirLeaderAcrossElections() {
+    cluster = new DamageCluster(1, Layout.GROUP_DIRECTORY, 2, 1);
+    start();
+    Machine first = cluster.leader(GROUP);
+    fee = slot -> slot;
+    add(GROUP);
+    run(70);
+
+    for (int election = 0; election < 8; election++) {
+      cluster.network.block(0, 1, true);
+      cluster.network.block(1, 0, true);
+      cluster.await("the leader steps down", () -> !first.node(GROUP).isLeader());
+      cluster.network.block(0, 1, false);
+      cluster.network.block(1, 0, false);
+      assertThat(cluster.leader(GROUP)).isSameAs(first);
+      add(GROUP);
+      run(1);
+    }
   }
 
   @Test
