@@ -9,7 +9,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.testkit.ShrinkTimerExamples.FailingProperty;
 import io.bowline.raft.testkit.ShrinkTimerExamples.FailingSimTest;
 import io.bowline.raft.testkit.ShrinkTimerExamples.SlowlyShrinkingProperty;
+import io.bowline.raft.testkit.faults.FaultSchedule;
 import io.bowline.raft.testkit.jqwik.RaftProperty;
+import io.bowline.raft.testkit.report.ReportLines;
+import io.bowline.raft.testkit.shrink.CampaignFailure;
+import io.bowline.raft.testkit.shrink.Shrinker;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the timer that prints a run's failure if the search for a shorter one hangs. */
+/** Tests what happens if the search for a shorter failure takes long, or hangs. */
 class ShrinkTimerTest {
   @BeforeEach
   void forgetTimers() {
@@ -52,5 +56,18 @@ class ShrinkTimerTest {
         StandardError.of(() -> assertThatThrownBy(() -> RaftProperty.run(PLAN, service(true))));
 
     assertThat(printed).contains("Still shrinking", "MODEL broken at step", "was answered 2");
+  }
+
+  @Test
+  void shrinkerThatIsOutOfTimeReturnsTheRecordedPlan() {
+    RunPlan plan = PLAN.withNodes(3).withSchedule(FaultSchedule.parse("1s for 1s Crash node=n1"));
+    var found = new CampaignFailure(plan, "MODEL", 0, "found");
+
+    Shrinker.Shrunk cut = new Shrinker(found, service(false), 3, () -> true).shrink();
+    Shrinker.Shrunk whole = new Shrinker(found, service(false), 3, () -> false).shrink();
+
+    assertThat(cut.reproduced()).isTrue();
+    assertThat(ReportLines.faultCount(cut.failure().plan())).isEqualTo(1);
+    assertThat(ReportLines.faultCount(whole.failure().plan())).isZero();
   }
 }

@@ -6,10 +6,10 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 
 /** Captures the warnings that the testkit prints. */
-final class StandardError {
+public final class StandardError {
   private StandardError() {}
 
-  static String of(Runnable action) {
+  public static String of(Runnable action) {
     PrintStream console = System.err;
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     System.setErr(new PrintStream(output, true, UTF_8));

@@ -98,8 +98,8 @@ public @interface SimTest {
 
   /**
    * The maximum number of extra runs spent on reducing a failure to the fewest faults that cause
-   * it, 0 to 500. Zero disables this shrinking, and the search for the few commands that show the
-   * bug.
+   * it, 0 to 500. They also end after 30 s of CPU time. Zero disables this shrinking, and the
+   * search for the few commands that show the bug.
    */
   int shrinking() default 150;
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -28,9 +29,10 @@ public final class Shrinker {
 
   private final CampaignFailure found;
   private final Function<RunPlan, ReplayResult> replayer;
-  private final int maxReplays;
+  private final BooleanSupplier isOutOfTime;
   private final Consumer<String> progress;
   private final Set<String> tried = new LinkedHashSet<>();
+  private int maxReplays;
   private RunPlan smallest;
   private CampaignFailure failure;
   private long operations;
@@ -40,31 +42,38 @@ public final class Shrinker {
    * Creates a shrinker for a failure with a user-supplied service.
    *
    * @param maxReplays the maximum number of replays, capped at {@link #MAX_REPLAYS}
-   * @param progress receives one line per replay
+   * @param isOutOfTime asked after each candidate; true ends the search
    */
   public Shrinker(
       CampaignFailure found,
       Application<?, ?> application,
       int maxReplays,
-      Consumer<String> progress) {
+      BooleanSupplier isOutOfTime) {
     this(
         found,
         plan -> ReplayResult.of(plan, application),
         Math.min(maxReplays, MAX_REPLAYS),
-        progress);
+        isOutOfTime,
+        progress -> {});
   }
 
-  /** Creates a shrinker that runs each plan with {@code replayer}. */
+  /**
+   * Creates a shrinker that runs each plan with {@code replayer}.
+   *
+   * @param progress receives one line per replay
+   */
   public Shrinker(
       CampaignFailure found, Function<RunPlan, ReplayResult> replayer, Consumer<String> progress) {
-    this(found, replayer, MAX_REPLAYS, progress);
+    this(found, replayer, MAX_REPLAYS, () -> false, progress);
   }
 
   private Shrinker(
       CampaignFailure found,
       Function<RunPlan, ReplayResult> replayer,
       int maxReplays,
+      BooleanSupplier isOutOfTime,
       Consumer<String> progress) {
+    this.isOutOfTime = isOutOfTime;
     this.found = found;
     this.replayer = replayer;
     this.maxReplays = maxReplays;
@@ -274,6 +283,9 @@ public final class Shrinker {
             smallest.nodes(),
             smallest.clients(),
             ReportLines.faultCount(smallest)));
+    if (isOutOfTime.getAsBoolean()) {
+      maxReplays = replays;
+    }
     return same;
   }
 }

@@ -3,8 +3,12 @@ package io.bowline.raft.testkit.values;
 import static java.util.stream.Collectors.joining;
 
 import io.bowline.raft.logging.ControlCharacters;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +19,12 @@ public final class ValueText {
 
   /** The number of characters shown on each side of a difference. */
   private static final int CONTEXT_CHARS = 40;
+
+  /** The difference between two shorter values is easy to see. */
+  private static final int SHORT_VALUE_CHARS = 2 * CONTEXT_CHARS;
+
+  /** Matches a field's name, as in {@code total=}, or a bracket or comma. */
+  private static final Pattern STRUCTURE = Pattern.compile("\\b(\\w{1,40})=|[\\[\\](){},]");
 
   /** Marks the text of an array, or of a class without {@code toString}. */
   private static final Pattern IDENTITY_HASH = Pattern.compile("@[0-9a-f]{1,8}(?![\\w.@-])");
@@ -40,22 +50,46 @@ public final class ValueText {
     return kept.lines().map(ControlCharacters::escape).collect(joining("\n"));
   }
 
-  /**
-   * Returns a clause that shows where two values differ, or "" if their printable texts show it.
-   */
+  /** Returns a clause that shows where two long values first differ, and otherwise "". */
   public static String difference(@Nullable Object first, @Nullable Object second) {
     String a = whole(first);
     String b = whole(second);
     int at = Arrays.mismatch(a.toCharArray(), b.toCharArray());
-    return at < MAX_VALUE_CHARS - CONTEXT_CHARS
-            || Math.max(a.length(), b.length()) <= MAX_VALUE_CHARS
-        ? ""
-        : "; they differ at character " + at + ": " + around(a, at) + " against " + around(b, at);
+    if (at < 0 || Math.max(a.length(), b.length()) <= SHORT_VALUE_CHARS) {
+      return "";
+    }
+    String field = fieldAt(a, at);
+    if (field.isEmpty() && at < CONTEXT_CHARS) {
+      return ""; // The starts of their texts show it.
+    }
+    return "; they first differ "
+        + (field.isEmpty() ? "at character " + at : "in " + printable(field))
+        + (": " + around(a, at) + " against " + around(b, at));
+  }
+
+  /**
+   * Returns the path of the field that contains a position, such as {@code lines.cents}. It reads
+   * the text and not the value, because a user's {@code toString} may hide a secret.
+   */
+  private static String fieldAt(String text, int at) {
+    List<String> path = new ArrayList<>(List.of(""));
+    Matcher token = STRUCTURE.matcher(text).region(0, at);
+    while (token.find()) {
+      if ("[({".contains(token.group())) {
+        path.add("");
+      } else if ("])}".contains(token.group()) && path.size() > 1) {
+        path.removeLast();
+      } else {
+        path.set(path.size() - 1, Objects.requireNonNullElse(token.group(1), ""));
+      }
+    }
+    return path.stream().filter(name -> !name.isEmpty()).collect(joining("."));
   }
 
   private static String around(String text, int at) {
+    int start = Math.max(0, at - CONTEXT_CHARS);
     int end = Math.min(text.length(), at + CONTEXT_CHARS);
-    return "'..." + printable(text.substring(at - CONTEXT_CHARS, end)) + "'";
+    return (start == 0 ? "'" : "'...") + printable(text.substring(start, end)) + "'";
   }
 
   private static String whole(@Nullable Object value) {

@@ -40,6 +40,32 @@ final class Examples {
     }
   }
 
+  /** Its calls fail by themselves, but its clients make them only after a node has restarted. */
+  static class BrokenAfterRestart {
+    private boolean hasRestarted;
+
+    @SimTest(
+        seeds = 1,
+        firstSeed = 1,
+        nodes = 1,
+        clients = 1,
+        seconds = 4,
+        shrinking = 3,
+        schedule = "2s for 0.1s Crash node=n1")
+    void moneyIsKept(SimCluster cluster) {
+      cluster.run(
+          BankStateMachine.service(
+                  () -> {
+                    hasRestarted = true;
+                    return new BankStateMachine.OverCrediting();
+                  })
+              .asking((random, serial) -> {
+                hasRestarted &= serial > 1;
+                return hasRestarted ? 10L : 1L;
+              }));
+    }
+  }
+
   static class BrokenInItself {
     @SimTest(seeds = 2, nodes = 1, seconds = 1)
     void nobodyAsks(SimCluster cluster) {
