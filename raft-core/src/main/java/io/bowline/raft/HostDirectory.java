@@ -16,9 +16,7 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.shared.SharedLog;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.SortedSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
@@ -140,19 +138,6 @@ public final class HostDirectory {
     return GroupsOutcome.of(replicas.resumeAll(progress), callbacks);
   }
 
-  /**
-   * Opens the given groups with {@link GroupBuilder#bootstrapOrResume}, at the same pace as {@link
-   * #resumeAll}. Use it for the first start only.
-   *
-   * @param initial the initial members of each group
-   * @param progress receives the number of groups processed so far, on a host thread
-   * @return the groups that failed to open; all others are running
-   */
-  public CompletableFuture<GroupsOutcome<GroupId>> bootstrapOrResumeAll(
-      Map<GroupId, Membership> initial, IntConsumer progress) {
-    return GroupsOutcome.of(replicas.bootstrapOrResumeAll(initial, progress), callbacks);
-  }
-
   private record FactoryAdapter(RaftHost host, GroupFactory factory, SharedLog log)
       implements ReplicaDirectory.Application {
     @Override
@@ -166,18 +151,8 @@ public final class HostDirectory {
 
     @Override
     public void resume(GroupId group, boolean quiet) throws Exception {
-      open(group, () -> describe(group).quietStart(quiet).resume());
-    }
-
-    @Override
-    public void bootstrapOrResume(GroupId group, Membership initial, boolean quiet)
-        throws Exception {
-      open(group, () -> describe(group).quietStart(quiet).bootstrapOrResume(initial));
-    }
-
-    private void open(GroupId group, Callable<?> opening) throws Exception {
       try {
-        opening.call();
+        describe(group).quietStart(quiet).resume();
       } catch (Exception | Error e) {
         if (log.holds(group)) {
           host.metrics.onOpenFailed(group);

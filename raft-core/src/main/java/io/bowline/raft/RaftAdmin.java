@@ -8,6 +8,7 @@ import io.bowline.raft.model.CatchUp;
 import io.bowline.raft.model.ConfigException;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.MembershipOutcome.Done;
@@ -30,6 +31,7 @@ import io.bowline.raft.threads.StackSpaceProbe;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -239,9 +241,10 @@ public final class RaftAdmin {
   }
 
   /**
-   * Forms a new group under autopilot. Call it once, on the listed host with the lowest ID, after
-   * every listed host has called {@link GroupBuilder#open}. Repeating it is harmless while any
-   * listed host has the group's data. If all have lost it, the call forms a new, empty group.
+   * Forms a new group. Call it once, on the listed host with the lowest ID, after every listed host
+   * has called {@link GroupBuilder#open} or {@link GroupBuilder#bootstrapOrResume}. Repeating it is
+   * harmless while any listed host has the group's data. If all have lost it, the call forms a new,
+   * empty group.
    *
    * @return {@link Done} once this replica belongs to a group. On another host, the call is refused
    *     with {@link Reason#NOT_LEADER}, which names the right one. After the timeout, the outcome
@@ -252,14 +255,14 @@ public final class RaftAdmin {
     StackSpaceProbe.require();
     RaftHost host = node.host();
     Autopilot autopilot = host.services.autopilot();
-    if (autopilot == null || node.autopilotStatus() == null) {
-      return CompletableFuture.completedFuture(
-          new Refused(Reason.INVALID, "the group does not run under autopilot on this host"));
-    }
+    Collection<NodeId> initial =
+        autopilot == null || node.autopilotStatus() == null
+            ? runtime.membership().members().stream().map(Member::id).toList()
+            : autopilot.list().hosts().keySet();
     long nanos =
         Math.min(TimeUnit.NANOSECONDS.convert(timeoutOrDefault()), TimeUnit.DAYS.toNanos(365));
     CompletableFuture<MembershipOutcome> call =
-        BootstrapCall.start(autopilot, runtime, host.environment(), nanos);
+        BootstrapCall.start(host.node(), initial, runtime, host.environment(), nanos);
     return host.services.callbacks("bootstrap").deliver(call, () -> call.cancel(false));
   }
 

@@ -43,9 +43,6 @@ public sealed interface BootstrapEffect {
    */
   record DuplicateNodeId(NodeId id, List<String> addresses) implements BootstrapEffect {}
 
-  /** Calls {@link BootstrapProtocol#onTimer} at the deadline. Replaces any earlier timer. */
-  record WakeAt(long deadlineNanos) implements BootstrapEffect {}
-
   /** Reports that the agreed first membership is durable, so the Raft core may start. */
   record Completed(Membership record) implements BootstrapEffect {}
 }

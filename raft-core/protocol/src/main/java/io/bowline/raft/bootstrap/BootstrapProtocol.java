@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
 public class BootstrapProtocol {
   /** The status of a replica that waits for {@link #onPermissionGranted}. */
   public static final String AWAITS_PERMISSION =
-      "autopilot forms a group only on request. If the group is new, run 'bowline admin bootstrap'";
+      "this replica is empty, and forms a group only on request. If the group is new, run"
+          + " 'bowline admin bootstrap'. Otherwise check that the volumes are mounted";
 
   private final NodeId self;
   private final Membership initialMembers;
-  private final long listenUntilNanos;
   private final Map<NodeId, PeerBootstrapState> peers = new TreeMap<>();
   private final ConnectedReplicas connected;
 
@@ -51,7 +51,6 @@ public class BootstrapProtocol {
   private @Nullable String exclusionReason;
   private @Nullable NodeId duplicateId;
   private long lastHelloNumber;
-  private long nowNanos;
 
   /** The permissions in force. The first member creates a record only while there is one. */
   private int permissions = 1;
@@ -62,16 +61,8 @@ public class BootstrapProtocol {
    * @param state the replica's handshake state, including its stored bootstrap state
    * @param initialMembers the initial member list, or the bootstrap record if the replica joined
    *     later
-   * @param waitsForPeers whether a single initial member waits two election timeouts, in case its
-   *     group already exists on other nodes
    */
-  public BootstrapProtocol(
-      NodeId self,
-      ReplicaState state,
-      Membership initialMembers,
-      boolean waitsForPeers,
-      long nowNanos,
-      long electionTimeoutNanos) {
+  public BootstrapProtocol(NodeId self, ReplicaState state, Membership initialMembers) {
     if (initialMembers.member(self) == null || initialMembers.listHash() != state.listHash()) {
       throw new IllegalArgumentException(
           "the initial member list of "
@@ -82,9 +73,6 @@ public class BootstrapProtocol {
     this.self = self;
     this.state = state;
     this.initialMembers = initialMembers;
-    this.nowNanos = nowNanos;
-    boolean listens = waitsForPeers && initialMembers.members().size() == 1;
-    this.listenUntilNanos = listens ? nowNanos + 2 * electionTimeoutNanos : nowNanos;
     this.connected = new ConnectedReplicas(self, state.incarnation());
   }
 
@@ -136,7 +124,10 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /** Ends a permission. Autopilot ends the initial one before {@link #start}. */
+  /**
+   * Ends a permission. Ending the initial one before {@link #start} makes the replica wait
+   * (identity.md rule 10).
+   */
   public void onPermissionEnded() {
     permissions--;
   }
@@ -144,9 +135,6 @@ public class BootstrapProtocol {
   /** Starts the protocol. Must be the first input. */
   public List<BootstrapEffect> start() {
     List<BootstrapEffect> effects = new ArrayList<>();
-    if (isOnlyMember() && !isComplete() && nowNanos - listenUntilNanos < 0) {
-      effects.add(new BootstrapEffect.WakeAt(listenUntilNanos));
-    }
     maybeWriteNextState(effects);
     return effects;
   }
@@ -256,17 +244,6 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /**
-   * Advances the clock. A group's only initial member may be waiting to see whether the group
-   * already exists on other nodes; this call ends that wait when it is due (identity.md rule 10).
-   */
-  public List<BootstrapEffect> onTimer(long now) {
-    nowNanos = now;
-    List<BootstrapEffect> effects = new ArrayList<>();
-    maybeWriteNextState(effects);
-    return effects;
-  }
-
   /** Returns the bootstrap progress of this replica and its peers, for operators. */
   public FoundingStatus status() {
     return captureStatus().get();
@@ -368,7 +345,7 @@ public class BootstrapProtocol {
         return answer.founding();
       }
     }
-    if (exclusionReason != null || nowNanos - listenUntilNanos < 0) {
+    if (exclusionReason != null) {
       return null;
     }
     Membership mine = state.founding().record();

@@ -344,9 +344,9 @@ final class BootstrapModelChecker {
 
   private BootstrapProtocol newProtocol(NodeId self, ReplicaState state, Membership list) {
     if (without == Without.NOTHING) {
-      return new BootstrapProtocol(self, state, list, false, 0, 1);
+      return new BootstrapProtocol(self, state, list);
     }
-    return new BootstrapProtocol(self, state, list, false, 0, 1) {
+    return new BootstrapProtocol(self, state, list) {
       @Override
       boolean allHaveWritten(Membership record) {
         return without.barrier() || super.allHaveWritten(record);

@@ -92,7 +92,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
             supported,
             1,
             "");
-    Membership record = new BootstrapProtocol(id(1), own, list, false, 0, 1).createRecord();
+    Membership record = new BootstrapProtocol(id(1), own, list).createRecord();
     assertThat(record).isNotNull();
     return record.settings().featureLevel();
   }
@@ -107,7 +107,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
         new ReplicaState(
             fresh(1).incarnation(), fresh(1).start(), Founding.FRESH, list.listHash(), 1, 1, "");
 
-    Membership record = new BootstrapProtocol(id(1), own, list, false, 0, 1).createRecord();
+    Membership record = new BootstrapProtocol(id(1), own, list).createRecord();
 
     assertThat(record).isEqualTo(list.naming(id(1), fresh(1).incarnation()));
   }
@@ -270,52 +270,34 @@ class BootstrapProtocolTest extends BootstrapTestBase {
   void singleMemberCompletesImmediately() {
     Membership alone = list(1);
 
-    capture(
-        new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone, false, 0, 100)
-            .start());
+    capture(new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone).start());
 
     assertThat(requestedWrite()).isEqualTo(Founding.complete(record(0)));
   }
 
   @Test
-  void possiblyWipedSingleMemberWaitsTwoElectionTimeouts() {
+  void singleMemberWaitsForAPermission() {
     Membership alone = list(1);
-    protocol =
-        new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone, true, 5, 100);
+    protocol = new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone);
+    protocol.onPermissionEnded();
 
     capture(protocol.start());
-    assertThat(effects).containsExactly(new BootstrapEffect.WakeAt(205));
-    capture(protocol.onTimer(204));
     assertNoEffects();
-    capture(protocol.onTimer(205));
+    capture(protocol.onPermissionGranted());
 
     assertThat(requestedWrite()).isEqualTo(Founding.complete(record(0)));
-  }
-
-  @Test
-  void bootstrapOfSeveralMembersDoesNotWaitToDiscoverAnExistingGroup() {
-    protocol =
-        new BootstrapProtocol(
-            id(1), state(1, 0, Founding.FRESH, INITIAL_LIST), INITIAL_LIST, true, 0, 100);
-    capture(protocol.start());
-    openLinks(2, 3);
-
-    replyFrom(2, fresh(2));
-    replyFrom(3, fresh(3));
-
-    assertThat(requestedWrite()).isEqualTo(Founding.written(RECORD));
   }
 
   @Test
   void singleMemberIsExcludedIfItsGroupAlreadyExists() {
     Membership alone = list(1);
-    protocol =
-        new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone, true, 0, 100);
+    protocol = new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, alone), alone);
+    protocol.onPermissionEnded();
     capture(protocol.start());
 
     capture(protocol.onHello(link(2, "from"), complete(2, record(4))));
     onlyEffect(BootstrapEffect.Excluded.class);
-    capture(protocol.onTimer(300));
+    capture(protocol.onPermissionGranted());
 
     assertNoEffects();
   }
@@ -355,9 +337,8 @@ class BootstrapProtocolTest extends BootstrapTestBase {
 
   @Test
   void initialListThatDiffersFromStoredHashIsRejected() {
-    assertThatThrownBy(() ->
-            new BootstrapProtocol(
-                id(1), state(1, 0, Founding.FRESH, list(4)), INITIAL_LIST, false, 0, 1))
+    assertThatThrownBy(
+            () -> new BootstrapProtocol(id(1), state(1, 0, Founding.FRESH, list(4)), INITIAL_LIST))
         .isInstanceOf(IllegalArgumentException.class);
   }
 }

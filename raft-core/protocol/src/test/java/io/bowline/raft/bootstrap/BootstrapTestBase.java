@@ -27,8 +27,7 @@ abstract class BootstrapTestBase {
   BootstrapProtocol protocol = newProtocol(1, Founding.FRESH);
 
   static BootstrapProtocol newProtocol(int node, Founding stored) {
-    return new BootstrapProtocol(
-        id(node), state(node, 0, stored, INITIAL_LIST), INITIAL_LIST, false, 0, 100);
+    return new BootstrapProtocol(id(node), state(node, 0, stored, INITIAL_LIST), INITIAL_LIST);
   }
 
   static ReplicaState fresh(int node) {

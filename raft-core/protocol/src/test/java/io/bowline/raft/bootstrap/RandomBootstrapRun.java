@@ -66,8 +66,7 @@ final class RandomBootstrapRun {
 
   private void start(int i, int incarnation, Founding durable) {
     ReplicaState state = BootstrapFixtures.state(i + 1, incarnation, durable, list);
-    BootstrapProtocol protocol =
-        new BootstrapProtocol(BootstrapFixtures.id(i + 1), state, list, false, 0, 1);
+    BootstrapProtocol protocol = new BootstrapProtocol(BootstrapFixtures.id(i + 1), state, list);
     nodes[i] = new Node(incarnation, durable, protocol, size);
     runEffects(i, protocol.start());
   }

@@ -8,7 +8,8 @@ import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
-import java.util.Collections;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -29,11 +30,19 @@ public final class BootstrapCall {
     this.deadlineNanos = environment.nanoTime() + timeoutNanos;
   }
 
-  /** Starts the call. Its future completes on any thread, and cancelling it ends the permission. */
+  /**
+   * Starts the call. Its future completes on any thread, and cancelling it ends the permission.
+   *
+   * @param initial the initial members, of which the lowest ID forms the group
+   */
   public static CompletableFuture<MembershipOutcome> start(
-      Autopilot host, NodeRuntime runtime, NodeEnvironment environment, long timeoutNanos) {
-    NodeId first = Collections.min(host.list().hosts().keySet());
-    if (runtime.bootstrapId() == null && !first.equals(host.self)) {
+      NodeId self,
+      Collection<NodeId> initial,
+      NodeRuntime runtime,
+      NodeEnvironment environment,
+      long timeoutNanos) {
+    NodeId first = initial.stream().min(Comparator.naturalOrder()).orElse(self);
+    if (runtime.bootstrapId() == null && !first.equals(self)) {
       return CompletableFuture.completedFuture(
           new Refused(Reason.NOT_LEADER, "the bootstrap needs the first host, " + first, first));
     }

@@ -103,7 +103,6 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private boolean receivedInIteration;
   private volatile Supplier<FoundingStatus> status;
   private volatile boolean stopped;
-  private volatile Runnable cancelBootstrapTimer = () -> {};
   private volatile Runnable cancelProgressLog = () -> {};
 
   /**
@@ -179,7 +178,6 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
 
   public void stop() {
     stopped = true;
-    cancelBootstrapTimer.run();
     cancelProgressLog.run();
     mismatchTimers.forEach((peer, cancel) -> cancel.run());
     tasks.clear();
@@ -461,11 +459,6 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
             reportFailure(
                 twins.id(),
                 "two replicas with the same node ID are connected: " + twins.addresses());
-        case BootstrapEffect.WakeAt at ->
-            cancelBootstrapTimer =
-                environment.schedule(
-                    at.deadlineNanos(),
-                    () -> post(() -> protocol.perform(bootstrap.onTimer(environment.nanoTime()))));
         default -> throw new AssertionError("unhandled bootstrap action " + action);
       }
     }

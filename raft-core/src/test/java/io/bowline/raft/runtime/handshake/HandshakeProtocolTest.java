@@ -137,7 +137,7 @@ class HandshakeProtocolTest {
             Membership.FEATURE_LEVEL,
             1,
             "n1:1");
-    bootstrap = new BootstrapProtocol(N1, state, list, false, 0, 1_000_000_000L);
+    bootstrap = new BootstrapProtocol(N1, state, list);
     PeerBootRegistry bootIds =
         new PeerBootRegistry(
             storage,

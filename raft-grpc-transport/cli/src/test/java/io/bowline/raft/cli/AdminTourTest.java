@@ -96,7 +96,7 @@ class AdminTourTest {
     tour.run("doctor", 0, "findings");
     tour.assertSucceeds("can-stop n2 --wait", "n2");
     tour.run("admin can-stop n2 --retire", 1, "still has n2 as a voter");
-    tour.run("admin bootstrap", 1, "does not run under autopilot");
+    tour.run("admin bootstrap", 0, "n1 VOTER");
     tour.run("admin pause", 1, "no node that answers runs autopilot");
     tour.run("admin resume", 1, "no node that answers runs autopilot");
     tour.assertSucceeds("view --port 0 --watch 1", "http://localhost:");
