@@ -25,8 +25,8 @@ package io.bowline.raft;
  * }</pre>
  *
  * <p><b>It must be empty when the group opens,</b> unless it is a {@link DurableState} that this
- * replica has filled. A preloaded state is outside the log, and is missing on members that are
- * added later. Bring existing data with {@link
+ * replica has filled. A preloaded state is outside the log, so nothing makes it equal on all
+ * members. Bring existing data with {@link
  * io.bowline.raft.storage.directory.Restoration#importState Restoration.importState}.
  *
  * <p>In production, also implement {@link Snapshottable}, because the log otherwise grows forever.

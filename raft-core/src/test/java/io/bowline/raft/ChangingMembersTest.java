@@ -11,6 +11,7 @@ import io.bowline.raft.model.MembershipOutcome.Done;
 import io.bowline.raft.model.MembershipOutcome.Reason;
 import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.ReadMode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -64,6 +65,13 @@ class ChangingMembersTest {
         .orElseThrow();
   }
 
+  /** A new member gets the earlier commands in a snapshot, and does not apply them. */
+  private void assertHasTheLeadersCount(String id) {
+    long count = members.leader().read("").join().orElseThrow();
+    assertThat(members.node(id).read("", ReadMode.anyMember()).join().orElseThrow())
+        .isEqualTo(count);
+  }
+
   private void awaitApplied(String id, String command) {
     await().until(() -> members.applied(id).contains(command));
   }
@@ -76,8 +84,8 @@ class ChangingMembersTest {
 
     assertThat(four.members()).hasSize(4).allMatch(m -> m.role() == Member.Role.VOTER);
     assertThat(members.tryCommit("second")).isTrue();
-    awaitApplied("n4", "first");
     awaitApplied("n4", "second");
+    assertHasTheLeadersCount("n4");
 
     NodeId gone = NodeId.of(members.follower());
     Membership three = assertDone(members.leader().admin().remove(gone));
@@ -138,8 +146,8 @@ class ChangingMembersTest {
     assertThat(statusAtLeader(id).alive()).isTrue();
 
     assertThat(members.tryCommit("after")).isTrue();
-    awaitApplied(lost, "first");
     awaitApplied(lost, "after");
+    assertHasTheLeadersCount(lost);
   }
 
   @Test

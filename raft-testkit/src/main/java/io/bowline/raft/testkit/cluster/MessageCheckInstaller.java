@@ -32,7 +32,7 @@ final class MessageCheckInstaller {
             .withAlignedHeartbeats(cluster.hosts().quiesces()));
     network.observe(
         new FreshSnapshotChecks(
-            simulation, protocol, bounds.length, cluster.service()::hasSyncableState));
+            simulation, protocol, bounds.length, cluster.service()::isSnapshottable));
     network.observe(stepDownChecks);
     ReadChecks reads = new ReadChecks(simulation, protocol, stepDownChecks, bounds.length);
     network.observe(reads);

@@ -264,6 +264,8 @@ class AutopilotTest {
 
   @Test
   void replacementFinishesAlthoughCatchUpOutlastsOneAttempt() {
+    cluster.hosts.stateMachines =
+        (group, slot) -> new WithoutSnapshots(new HashingStateMachine(group, slot));
     cluster.form();
     for (int i = 0; i < 20; i++) {
       cluster.hosts.write(GROUP, "x".repeat(15_000));

@@ -4,10 +4,8 @@ import static io.bowline.raft.harness.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
-import io.bowline.raft.StateMachine;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.ForwardingDisk;
@@ -550,19 +548,6 @@ class RunningNodeRepairTest {
           return count;
         }
       };
-    }
-  }
-
-  private record WithoutSnapshots(HashingStateMachine machine)
-      implements StateMachine<String, Long> {
-    @Override
-    public void apply(CommittedBatch<String, Long> batch) {
-      machine.apply(batch);
-    }
-
-    @Override
-    public Long query(String query) {
-      return machine.query(query);
     }
   }
 }

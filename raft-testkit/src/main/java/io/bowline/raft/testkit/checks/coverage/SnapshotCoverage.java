@@ -48,7 +48,7 @@ public enum SnapshotCoverage implements Mark {
   STATE_LOST(FaultArea.DISK),
   /** A node had a metadata snapshot. */
   METADATA_SNAPSHOT(),
-  /** A leader with a database sent a new learner a fresh snapshot. */
+  /** A leader sent a new learner a fresh snapshot. */
   FRESH_SNAPSHOT_SENT(FaultArea.OPERATOR),
   /** A database was synced without a snapshot or a restore. */
   PERIODIC_SYNC(),

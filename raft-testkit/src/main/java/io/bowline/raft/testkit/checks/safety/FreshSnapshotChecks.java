@@ -11,7 +11,7 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a leader with a database answers a learner's empty log with a fresh snapshot, and not
+ * Checks that a leader with snapshots answers a learner's empty log with a fresh snapshot, and not
  * with the start of the log or an older snapshot (protocol.md rule 43).
  *
  * <p>A leader that drops the minimum snapshot index probes the end of its log again. Such a probe
@@ -40,7 +40,7 @@ public final class FreshSnapshotChecks implements SimulatedNetwork.Observer {
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
-  private final IntPredicate hasDatabase;
+  private final IntPredicate isSnapshottable;
 
   /** The latest report, by the slots of the leader and the follower. */
   private final @Nullable Report[][] reports;
@@ -49,10 +49,10 @@ public final class FreshSnapshotChecks implements SimulatedNetwork.Observer {
   private final long[] requestTerms;
 
   public FreshSnapshotChecks(
-      Simulation simulation, ProtocolChecks protocol, int nodes, IntPredicate hasDatabase) {
+      Simulation simulation, ProtocolChecks protocol, int nodes, IntPredicate isSnapshottable) {
     this.simulation = simulation;
     this.protocol = protocol;
-    this.hasDatabase = hasDatabase;
+    this.isSnapshottable = isSnapshottable;
     this.reports = new Report[nodes][nodes];
     this.requestTerms = new long[nodes];
   }
@@ -62,7 +62,7 @@ public final class FreshSnapshotChecks implements SimulatedNetwork.Observer {
     if (message instanceof Message.AppendReply reply
         && !reply.matched()
         && reply.lastIndex() == 0
-        && hasDatabase.test(to)) {
+        && isSnapshottable.test(to)) {
       Peer replica = protocol.bootstrap().replica(from);
       Report known = reports[to][from];
       if (replica != null
