@@ -188,12 +188,14 @@ public final class ServedGroup<C, R> {
     ProtocolChecks protocol = cluster.protocol();
     if (serial > 0) {
       protocol.time().onFirstApplied(index, timestamp, service.history().requestedAt(serial));
+      cluster.checkDate(service.history().requestedAt(serial));
       machine.checks().unstored().onReplied(index);
       cluster.applied(machine.slot(), service.history().callerOf(serial));
       return;
     }
     LeaderCommands.Proposed<C> own = service.leaderCommands().get(serial);
     protocol.time().onFirstApplied(index, timestamp, own.requestedAt());
+    cluster.checkDate(own.requestedAt());
     protocol
         .marks()
         .hit(own.term() == 0 ? TimeCoverage.TICK_APPLIED : TimeCoverage.TASK_COMMAND_APPLIED);

@@ -15,6 +15,7 @@ public final class SimulatedClock {
   private long highestDrift;
   private long baseTime;
   private long baseReading;
+  private long wallOffsetMillis;
 
   /**
    * Creates a clock that reads {@code offset} at simulated time 0.
@@ -42,6 +43,16 @@ public final class SimulatedClock {
         + passed
         + seconds * partsPerMillion * 1_000L
         + Math.floorDiv(remainder * partsPerMillion, MILLION);
+  }
+
+  /** Returns the machine's wall clock, in milliseconds since 1970. It neither drifts nor stops. */
+  public long wallMillis(long time) {
+    return wallOffsetMillis + time / MILLION;
+  }
+
+  /** Moves the wall clock forward or back, which does not affect the monotonic clock. */
+  public void shiftWallClock(long millis) {
+    wallOffsetMillis += millis;
   }
 
   /** Sets the drift from {@code now} on. A value of 0 restores the initial drift. */

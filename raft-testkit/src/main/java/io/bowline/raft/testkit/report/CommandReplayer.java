@@ -6,11 +6,13 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.model.Command;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.testkit.checks.calls.TypedQueryChecks;
 import io.bowline.raft.testkit.checks.model.CommandList;
 import io.bowline.raft.testkit.checks.model.CommandList.Read;
 import io.bowline.raft.testkit.checks.model.LateReadCheck;
+import io.bowline.raft.testkit.checks.model.ModelClock;
 import io.bowline.raft.testkit.checks.model.QueryModel;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.report.Finding.Problem;
@@ -23,7 +25,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +67,7 @@ final class CommandReplayer<C, R> {
     private final @Nullable Pass reference;
     private final Replica<C, R> machine = service.replica();
     private final @Nullable Model<Object, Request<C>, R> model = model();
+    private final ModelClock clock = new ModelClock(service);
     private final Map<Object, Object> modelStates = new HashMap<>();
     private final List<byte[]> replies = new ArrayList<>();
     private final List<Long> hashes = new ArrayList<>();
@@ -96,7 +98,7 @@ final class CommandReplayer<C, R> {
       if (replies.size() != (problem == null ? list.size() : position + 1)) {
         throw new IllegalStateException("apply did not reply to each command");
       }
-      Read<?, ?> read = problem == null ? list.read() : null;
+      Read<?, ?> read = problem == null && !clock.lacksDate() ? list.read() : null;
       Problem found = read == null ? problem : checkRead(read, handlers);
       CommandList applied = new CommandList(list.entries().subList(0, replies.size()), read);
       return found == null ? null : new Finding(applied, replies, found, leftTimersDue);
@@ -122,6 +124,16 @@ final class CommandReplayer<C, R> {
     @Override
     public long timeNanos() {
       return position < 0 ? 0 : list.entries().get(position).timeNanos();
+    }
+
+    @Override
+    public long term() {
+      return position < 0 ? 1 : list.entries().get(position).term();
+    }
+
+    @Override
+    public int featureLevel() {
+      return Membership.FEATURE_LEVEL;
     }
 
     @Override
@@ -156,13 +168,18 @@ final class CommandReplayer<C, R> {
 
     private @Nullable Problem checkReply(Model<Object, Request<C>, R> model, R reply) {
       Request<C> request = new Request<>(command(), false);
+      clock.onCommand(request.value(), term(), timeNanos());
+      var transition = clock.transition();
+      boolean isHidden = ModelClock.hides(request.value(), reply);
+      if (isHidden && transition == null) {
+        return null;
+      }
       Object key = model.key(request);
       Object before = modelStates.computeIfAbsent(key, any -> model.initial());
-      var transition = transition();
       if (transition != null) {
         before = requireNonNull(transition.apply(before, timeNanos()));
       }
-      Object after = model.step(before, request, reply);
+      Object after = isHidden ? before : model.step(before, request, reply);
       if (after == null) {
         C command = request.value();
         Object type = command instanceof Command typed ? typed.type().name() : command.getClass();
@@ -205,7 +222,10 @@ final class CommandReplayer<C, R> {
       boolean isOverdue = hasTimerDueAt(read.lateNanos());
       LateReadCheck.Mismatch wrong =
           new LateReadCheck<>(
-                  requireNonNull(model).initial(), state, requireNonNull(transition()), timeNanos())
+                  requireNonNull(model).initial(),
+                  state,
+                  requireNonNull(clock.transition()),
+                  timeNanos())
               .find(
                   read.lateNanos(),
                   read::expectedIn,
@@ -219,11 +239,6 @@ final class CommandReplayer<C, R> {
           ? null
           : new Finding.WrongRead(wrong.actual(), wrong.before(), wrong.after());
     }
-  }
-
-  @SuppressWarnings("unchecked") // The run has already passed the model's states to it.
-  private @Nullable BiFunction<Object, Long, Object> transition() {
-    return (BiFunction<Object, Long, Object>) service.timeTransition();
   }
 
   @SuppressWarnings("unchecked") // Only the model itself creates its states.

@@ -97,16 +97,19 @@ final class CommandShrinker {
    * @param level the application level that a unit test uses
    */
   Finding simplify(Finding start, @Nullable ByteBuffer tick, int level) {
-    Finding best = start;
+    List<Entry> inOneTerm = new ArrayList<>(start.list().entries());
+    inOneTerm.replaceAll(e -> new Entry(e.index(), 1, e.timeNanos(), e.level(), e.command()));
+    Finding best = tryEntries(start, inOneTerm);
     for (int i = 0; tick != null && i < best.size(); i++) {
       List<Entry> entries = new ArrayList<>(best.list().entries());
       Entry old = entries.get(i);
-      entries.set(i, new Entry(old.index(), old.timeNanos(), old.level(), tick));
+      entries.set(i, new Entry(old.index(), old.term(), old.timeNanos(), old.level(), tick));
       best = tryEntries(best, entries);
     }
     List<Entry> renumbered = new ArrayList<>();
     for (Entry old : best.list().entries()) {
-      renumbered.add(new Entry(renumbered.size() + 1L, old.timeNanos(), level, old.command()));
+      renumbered.add(
+          new Entry(renumbered.size() + 1L, old.term(), old.timeNanos(), level, old.command()));
     }
     best = tryEntries(best, renumbered);
     for (int i = 0; i < best.size(); i++) {
@@ -140,7 +143,8 @@ final class CommandShrinker {
     List<Entry> moved = new ArrayList<>(entries);
     moved
         .subList(from, to)
-        .replaceAll(e -> new Entry(e.index(), e.timeNanos() + nanos, e.level(), e.command()));
+        .replaceAll(
+            e -> new Entry(e.index(), e.term(), e.timeNanos() + nanos, e.level(), e.command()));
     return moved;
   }
 

@@ -26,7 +26,7 @@ class CommandShrinkerTest {
   private static CommandList list(String names) {
     return new CommandList(
         IntStream.range(0, names.length())
-            .mapToObj(i -> new Entry(10 + i, (i + 1) * PAUSE, 1, command(names.charAt(i))))
+            .mapToObj(i -> new Entry(10 + i, 1, (i + 1) * PAUSE, 1, command(names.charAt(i))))
             .toList(),
         null);
   }
@@ -108,7 +108,8 @@ class CommandShrinkerTest {
 
     assertThat(simple)
         .containsExactly(
-            new Entry(1, 0, 1, command('a')), new Entry(2, 1_200 * MILLISECOND, 1, command('t')));
+            new Entry(1, 1, 0, 1, command('a')),
+            new Entry(2, 1, 1_200 * MILLISECOND, 1, command('t')));
   }
 
   @Test

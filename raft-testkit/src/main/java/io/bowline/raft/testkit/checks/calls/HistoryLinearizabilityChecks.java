@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.checks.calls;
 
 import io.bowline.raft.testkit.checks.FailureKind;
+import io.bowline.raft.testkit.checks.model.ModelClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.linearizability.HistoryText;
 import io.bowline.raft.testkit.linearizability.LinearizabilityChecker;
@@ -81,6 +82,7 @@ public final class HistoryLinearizabilityChecks {
         }
       }
     }
+    operations.removeIf(one -> ModelClock.hides(one.input().value(), one.output()));
     return operations;
   }
 

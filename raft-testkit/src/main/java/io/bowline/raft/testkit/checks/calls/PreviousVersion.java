@@ -178,6 +178,11 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, Comma
     }
 
     @Override
+    public int featureLevel() {
+      return batch.featureLevel();
+    }
+
+    @Override
     public int applicationLevel() {
       return batch.applicationLevel();
     }

@@ -186,6 +186,11 @@ public final class UpgradeChecks<C, R> {
     }
 
     @Override
+    public int featureLevel() {
+      return source.featureLevel();
+    }
+
+    @Override
     public int applicationLevel() {
       return source.applicationLevel();
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record CommandList(List<Entry> entries, @Nullable Read<?, ?> read) {
   /** An encoded command, with all that a state machine learns about it from its batch. */
-  public record Entry(long index, long timeNanos, int level, ByteBuffer command) {}
+  public record Entry(long index, long term, long timeNanos, int level, ByteBuffer command) {}
 
   /**
    * A typed query whose workload has expected replies.

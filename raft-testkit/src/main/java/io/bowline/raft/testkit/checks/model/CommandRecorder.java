@@ -48,7 +48,9 @@ public final class CommandRecorder implements RunObserver {
     }
     bytes += command.remaining();
     if (!isFull()) {
-      entries.add(new Entry(batch.index(), batch.timeNanos(), batch.applicationLevel(), command));
+      entries.add(
+          new Entry(
+              batch.index(), batch.term(), batch.timeNanos(), batch.applicationLevel(), command));
     }
   }
 

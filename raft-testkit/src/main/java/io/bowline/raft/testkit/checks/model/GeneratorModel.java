@@ -8,7 +8,6 @@ import io.bowline.raft.testkit.service.Served;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +25,11 @@ public final class GeneratorModel<C, R> {
   /** Reaches a generator however the user has wrapped it. Set only during {@link #generate}. */
   private static final ThreadLocal<GeneratorModel<?, ?>> CURRENT = new ThreadLocal<>();
 
-  private record Applied(ByteBuffer command, long timeNanos, @Nullable ByteBuffer reply) {}
+  private record Applied(
+      ByteBuffer command, long term, long timeNanos, @Nullable ByteBuffer reply) {}
 
   private final Served<C, R> service;
+  private final ModelClock clock;
 
   /** Null unless the service has a model whose state is a single value. */
   private final @Nullable Model<Object, Request<C>, R> model;
@@ -41,6 +42,7 @@ public final class GeneratorModel<C, R> {
   @SuppressWarnings("unchecked") // Only the model itself creates its states.
   public GeneratorModel(Served<C, R> service) {
     this.service = service;
+    this.clock = new ModelClock(service);
     Model<?, Request<C>, R> given = service.model();
     this.model = QueryModel.hasSingleState(given) ? (Model<Object, Request<C>, R>) given : null;
   }
@@ -50,9 +52,10 @@ public final class GeneratorModel<C, R> {
    *
    * @param reply returns the encoded reply, or null if that is unknown
    */
-  public void onCommand(ByteBuffer command, long timeNanos, Supplier<@Nullable ByteBuffer> reply) {
+  public void onCommand(
+      ByteBuffer command, long term, long timeNanos, Supplier<@Nullable ByteBuffer> reply) {
     if (model != null) {
-      pending.add(new Applied(command.asReadOnlyBuffer(), timeNanos, reply.get()));
+      pending.add(new Applied(command.asReadOnlyBuffer(), term, timeNanos, reply.get()));
     }
   }
 
@@ -89,15 +92,17 @@ public final class GeneratorModel<C, R> {
     return latest;
   }
 
-  @SuppressWarnings("unchecked") // A wrong state type fails the check of the first command.
   private Object apply(Model<Object, Request<C>, R> single, Object before, Applied applied) {
-    var transition = (BiFunction<Object, Long, Object>) service.timeTransition();
     try {
-      Object now = transition == null ? before : transition.apply(before, applied.timeNanos());
       Request<C> request = new Request<>(service.commands().decode(applied.command()), false);
-      ByteBuffer reply = applied.reply();
-      Object after =
-          reply == null ? null : single.step(now, request, service.replies().decode(reply));
+      clock.onCommand(request.value(), applied.term(), applied.timeNanos());
+      var transition = clock.transition();
+      Object now = transition == null ? before : transition.apply(before, applied.timeNanos());
+      R reply = applied.reply() == null ? null : service.replies().decode(applied.reply());
+      if (ModelClock.hides(request.value(), reply)) {
+        return now;
+      }
+      Object after = reply == null ? null : single.step(now, request, reply);
       return after == null ? requireNonNull(single.step(now, request, null)) : after;
     } catch (RuntimeException | AssertionError ofAnotherVersion) {
       return before;

@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.checks.model;
 
 import static io.bowline.raft.testkit.values.ValueText.printable;
+import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.engine.Simulation;
@@ -20,20 +21,22 @@ import org.jspecify.annotations.Nullable;
 public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
   private final Simulation simulation;
   private final Model<S, Request<C>, R> model;
-  private final BiFunction<S, Long, @Nullable S> transition;
+  private final ModelClock clock;
 
-  /** The state after the command at each log index. */
-  private final TreeMap<Long, S> states = new TreeMap<>();
+  /** The state after a command, and the function that advances it until the next one. */
+  private record Step<S>(S state, BiFunction<Object, Long, Object> transition) {}
+
+  /** By the log index of the command. Index 0 has the initial state. */
+  private final TreeMap<Long, Step<S>> steps = new TreeMap<>();
 
   private long index;
   private long timeNanos;
 
-  @SuppressWarnings("unchecked") // A wrong state type fails the run at the first command.
-  TimedModel(
-      Simulation simulation, Model<S, Request<C>, R> model, BiFunction<?, Long, ?> transition) {
+  TimedModel(Simulation simulation, Model<S, Request<C>, R> model, ModelClock clock) {
     this.simulation = simulation;
     this.model = model;
-    this.transition = (BiFunction<S, Long, @Nullable S>) transition;
+    this.clock = clock;
+    steps.put(0L, new Step<>(model.initial(), requireNonNull(clock.transition())));
   }
 
   /** Sets the log index and the replicated time of the next command. */
@@ -49,19 +52,19 @@ public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
 
   @Override
   public @Nullable S step(S state, Request<C> request, @Nullable R reply) {
-    S after = model.step(advance(state, request), request, reply);
+    S advanced = advance(state, request);
+    S after =
+        ModelClock.hides(request.value(), reply) ? advanced : model.step(advanced, request, reply);
     if (after != null && !request.query()) {
-      states.put(index, after);
+      steps.put(index, new Step<>(after, requireNonNull(clock.transition())));
     }
     return after;
   }
 
   /** Returns the check for reads after the command that has this index and time. */
-  @SuppressWarnings("unchecked") // The check passes only this model's states to its functions.
   public LateReadCheck<Object> lateReadsAfter(long command, long nanos) {
-    S state = states.containsKey(command) ? states.get(command) : initial();
-    return new LateReadCheck<>(
-        initial(), state, (BiFunction<Object, Long, Object>) transition, nanos);
+    Step<S> step = steps.getOrDefault(command, steps.firstEntry().getValue());
+    return new LateReadCheck<>(initial(), step.state(), step.transition(), nanos);
   }
 
   @Override
@@ -69,13 +72,14 @@ public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
     return model.expected(advance(state, request), request);
   }
 
+  @SuppressWarnings("unchecked") // A wrong state type fails the run at the first command.
   private S advance(S state, Request<C> request) {
     if (request.query()) {
       return state;
     }
     S advanced;
     try {
-      advanced = transition.apply(state, timeNanos);
+      advanced = (S) requireNonNull(clock.transition()).apply(state, timeNanos);
     } catch (Exception | AssertionError thrown) {
       SimulationFailure failure = failure("threw " + thrown, state, request);
       failure.addSuppressed(thrown);
@@ -88,10 +92,13 @@ public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
   }
 
   private SimulationFailure failure(String problem, S state, Request<C> command) {
+    String function =
+        clock.date() == null ? "advancingTime(...)" : "advancingTime(...) or advancingDate(...)";
     return FailureKind.SERVICE.mark(
         simulation.failure(
             "MODEL",
-            "before %s, the function given to advancingTime(...) %s; it received %s and %s ns"
-                .formatted(printable(command.value()), problem, printable(state), timeNanos)));
+            "before %s, the function given to %s %s; it received %s and %s ns"
+                .formatted(
+                    printable(command.value()), function, problem, printable(state), timeNanos)));
   }
 }

@@ -4,6 +4,7 @@ import io.bowline.raft.LeaderTask;
 import io.bowline.raft.Leadership;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Outcome;
+import io.bowline.raft.runtime.exec.BuiltInCommand;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.LeaderCommands;
 import io.bowline.raft.testkit.checks.coverage.TimeCoverage;
@@ -86,7 +87,7 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
     }
   }
 
-  private final class ObservedLeadership implements Leadership<C, R> {
+  private final class ObservedLeadership implements Leadership<C, R>, BuiltInCommand.Proposer {
     private final Leadership<C, R> leadership;
 
     ObservedLeadership(Leadership<C, R> leadership) {
@@ -123,6 +124,12 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
           .marks()
           .hitIf(!isActive() && node().isLeader(), TimeCoverage.TASK_PROPOSED_IN_LATER_TERM);
       return commands.inTerm(fencingToken(), () -> leadership.propose(command));
+    }
+
+    @Override
+    public CompletableFuture<? extends Outcome<?>> proposeBuiltIn(BuiltInCommand command) {
+      return commands.inTerm(
+          fencingToken(), () -> ((BuiltInCommand.Proposer) leadership).proposeBuiltIn(command));
     }
   }
 }

@@ -113,7 +113,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
 
   @Override
   public long currentTimeMillis() {
-    return simulation.now() / 1_000_000;
+    return clock.wallMillis(simulation.now());
   }
 
   @Override
