@@ -6,6 +6,7 @@ import io.bowline.raft.model.internal.Problems;
 import io.bowline.raft.runtime.exec.InvalidQueryException;
 import io.bowline.raft.runtime.request.ViewCall;
 import io.bowline.raft.threads.QueryHeapGuard;
+import io.bowline.raft.validation.NewRequests;
 import io.bowline.raft.validation.StringRequests;
 import io.bowline.raft.watch.WatchProtocol;
 import java.util.Map;
@@ -83,7 +84,7 @@ final class QueryHandlerRegistry {
     boolean mayWait = watch != null && watch.waitNanos() > 0;
     return prepare(
         handler,
-        () -> type.requests().decode(query.view()),
+        () -> NewRequests.decode(type.requests(), query.view()),
         (request, reply) ->
             mayWait && !type.waiting().orElseThrow().ready().test(request, reply)
                 ? WatchProtocol.REGISTERED

@@ -9,6 +9,8 @@ import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
 import io.bowline.raft.runtime.state.Applier;
 import io.bowline.raft.threads.QueryHeapGuard;
+import io.bowline.raft.validation.LossyWrites;
+import io.bowline.raft.validation.NewRequests;
 import io.bowline.raft.validation.StringRequests;
 import io.bowline.raft.watch.WatchProtocol;
 import java.io.IOException;
@@ -32,14 +34,22 @@ record StateMachineAdapter<C, R>(
     implements Applier, ClientRequestBatch.Decoder {
   @Override
   public void apply(Commands cursor) throws Exception {
-    stateMachine.apply(new DecodingCommittedBatch<>(cursor, commands));
+    LossyWrites.tolerating()
+        .call(() -> {
+          stateMachine.apply(new DecodingCommittedBatch<>(cursor, commands));
+          return true;
+        });
   }
 
   @Override
   // The cast to R is safe, because the reply came from CommittedBatch.reply(R).
   @SuppressWarnings("unchecked")
   public byte[] encodeReply(Object reply) {
-    return requireEncoded(replies.encode((R) reply), "encoded a reply to null");
+    return LossyWrites.tolerating().call(() -> encode((R) reply));
+  }
+
+  private byte[] encode(R reply) {
+    return requireEncoded(replies.encode(reply), "encoded a reply to null");
   }
 
   @Override
@@ -208,7 +218,11 @@ record StateMachineAdapter<C, R>(
 
     @Override
     public void restore(InputStream state) throws Exception {
-      machine.restore(state);
+      LossyWrites.tolerating()
+          .call(() -> {
+            machine.restore(state);
+            return true;
+          });
     }
   }
 
@@ -223,8 +237,8 @@ record StateMachineAdapter<C, R>(
     return typed != null
         ? typed
         : () -> {
-          Object reply = query(commands.decode(query.view()));
-          return Payload.of(QueryHeapGuard.encodeReply(() -> encodeReply(reply)));
+          R reply = query(NewRequests.decode(commands, query.view()));
+          return Payload.of(QueryHeapGuard.encodeReply(() -> encode(reply)));
         };
   }
 

@@ -26,6 +26,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Function;
 
 /**
@@ -37,26 +38,39 @@ final class JavaTimeJson {
   private static final DateTimeFormatter YEAR_MONTH =
       new DateTimeFormatterBuilder().parseLenient().appendPattern("u-MM").toFormatter(Locale.ROOT);
 
+  private static final Map<Class<?>, Function<String, ?>> PARSERS =
+      Map.ofEntries(
+          parser(Duration.class, Duration::parse),
+          parser(Instant.class, Instant::parse),
+          parser(LocalDate.class, LocalDate::parse),
+          parser(LocalDateTime.class, LocalDateTime::parse),
+          parser(LocalTime.class, LocalTime::parse),
+          parser(MonthDay.class, MonthDay::parse),
+          parser(OffsetDateTime.class, OffsetDateTime::parse),
+          parser(OffsetTime.class, OffsetTime::parse),
+          parser(Period.class, Period::parse),
+          parser(Year.class, text -> Year.of(Integer.parseInt(text))),
+          parser(YearMonth.class, text -> YearMonth.parse(text, YEAR_MONTH)),
+          parser(ZonedDateTime.class, ZonedDateTime::parse),
+          parser(ZoneId.class, ZoneId::of),
+          parser(ZoneOffset.class, ZoneOffset::of),
+          parser(regionClass(), ZoneId::of));
+
   private JavaTimeJson() {}
+
+  static boolean supports(Class<?> type) {
+    return PARSERS.containsKey(type);
+  }
 
   static SimpleModule module() {
     SimpleModule module = new SimpleModule("bowline-java-time");
-    add(module, Duration.class, Duration::parse);
-    add(module, Instant.class, Instant::parse);
-    add(module, LocalDate.class, LocalDate::parse);
-    add(module, LocalDateTime.class, LocalDateTime::parse);
-    add(module, LocalTime.class, LocalTime::parse);
-    add(module, MonthDay.class, MonthDay::parse);
-    add(module, OffsetDateTime.class, OffsetDateTime::parse);
-    add(module, OffsetTime.class, OffsetTime::parse);
-    add(module, Period.class, Period::parse);
-    add(module, Year.class, text -> Year.of(Integer.parseInt(text)));
-    add(module, YearMonth.class, text -> YearMonth.parse(text, YEAR_MONTH));
-    add(module, ZonedDateTime.class, ZonedDateTime::parse);
-    add(module, ZoneId.class, ZoneId::of);
-    add(module, ZoneOffset.class, ZoneOffset::of);
-    add(module, regionClass(), ZoneId::of);
+    PARSERS.forEach((type, parser) -> add(module, type, parser));
     return module;
+  }
+
+  private static <T> Map.Entry<Class<?>, Function<String, ?>> parser(
+      Class<T> type, Function<String, T> parser) {
+    return Map.entry(type, parser);
   }
 
   /** A type ID names this private subclass, and Jackson finds a reader only by its exact class. */
@@ -65,8 +79,8 @@ final class JavaTimeJson {
     return (Class<ZoneId>) ZoneId.ofOffset("UTC", ZoneOffset.UTC).getClass();
   }
 
-  private static <T> void add(SimpleModule module, Class<T> type, Function<String, T> parser) {
-    TextReader<T> reader = new TextReader<>(type, parser);
+  private static <T> void add(SimpleModule module, Class<T> type, Function<String, ?> parser) {
+    TextReader<T> reader = new TextReader<>(type, parser.andThen(type::cast));
     module.addSerializer(type, ToStringSerializer.instance);
     module.addDeserializer(type, reader);
     module.addKeyDeserializer(

@@ -3,26 +3,24 @@ package io.bowline.raft.codec;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamWriteFeature;
-import com.fasterxml.jackson.core.io.NumberOutput;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -30,6 +28,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the mappers for stored data and for a codec's options from a codec's mapper.
@@ -112,11 +111,27 @@ final class JsonMappers {
         copy.getSerializationConfig().without(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST));
     return copy.registerModule(computedPropertyOmitter())
         .registerModule(JavaTimeJson.module())
-        .registerModule(SetSortingSerializer.module(copy))
-        .registerModule(
-            new SimpleModule("bowline-floating-point-keys")
-                .addKeySerializer(Double.class, new FloatingPointKeyWriter())
-                .addKeySerializer(Float.class, new FloatingPointKeyWriter()));
+        .registerModule(SetSortingSerializer.module(copy));
+  }
+
+  /**
+   * Returns a copy that also stores the types that only a checked codec accepts. Every type that an
+   * earlier release accepts keeps its bytes. An unchecked codec must not use the copy, because its
+   * writes must fail wherever they fail on a member of an earlier release.
+   */
+  static ObjectMapper forCheckedTypes(ObjectMapper mapper) {
+    ObjectMapper copy = new ObjectMapper(mapper) {};
+    return copy.setAnnotationIntrospector(new ImplicitAnnotations())
+        .setSubtypeResolver(new PermittedSubtypeResolver())
+        .registerModule(JavaTimeJson.module())
+        .registerModule(new OptionalJson())
+        .registerModule(KeySortingSerializer.module())
+        .registerModule(InitialValueWriter.module(copy));
+  }
+
+  static DeserializationContext newContext(ObjectMapper mapper, @Nullable JsonParser in) {
+    return ((DefaultDeserializationContext) mapper.getDeserializationContext())
+        .createInstance(mapper.getDeserializationConfig(), in, null);
   }
 
   @SuppressWarnings("deprecation") // A factory of another format than JSON may have no builder.
@@ -159,18 +174,6 @@ final class JsonMappers {
         .filter(property -> !components.contains(property.getInternalName()))
         .filter(property -> !components.contains(property.getGetter().getName()))
         .toList();
-  }
-
-  /** Writes a map's key with the digits that Jackson's own algorithm gives a value. */
-  private static final class FloatingPointKeyWriter extends JsonSerializer<Number> {
-    @Override
-    public void serialize(Number key, JsonGenerator out, SerializerProvider unused)
-        throws IOException {
-      out.writeFieldName(
-          key instanceof Float
-              ? NumberOutput.toString(key.floatValue(), true)
-              : NumberOutput.toString(key.doubleValue(), true));
-    }
   }
 
   /** Omits computed properties, unless an annotation asks for them. */

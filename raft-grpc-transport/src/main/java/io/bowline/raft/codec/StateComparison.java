@@ -13,12 +13,14 @@ import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import io.bowline.raft.threads.HeapReserve;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -87,6 +89,9 @@ final class StateComparison {
     if (sortedBy != null && copySortedBy != null && sortedBy != copySortedBy) {
       return " loses its comparator. Write it as a LinkedHashMap or a List, and sort it in restore";
     }
+    if (written instanceof PriorityQueue && restored instanceof Deque) {
+      return " loses its order of priority. Declare it as a PriorityQueue";
+    }
     if (written instanceof Map<?, ?> map && restored instanceof Map<?, ?> copy) {
       return compareElements(map.entrySet(), copy.entrySet());
     }
@@ -120,6 +125,11 @@ final class StateComparison {
         || (written.isNumber()
             && restored.isNumber()
             && written.asText().equals(restored.asText()));
+  }
+
+  static boolean hasComparator(@Nullable Object value) {
+    Class<?> type = value == null ? null : comparatorType(value);
+    return type != null && type != Comparator.naturalOrder().getClass();
   }
 
   /** Returns the class of a sorted collection's comparator, or null for any other value. */
@@ -282,8 +292,18 @@ final class StateComparison {
         && !field.isSynthetic();
   }
 
+  /** Calls a record's accessor, or an annotation's attribute. */
+  static @Nullable Object invoke(Method accessor, Object target) {
+    try {
+      ClassUtil.checkAndFixAccess(accessor, false);
+      return accessor.invoke(target);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("cannot call " + accessor, e);
+    }
+  }
+
   /** Removes the fields that a Jackson annotation leaves out. */
-  static void removeIgnored(ObjectMapper mapper, Class<?> type, List<Field> fields) {
+  private static void removeIgnored(ObjectMapper mapper, Class<?> type, List<Field> fields) {
     DeserializationConfig config = mapper.getDeserializationConfig();
     BeanDescription bean = config.introspect(mapper.constructType(type));
     // Jackson collects the ignored names while it looks for properties.

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.core.json.PackageVersion;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.google.protobuf.ListValue;
 import com.google.protobuf.Struct;
@@ -68,8 +69,10 @@ class CodecsTest {
     assertThat(maps.withStableDecoding().encode(collidingKeys())).isEqualTo(command);
     assertThat(maps.withStableDecoding().decode(ByteBuffer.wrap(command)))
         .isEqualTo(collidingKeys());
-    assertThatThrownBy(() -> maps.decode(ByteBuffer.wrap(command)))
-        .hasMessageContaining("collisions");
+    if (keysCollide()) {
+      assertThatThrownBy(() -> maps.decode(ByteBuffer.wrap(command)))
+          .hasMessageContaining("collisions");
+    }
   }
 
   @Test
@@ -102,7 +105,7 @@ class CodecsTest {
 
   /**
    * Returns keys that differ only in the order of their four-byte groups after the third. Jackson
-   * gives them the same hash with every seed.
+   * gives them the same hash with every seed, if {@link #keysCollide}.
    */
   static Map<String, Long> collidingKeys() {
     List<String> groups = IntStream.range(0, 10).mapToObj("%03d/"::formatted).collect(toList());
@@ -113,6 +116,11 @@ class CodecsTest {
       map.put("shelf/aisle/" + String.join("", groups), 1L);
     }
     return map;
+  }
+
+  /** In later versions, collisions depend on a random seed. CI also runs the oldest version. */
+  static boolean keysCollide() {
+    return PackageVersion.VERSION.getMinorVersion() < 23;
   }
 
   @Test

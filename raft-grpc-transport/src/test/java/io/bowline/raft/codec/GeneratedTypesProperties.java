@@ -1,118 +1,241 @@
 package io.bowline.raft.codec;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.validation.NewRequests;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.PriorityQueue;
 import java.util.Random;
+import java.util.SequencedCollection;
+import java.util.SequencedMap;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.function.Supplier;
 import java.util.spi.ToolProvider;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Example;
 import net.jqwik.api.Tag;
 
-/** Compiles random types, each with a value that shows every loss that its type allows. */
+/**
+ * Compiles random types from {@link TypeGenerator}. If a codec accepts a type, each of its values
+ * must fail at its write, or read back equal as a request, a row and a snapshot. So that the codec
+ * cannot pass by refusing everything, it may refuse only what the generator marked as doubtful.
+ *
+ * <p>For a long run, set {@code -Dbowline.types} and {@code -Dbowline.properties.seed}.
+ */
 @Tag("slow")
 class GeneratedTypesProperties {
-  private static final int TYPES = Integer.getInteger("bowline.types", 100);
+  private static final int TYPES = Integer.getInteger("bowline.types", 300);
+  private static final int VALUES_PER_TYPE = 16;
 
-  @SuppressWarnings("InlineFormatString") // clearer with a name
-  private static final String SOURCE =
-      """
-      import com.fasterxml.jackson.annotation.*;
-      import com.fasterxml.jackson.core.type.TypeReference;
-      import java.math.BigDecimal;
-      import java.util.*;
-
-      public class Sample%d {
-        public static final TypeReference<?> TYPE = new TypeReference<%s>() {};
-        public static final Object VALUE = %s;
-
-        static <V> LinkedHashMap<String, V> descending(V value) {
-          LinkedHashMap<String, V> map = new LinkedHashMap<>();
-          map.put("z", value);
-          map.put("a", value);
-          return map;
-        }
-      %s}
-      """;
-
-  /** Java source for a type, and for one of its values. */
-  private record Sample(String type, String value) {}
-
-  @Property(tries = 1, shrinking = ShrinkingMode.OFF)
-  void typeIsRefusedOrReadsBackEqual(@ForAll Random random) throws Exception {
+  @Example
+  void typeIsRefusedOrReadsBackEqual() throws Exception {
+    Random random = new Random(Long.getLong("bowline.properties.seed", 1));
     Path directory = Files.createTempDirectory("generated-types");
     try (var loader =
         new URLClassLoader(new URL[] {directory.toUri().toURL()}, getClass().getClassLoader())) {
-      List<Generator> generators = new ArrayList<>();
-      List<Path> sources = new ArrayList<>();
+      List<TypeGenerator.Sample> samples = new ArrayList<>();
+      List<Path> files = new ArrayList<>();
+      files.add(Files.writeString(directory.resolve("Values.java"), TypeGenerator.VALUES));
       for (int i = 0; i < TYPES; i++) {
-        Generator generator = new Generator(random);
-        Sample sample = generator.sample(3);
-        // At the top level, a subtype loses the type IDs of its type arguments.
-        generator.isLossy |= sample.type().matches("Sealed.*Sealed.*");
-        generators.add(generator);
-        sources.add(
-            Files.writeString(
-                directory.resolve("Sample" + i + ".java"),
-                SOURCE.formatted(i, sample.type(), sample.value(), generator.declarations)));
+        samples.add(new TypeGenerator(random).sample(i));
+        files.add(
+            Files.writeString(directory.resolve("Sample" + i + ".java"), samples.get(i).source()));
       }
-      compile(sources);
+      compile(files);
 
       int refused = 0;
       for (int i = 0; i < TYPES; i++) {
-        Class<?> sample = loader.loadClass("Sample" + i);
-        String source = Files.readString(sources.get(i));
-        if (!isAccepted(sample, source)) {
-          assertThat(generators.get(i).isLossy)
-              .as("only a lossy type is refused:%n%s", source)
-              .isTrue();
-          refused++;
-        }
+        Class<?> compiled = loader.loadClass("Sample" + i);
+        compiled.getField("random").set(null, random);
+        refused += check(samples.get(i), compiled) ? 0 : 1;
       }
-      assertThat(refused).isBetween(TYPES / 10, TYPES * 9 / 10);
+      assertThat(refused).isBetween(TYPES / 10, TYPES / 2);
     } finally {
       MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
     }
   }
 
   /** Returns whether {@code stable} accepts the type, and checks each codec that does. */
-  @SuppressWarnings("unchecked") // The source pairs the type with its value.
-  private static boolean isAccepted(Class<?> sample, String source) throws Exception {
-    var type = (TypeReference<Object>) sample.getField("TYPE").get(null);
-    Object value = sample.getField("VALUE").get(null);
-    boolean isAccepted =
-        JsonTypeCheckerTest.problems(() -> JacksonCodec.stable(type).checkType()).isEmpty();
-    if (isAccepted) {
-      assertReadsBack(JacksonCodec.stable(type), value, source);
+  @SuppressWarnings("unchecked") // The source pairs the type with its values.
+  private static boolean check(TypeGenerator.Sample sample, Class<?> compiled) throws Exception {
+    var type = (TypeReference<Object>) compiled.getField("TYPE").get(null);
+    List<String> problems = problems(() -> JacksonCodec.stable(type));
+    if (!problems.isEmpty()) {
+      assertThat(sample.isDoubtful()).as("%s in%n%s", problems, sample.source()).isTrue();
+      return false;
     }
-    if (JsonTypeCheckerTest.problems(() -> JacksonCodec.of(type).checkType()).isEmpty()) {
-      assertReadsBack(JacksonCodec.of(type), value, source);
+    Supplier<JacksonCodec<Object>> plain = () -> JacksonCodec.of(type);
+    for (int i = 0; i < VALUES_PER_TYPE; i++) {
+      compiled.getField("isDoubtful").set(null, false);
+      Object value = compiled.getMethod("value").invoke(null);
+      boolean mayFail = sample.isDoubtful() || compiled.getField("isDoubtful").getBoolean(null);
+      boolean isStable = i % 3 != 0 || !problems(plain).isEmpty();
+      try {
+        assertReadsBack(
+            isStable ? JacksonCodec.stable(type) : plain.get(), isStable, value, mayFail);
+      } catch (AssertionError | RuntimeException | IOException e) {
+        throw new AssertionError(
+            "%s (stable=%s) in%n%s".formatted(e, isStable, sample.source()), e);
+      }
     }
-    return isAccepted;
+    return true;
   }
 
-  /** Unlike equals, the text shows the order of a map. */
-  private static void assertReadsBack(JacksonCodec<Object> codec, Object value, String source) {
-    assertThat(codec.decode(ByteBuffer.wrap(codec.encode(value))))
-        .as("%s", source)
-        .hasToString(value.toString());
+  private static List<String> problems(Supplier<JacksonCodec<Object>> codec) {
+    return JsonTypeCheckerTest.problems(() -> codec.get().checkType());
+  }
+
+  private static void assertReadsBack(
+      JacksonCodec<Object> codec, boolean isStable, Object value, boolean mayFail)
+      throws Exception {
+    ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+    if (succeeds(mayFail, () -> codec.snapshotOf(value).writeTo(snapshot))) {
+      assertSame(
+          value,
+          codec.read(new ByteArrayInputStream(snapshot.toByteArray())),
+          snapshot.toByteArray());
+    }
+    if (!succeeds(mayFail, () -> codec.encode(value))) {
+      return;
+    }
+    byte[] json = codec.encode(value);
+    assertSame(value, Codec.withStorageFallback(codec).decode(ByteBuffer.wrap(json)), json);
+    // A request that the leader cannot decode is refused. With "of", a key's surrogates may be.
+    boolean mayBeRefused = mayFail || (!isStable && new String(json, UTF_8).contains("\\uD"));
+    if (succeeds(mayBeRefused, () -> NewRequests.decode(codec, ByteBuffer.wrap(json)))) {
+      assertSame(value, codec.decode(ByteBuffer.wrap(json)), json);
+    }
+  }
+
+  private interface Write {
+    void run() throws Exception;
+  }
+
+  private static boolean succeeds(boolean mayFail, Write write) throws Exception {
+    try {
+      write.run();
+      return true;
+    } catch (IllegalArgumentException | UncheckedIOException | IOException e) {
+      if (!mayFail) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private static void assertSame(Object written, Object read, byte[] json) {
+    assertThat(isSame(written, read))
+        .as(() -> "%s reads back from %s as %s".formatted(written, new String(json, UTF_8), read))
+        .isTrue();
+  }
+
+  /** Unlike equals, this compares the order of every ordered collection, and all fields. */
+  private static boolean isSame(Object written, Object read) {
+    if (written == null || read == null) {
+      return written == null && read == null;
+    }
+    if (!Objects.equals(comparatorOf(written), comparatorOf(read))) {
+      return false;
+    }
+    return switch (written) {
+      case Map<?, ?> map ->
+          read instanceof Map<?, ?> copy
+              && hasSame(map.entrySet(), copy.entrySet(), map instanceof SequencedMap);
+      case Map.Entry<?, ?> entry ->
+          read instanceof Map.Entry<?, ?> copy
+              && isSame(entry.getKey(), copy.getKey())
+              && isSame(entry.getValue(), copy.getValue());
+      case Collection<?> all ->
+          read instanceof Collection<?> copy
+              && all instanceof PriorityQueue == copy instanceof PriorityQueue
+              && hasSame(all, copy, all instanceof SequencedCollection);
+      case Optional<?> optional ->
+          read instanceof Optional<?> copy && isSame(optional.orElse(null), copy.orElse(null));
+      case Object[] array ->
+          read instanceof Object[] copy && hasSame(Arrays.asList(array), Arrays.asList(copy), true);
+      case Object _ when written.getClass() != read.getClass() -> false;
+      case Number _ -> written.toString().equals(read.toString());
+      case Object _
+          when written.getClass().getName().startsWith("Sample") && !(written instanceof Enum) ->
+          hasSame(fieldsOf(written), fieldsOf(read), true);
+      default -> Objects.deepEquals(written, read);
+    };
+  }
+
+  private static boolean hasSame(Collection<?> written, Collection<?> read, boolean isOrdered) {
+    List<Object> unpaired = new ArrayList<>(read);
+    for (Object element : written) {
+      OptionalInt at =
+          IntStream.range(0, isOrdered ? Math.min(1, unpaired.size()) : unpaired.size())
+              .filter(i -> isSame(element, unpaired.get(i)))
+              .findFirst();
+      if (at.isEmpty()) {
+        return false;
+      }
+      unpaired.remove(at.getAsInt());
+    }
+    return unpaired.isEmpty();
+  }
+
+  private static Comparator<?> comparatorOf(Object value) {
+    return switch (value) {
+      case SortedMap<?, ?> map -> map.comparator();
+      case SortedSet<?> set -> set.comparator();
+      case PriorityQueue<?> queue -> queue.comparator();
+      default -> null;
+    };
+  }
+
+  private static List<Object> fieldsOf(Object value) {
+    List<Object> values = new ArrayList<>();
+    for (Class<?> owner = value.getClass(); owner != null; owner = owner.getSuperclass()) {
+      for (Field field : owner.getDeclaredFields()) {
+        try {
+          field.setAccessible(true);
+          values.add(field.get(value));
+        } catch (IllegalAccessException e) {
+          throw new AssertionError(e);
+        }
+      }
+    }
+    return values;
   }
 
   private static void compile(List<Path> sources) throws Exception {
-    String path = jarOf(JsonInclude.class) + File.pathSeparator + jarOf(TypeReference.class);
+    String path =
+        String.join(
+            File.pathSeparator,
+            jarOf(JsonInclude.class),
+            jarOf(TypeReference.class),
+            jarOf(JsonNode.class));
     String[] arguments =
         Stream.concat(Stream.of("-proc:none", "-cp", path), sources.stream().map(Path::toString))
             .toArray(String[]::new);
@@ -120,110 +243,7 @@ class GeneratedTypesProperties {
         .isZero();
   }
 
-  private static Path jarOf(Class<?> type) throws Exception {
-    return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
-  }
-
-  private static final class Generator {
-    private static final String DECIMAL = "new BigDecimal(\"12345678901234567.890\")";
-    private static final List<Sample> EXACT =
-        List.of(
-            new Sample("BigDecimal", DECIMAL),
-            new Sample("Long", "5L"),
-            new Sample("Double", "0.1"),
-            new Sample("String", "\"text\""),
-            new Sample("UUID", "new UUID(1, 2)"),
-            new Sample("Thread.State", "Thread.State.NEW"),
-            new Sample("java.time.Instant", "java.time.Instant.EPOCH"));
-    private static final List<Sample> LOSSY =
-        List.of(
-            new Sample("Object", DECIMAL),
-            new Sample("Number", DECIMAL),
-            new Sample("java.io.Serializable", DECIMAL),
-            new Sample("Comparable<BigDecimal>", DECIMAL),
-            new Sample("List<?>", "List.of(" + DECIMAL + ")"),
-            new Sample("Optional<Long>", "Optional.of(5L)"));
-
-    private final Random random;
-    private final StringBuilder declarations = new StringBuilder();
-    private int names;
-    private boolean isLossy;
-
-    Generator(Random random) {
-      this.random = random;
-    }
-
-    /** Decides whether to make a mistake here. */
-    private boolean slips() {
-      boolean slips = random.nextInt(8) == 0;
-      isLossy |= slips;
-      return slips;
-    }
-
-    Sample sample(int depth) {
-      if (depth == 0) {
-        List<Sample> leaves = slips() ? LOSSY : EXACT;
-        return leaves.get(random.nextInt(leaves.size()));
-      }
-      Sample inner = sample(random.nextInt(4) == 0 ? 0 : depth - 1);
-      // In the templates, $N is a new name, and $T and $V are the inner type and value.
-      List<String> templates =
-          switch (random.nextInt(6)) {
-            case 0 -> List.of("", "List<$T>", "List.<$T>of($V)");
-            case 1 ->
-                slips()
-                    ? List.of("", "LinkedHashMap<String, $T>", "descending(($T) $V)")
-                    : List.of("", "Map<Long, $T>", "Map.<Long, $T>of(7L, $V)");
-            case 2 ->
-                List.of("record $N($T a, long b, String unset) {}", "$N", "new $N($V, 1, null)");
-            case 3 -> List.of("record $N<X>(X a) {}", slips() ? "$N" : "$N<$T>", "new $N<$T>($V)");
-            case 4 -> subtypes();
-            default -> plainClass();
-          };
-      String name = (templates.get(0).contains("sealed") ? "Sealed" : "T") + names++;
-      List<String> parts =
-          templates.stream()
-              .map(it ->
-                  it.replace("$N", name).replace("$T", inner.type()).replace("$V", inner.value()))
-              .toList();
-      declarations.append(parts.get(0)).append('\n');
-      return new Sample(parts.get(1), parts.get(2));
-    }
-
-    private List<String> subtypes() {
-      String typeId = slips() ? "" : "@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)";
-      String listed = slips() ? "" : ", @JsonSubTypes.Type($NFull.class)";
-      return List.of(
-          """
-          %s @JsonSubTypes({@JsonSubTypes.Type($NEmpty.class)%s}) sealed interface $N<X> {}
-          record $NEmpty<X>() implements $N<X> {}
-          record $NFull<X>(X a) implements $N<X> {}
-          """
-              .formatted(typeId, listed),
-          "$N<$T>",
-          "new $NFull<$T>($V)");
-    }
-
-    private List<String> plainClass() {
-      boolean isExtended = slips();
-      return List.of(
-          """
-          static %s class $N {
-            public $T a;
-            %s long b;
-            %s public String c = "initial";
-            %s
-            $N set($T value) { a = value; b = 700; c = null; return this; }
-            public String toString() { return getClass() + " " + a + " " + b + " " + c; }
-          }
-          """
-              .formatted(
-                  isExtended ? "" : "final",
-                  slips() ? "private" : "public",
-                  slips() ? "" : "@JsonInclude(JsonInclude.Include.ALWAYS)",
-                  slips() ? "public boolean isEmpty() { return false; }" : ""),
-          "$N",
-          isExtended ? "new $N() {}.set($V)" : "new $N().set($V)");
-    }
+  private static String jarOf(Class<?> type) throws Exception {
+    return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI()).toString();
   }
 }

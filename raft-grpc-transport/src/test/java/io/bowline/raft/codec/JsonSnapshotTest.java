@@ -159,7 +159,8 @@ class JsonSnapshotTest {
     ObjectNode state = JsonNodeFactory.instance.objectNode().put("version", 5L);
     state.putArray("prices").add(new BigDecimal("1.5"));
 
-    assertThat(roundTrip(JacksonCodec.of(JsonNode.class), state)).hasToString(state.toString());
+    assertThat(roundTrip(JacksonCodec.of(JsonNode.class, new ObjectMapper()), state))
+        .hasToString(state.toString());
     state.put("total", new BigDecimal("0.1000000000000000000001"));
     assertRefused(new TypeReference<JsonNode>() {}, state, "state has a value");
   }
@@ -216,8 +217,10 @@ class JsonSnapshotTest {
     lease.number = 7;
     lease.lastSeenNanos = 1;
 
-    assertThat(roundTrip(JacksonCodec.of(Session.class), session).user).isEqualTo("ada");
-    assertThat(roundTrip(JacksonCodec.of(Lease.class), lease).number).isEqualTo(7);
+    assertThat(roundTrip(JacksonCodec.of(Session.class, new ObjectMapper()), session).user)
+        .isEqualTo("ada");
+    assertThat(roundTrip(JacksonCodec.of(Lease.class, new ObjectMapper()), lease).number)
+        .isEqualTo(7);
   }
 
   static final class Huge {

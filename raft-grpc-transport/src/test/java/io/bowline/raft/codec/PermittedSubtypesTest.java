@@ -15,7 +15,6 @@ import java.io.ByteArrayInputStream;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,10 +88,7 @@ class PermittedSubtypesTest {
 
     assertThat(copy(JacksonCodec.stableUnchecked(Search.class).forStorage(), search))
         .isEqualTo(search);
-    assertThat(problems(() -> JacksonCodec.stable(Search.class)))
-        .singleElement()
-        .asString()
-        .contains("Search.prices", "Found");
+    assertThat(copy(JacksonCodec.stable(Search.class), search)).isEqualTo(search);
   }
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
@@ -140,24 +136,21 @@ class PermittedSubtypesTest {
         .isEqualTo(new Plain(9));
     assertThat(copy(JacksonCodec.stableUnchecked(Shape.class).forStorage(), new Cube(2)))
         .isEqualTo(new Square(2));
-    assertThat(problems(() -> JacksonCodec.stable(Font.class)))
-        .singleElement()
-        .asString()
-        .contains("$Bold");
+    assertThat(copy(JacksonCodec.stable(Font.class), new Bold(9))).isEqualTo(new Bold(9));
     assertThat(problems(() -> JacksonCodec.stable(Shape.class)))
-        .singleElement()
-        .asString()
-        .contains("$Cube");
+        .anySatisfy(it -> assertThat(it).contains("$Cube", "@JsonSubTypes omits"));
   }
 
   record Shipment(List<Parcel> parcels) {}
 
   @Test
-  void creatingTheCodecNamesEachOmittedSubtype() {
-    assertThat(problems(() -> JacksonCodec.stable(Shipment.class)))
-        .satisfiesExactlyInAnyOrder(
-            it -> assertThat(it).contains("Shipment.parcels", "$Lost", "@JsonSubTypes"),
-            it -> assertThat(it).contains("Shipment.parcels", "$Refused", "@JsonSubTypes"));
+  void checkedCodecReadsOmittedSubtypesButNoSecondNameOfAListedOne() {
+    Shipment shipment = new Shipment(List.of(new Sent("ada"), new Lost("Oslo"), new Refused("bo")));
+    var request = UTF_8.encode("{\"@type\":\"PermittedSubtypesTest$Sent\",\"to\":\"ada\"}");
+
+    assertThat(copy(JacksonCodec.stable(Shipment.class), shipment)).isEqualTo(shipment);
+    assertThatThrownBy(() -> JacksonCodec.stable(Parcel.class).decode(request))
+        .hasMessageContaining(UNKNOWN_ID);
   }
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.CLASS)
@@ -181,12 +174,12 @@ class PermittedSubtypesTest {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
   sealed interface Label {}
 
-  record Sticker(Optional<String> text) implements Label {}
+  record Sticker(Object text) implements Label {}
 
   @Test
   void fieldsOfAnOmittedSubtypeAreCheckedToo() {
     assertThat(problems(() -> JacksonCodec.stable(new TypeReference<List<Label>>() {})))
-        .anySatisfy(it -> assertThat(it).contains("Sticker.text", "cannot be encoded"));
+        .anySatisfy(it -> assertThat(it).contains("Sticker.text", "no exact type"));
   }
 
   private static <T> T copy(Codec<T> codec, T value) {

@@ -5,12 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import com.fasterxml.jackson.annotation.JsonTypeName;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.raft.model.Codec;
 import java.sql.Time;
 import java.sql.Timestamp;
@@ -19,12 +20,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Reads rows that preview 15 wrote with types that are now refused. Never edit the JSON. */
+/** Reads rows that earlier releases wrote with types that are now refused. Never edit the JSON. */
 class RefusedTypeUpgradeTest {
   /** The row's type before and after its upgrade step. The latter is null if it has no step. */
   record Row(Class<?> before, Class<?> after, String json) {}
@@ -37,18 +38,6 @@ class RefusedTypeUpgradeTest {
   static final class Derived {
     public String owner;
     transient long cents;
-  }
-
-  static class Open {
-    public String owner;
-  }
-
-  static final class Closed {
-    public String owner;
-  }
-
-  static final class Initial {
-    public String coupon = "WELCOME";
   }
 
   @JsonInclude(NON_EMPTY)
@@ -69,24 +58,38 @@ class RefusedTypeUpgradeTest {
 
   record Audit(Timestamp at) {}
 
-  record Local(@JsonFormat(pattern = "dd MMMM yyyy") Date at) {}
-
   record English(@JsonFormat(pattern = "dd MMMM yyyy", locale = "en") Date at) {}
 
   record Shift(Time start) {}
 
-  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
-  sealed interface Unlisted {}
+  record Sequenced(SequencedMap<String, Long> waiting) {}
 
-  @JsonTypeName("card")
-  record Card(long cents) implements Unlisted {}
+  record Document(JsonNode body) {}
 
-  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
-  @JsonSubTypes(@JsonSubTypes.Type(ListedCard.class))
-  sealed interface Listed {}
+  record Login(String user, @JsonIgnore String token) {}
 
-  @JsonTypeName("card")
-  record ListedCard(long cents) implements Listed {}
+  record User(String user) {}
+
+  static final class Cached {
+    public String owner;
+    @JsonIgnore long cents;
+  }
+
+  record Sku(String code) implements Comparable<Sku> {
+    @Override
+    public int compareTo(Sku other) {
+      return code.compareTo(other.code);
+    }
+
+    @Override
+    public final String toString() {
+      return code;
+    }
+  }
+
+  record Stock(Map<Sku, Long> counts) {}
+
+  record Ratio(@JsonFormat(shape = JsonFormat.Shape.STRING) double value) {}
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.DEDUCTION)
   @JsonSubTypes(@JsonSubTypes.Type(Cheque.class))
@@ -127,8 +130,13 @@ class RefusedTypeUpgradeTest {
   static Stream<Row> rows() {
     return Stream.of(
         new Row(Hidden.class, Derived.class, "{'owner':'ada'}"),
-        new Row(Open.class, Closed.class, "{'owner':'ada'}"),
-        new Row(Initial.class, null, "{'coupon':'SALE'}"),
+        new Row(Cached.class, Derived.class, "{'owner':'ada'}"),
+        new Row(Login.class, User.class, "{'user':'ada'}"),
+        new Row(Sequenced.class, Unordered.class, "{'waiting':{'ada':2,'zoe':1}}"),
+        new Row(Document.class, null, "{'body':{'a':1.5}}"),
+        new Row(Stock.class, null, "{'counts':{'a':1}}"),
+        new Row(Ratio.class, null, "{'value':'0.5'}"),
+        new Row(English.class, null, "{'at':'05 March 2027'}"),
         new Row(Cart.class, null, "{'id':'c'}"),
         new Row(Audit.class, null, "{'at':1123}"),
         new Row(Loose.class, null, "{'fields':{'a':1.5,'b':{'c':5}}}"),
@@ -136,7 +144,6 @@ class RefusedTypeUpgradeTest {
         new Row(Ordered.class, Unordered.class, "{'waiting':{'ada':2,'zoe':1}}"),
         new Row(Required.class, null, "{'seat':'7A'}"),
         new Row(Shift.class, null, "{'start':'22:30:00'}"),
-        new Row(Unlisted.class, Listed.class, "{'@type':'card','cents':5}"),
         new Row(Deduced.class, null, "{'bank':'b'}"),
         new Row(Basket.class, FixedBasket.class, "{'id':1}"),
         new Row(Unreadable.class, Trimmed.class, "{'id':1}"));
@@ -155,15 +162,6 @@ class RefusedTypeUpgradeTest {
           .usingRecursiveComparison()
           .isEqualTo(unchecked);
     }
-  }
-
-  /** Without its step, this type reads the row only in a JVM that runs in English. */
-  @Test
-  void dateKeepsItsBytesOnceItsPatternHasTheHostsLanguage() {
-    assertThat(JsonTypeCheckerTest.problems(() -> JacksonCodec.stable(Local.class))).isNotEmpty();
-
-    English row = rewrite(JacksonCodec.stable(English.class), "{\"at\":\"05 March 2027\"}");
-    assertThat(row.at().toInstant()).isEqualTo("2027-03-05T00:00:00Z");
   }
 
   /** Reads the row as a table does, and checks that writing it again gives the same bytes. */

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Pins the bytes of sets, which databases hold. Never edit the JSON. */
@@ -85,6 +86,39 @@ class StableSetsTest {
 
     assertThat(json(days))
         .isEqualTo("[null,'FRIDAY','MONDAY','SATURDAY','SUNDAY','THURSDAY','TUESDAY','WEDNESDAY']");
+  }
+
+  record Shift(DayOfWeek day, int hour) {}
+
+  record Week(List<Shift> shifts) {}
+
+  record Numbered(DayOfWeek day, int number) {
+    @Override
+    public final int hashCode() {
+      return number;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Numbered it && it.number == number;
+    }
+  }
+
+  @Test
+  void hashSetOfRecordsThatHashAnEnumIsSorted() {
+    List<Shift> shifts = IntStream.range(0, 40).mapToObj(hour -> new Shift(MONDAY, hour)).toList();
+    List<Week> weeks = shifts.stream().map(shift -> new Week(List.of(shift))).toList();
+
+    assertThat(json(new HashSet<>(shifts))).isEqualTo(json(Set.copyOf(shifts)));
+    assertThat(json(new HashSet<>(weeks))).isEqualTo(json(Set.copyOf(weeks)));
+  }
+
+  @Test
+  void hashSetOfRecordsThatEveryJvmHashesAlikeKeepsItsReleasedBytes() {
+    assertThat(json(new HashSet<>(List.of(new Shift(null, 10), new Shift(null, 9)))))
+        .isEqualTo("[{'hour':9},{'hour':10}]");
+    assertThat(json(new HashSet<>(List.of(new Numbered(FRIDAY, 2), new Numbered(MONDAY, 1)))))
+        .isEqualTo("[{'day':'MONDAY','number':1},{'day':'FRIDAY','number':2}]");
   }
 
   @Test

@@ -37,10 +37,13 @@ class StoredValuesTest {
   }
 
   static Stream<Stock> stocksThatRequestsMayNotHold() {
-    return Stream.of(
-        new Stock(Map.of("half \uD83D", 1L), BigDecimal.ONE, Set.of("a")),
-        new Stock(CodecsTest.collidingKeys(), BigDecimal.ONE, Set.of("a")),
-        new Stock(Map.of(), new BigDecimal("1.01").pow(600), Set.of("a")));
+    Stream<Stock> colliding =
+        Stream.of(new Stock(CodecsTest.collidingKeys(), BigDecimal.ONE, Set.of("a")));
+    return Stream.concat(
+        colliding.filter(_ -> CodecsTest.keysCollide()),
+        Stream.of(
+            new Stock(Map.of("half \uD83D", 1L), BigDecimal.ONE, Set.of("a")),
+            new Stock(Map.of(), new BigDecimal("1.01").pow(600), Set.of("a"))));
   }
 
   @ParameterizedTest(name = "{index}")

@@ -3,6 +3,7 @@ package io.bowline.raft.examples.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.core.type.TypeReference;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.RaftHost;
@@ -23,9 +24,12 @@ import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.Table;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,12 +44,18 @@ class LossyValueTest {
       Table.of("counts", KeyCodec.utf8(), Codec.int64());
 
   /** Cleared after its test, because a refused constant stops every later group of this JVM. */
-  private static @Nullable String initialCoupon;
+  private static boolean readsEveryPlanAsFree;
 
   @TempDir private Path data;
 
-  static final class Plan {
-    public @Nullable String coupon = initialCoupon;
+  enum Plan {
+    FREE,
+    PAID;
+
+    @JsonCreator
+    static Plan of(String name) {
+      return readsEveryPlanAsFree ? FREE : valueOf(name);
+    }
   }
 
   static final class Constants {
@@ -70,7 +80,7 @@ class LossyValueTest {
 
   @Test
   void constantWhoseCheckNeedsAnInstanceIsRefusedAtEveryAttemptToOpen() throws Exception {
-    initialCoupon = "WELCOME";
+    readsEveryPlanAsFree = true;
     try (RaftHost host = openHost()) {
       Codec<Plan> wrapper = Codec.of(Constants.PLANS::encode, Constants.PLANS::decode);
       var group =
@@ -82,12 +92,12 @@ class LossyValueTest {
       for (int attempt = 0; attempt < 2; attempt++) {
         assertThatThrownBy(() -> group.bootstrap(alone(host)))
             .isInstanceOf(IllegalArgumentException.class)
-            .hasMessageContainingAll("Plan.coupon", "initial value");
+            .hasMessageContainingAll("PAID", "another constant");
       }
       assertThat(data).isEmptyDirectory();
-      assertThatThrownBy(RocksService.of()::inMemory).hasMessageContaining("Plan.coupon");
+      assertThatThrownBy(RocksService.of()::inMemory).hasMessageContaining("PAID");
     } finally {
-      initialCoupon = null;
+      readsEveryPlanAsFree = false;
     }
   }
 
@@ -154,6 +164,103 @@ class LossyValueTest {
                   .asString()
                   .contains("half a surrogate pair at index 3"));
       assertThat(client.read(GET, "ann?").join().orElseThrow()).isZero();
+    }
+  }
+
+  record Bids(SortedMap<Long, String> byPrice) {
+    static Bids highestFirst() {
+      SortedMap<Long, String> byPrice = new TreeMap<>(Comparator.reverseOrder());
+      byPrice.putAll(Map.of(99L, "ada", 101L, "zoe"));
+      return new Bids(byPrice);
+    }
+  }
+
+  @Test
+  void comparatorInARowFailsAUnitTest() {
+    Table<String, Bids> books = Table.of("books", KeyCodec.utf8(), JacksonCodec.stable(Bids.class));
+    var service =
+        RocksService.of(books)
+            .command(
+                ADD,
+                (key, tx) -> {
+                  tx.put(books, key, Bids.highestFirst());
+                  return 1L;
+                });
+
+    assertThatThrownBy(() -> service.inMemory().call(ADD, "ada"))
+        .hasStackTraceContaining("Bids.byPrice would lose its comparator");
+  }
+
+  /** A member of an earlier release applies these commands, and stores their replies. */
+  @Test
+  void comparatorThatAHandlerEncodesOrRepliesIsWrittenAsBefore() throws Exception {
+    Codec<Bids> codec = JacksonCodec.stable(Bids.class);
+    CommandType<String, Bids> bid = CommandType.of("bid", Codec.utf8(), codec);
+    QueryType<String, Bids> book = QueryType.of("book", Codec.utf8(), codec);
+    var service =
+        RocksService.withoutSafeguards()
+            .command(ADD, (key, tx) -> (long) codec.encode(Bids.highestFirst()).length)
+            .command(bid, (key, tx) -> Bids.highestFirst())
+            .lookup(book, (view, key) -> Bids.highestFirst());
+    try (RaftHost host = openHost();
+        var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
+        var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+      assertThat(client.submitAndWait(ADD, "ada").orElseThrow()).isPositive();
+      assertThat(client.submitAndWait(bid, "ada").orElseThrow().byPrice()).hasSize(2);
+      assertThat(client.read(book, "ada").join()).isInstanceOf(Outcome.NotCommitted.class);
+    }
+  }
+
+  static class Parcel {
+    public long grams;
+  }
+
+  @Test
+  void subclassInARowIsRejectedEvenWithoutSafeguards() throws Exception {
+    Table<String, Parcel> parcels =
+        Table.of("parcels", KeyCodec.utf8(), JacksonCodec.stable(Parcel.class));
+    var service =
+        RocksService.withoutSafeguards()
+            .command(
+                ADD,
+                (key, tx) -> {
+                  tx.put(parcels, key, key.equals("plain") ? new Parcel() : new Parcel() {});
+                  return 1L;
+                });
+    try (RaftHost host = openHost();
+        var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
+        var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+      assertThat(client.submitAndWait(ADD, "extended"))
+          .isInstanceOf(Outcome.NotCommitted.class)
+          .asString()
+          .contains("is a subclass of");
+      assertThat(client.submitAndWait(ADD, "plain").orElseThrow()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void leaderRefusesAFractionForALong() throws Exception {
+    var service =
+        RocksService.of()
+            .command(
+                CommandType.of("add", JacksonCodec.stable(Long.class), Codec.int64()),
+                (cents, tx) -> cents)
+            .lookup(
+                QueryType.of("get", JacksonCodec.stable(Long.class), Codec.int64()),
+                (view, cents) -> cents);
+    try (RaftHost host = openHost();
+        var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
+        var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+      assertThat(client.submitAndWait(ADD, "12").orElseThrow()).isEqualTo(12);
+
+      assertThat(
+              List.<Outcome<?>>of(
+                  client.submitAndWait(ADD, "12.99"), client.read(GET, "12.99").join()))
+          .allSatisfy(outcome ->
+              assertThat(outcome)
+                  .isInstanceOf(Outcome.NotCommitted.class)
+                  .asString()
+                  .contains("InvalidFormatException"));
     }
   }
 
