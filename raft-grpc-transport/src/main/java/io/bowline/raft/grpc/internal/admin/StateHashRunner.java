@@ -7,7 +7,6 @@ import io.bowline.raft.grpc.proto.StateHashView;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateHash;
-import io.bowline.raft.runtime.apply.StateHasher;
 import java.util.concurrent.CompletableFuture;
 
 /** Hashes a replica's state for an operator, and streams the progress. */
@@ -41,9 +40,9 @@ final class StateHashRunner {
   }
 
   private static String reasonOf(Refusal refusal) {
-    if (refusal.equals(StateHasher.NOT_COMPARABLE)) {
+    if (refusal.equals(StateHash.NOT_COMPARABLE)) {
       return "NOT_COMPARABLE";
     }
-    return refusal.equals(StateHasher.BUSY) ? "HASH_IN_PROGRESS" : "NOT_HASHED";
+    return refusal.equals(StateHash.IN_PROGRESS) ? "HASH_IN_PROGRESS" : "NOT_HASHED";
   }
 }
