@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.model.ConfigException;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RaftSettingsTest {
   private static final String BOM = "\uFEFF";
@@ -183,6 +185,14 @@ class RaftSettingsTest {
     assertMatchesSample(load(comments, ISO_8859_1));
   }
 
+  @Test
+  void commentThatEndsWithTheByteOfABackslashHidesNoSetting() throws IOException {
+    String text = SAMPLE.replace("ü", "u");
+
+    assertMatchesSample(load(text.replace("\n", " # 表\n"), Charset.forName("Shift_JIS")));
+    assertMatchesSample(load(text.replace("\n", " # C:\\users\\\n"), UTF_8));
+  }
+
   static Stream<Arguments> otherEncodings() {
     return Stream.of(
         Arguments.of(BOM + SAMPLE, UTF_16LE),
@@ -249,13 +259,44 @@ class RaftSettingsTest {
   }
 
   @Test
-  void unknownKeyIsLoggedWithASuggestionAndWithoutItsValue() throws IOException {
+  void unknownKeyIsRefusedWithASuggestionAndWithoutItsValue() {
+    assertThatThrownBy(() -> parse("bowline.electon-timeout=secret", "server.port=80"))
+        .isInstanceOf(ConfigException.class)
+        .hasMessageContaining("bowline.electon-timeout: did you mean bowline.election-timeout?")
+        .hasMessageNotContainingAny("secret", "server.port");
+  }
+
+  @Test
+  void jvmPropertyOfBowlineIsAcceptedOnlyIfTheJvmHasIt() {
+    String property = "bowline.pictures";
+    assertThatThrownBy(() -> parse(property + "=target")).hasMessageContaining(property);
+
+    System.setProperty(property, "target");
+    try {
+      assertThatCode(() -> parse(property + "=target")).doesNotThrowAnyException();
+    } finally {
+      System.clearProperty(property);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {", \\\n# n4=d:1, \\\n", ",\\\n#n4=d:1,\\\n", ", \\ \n", ",\n", ", # third \\\n"})
+  void listOfHostsThatIsCutShortIsRefused(String cut) {
+    String text = "bowline.autopilot.hosts=n1=a:1, n2=b:1, n3=c:1" + cut + "  n5=e:1";
+
+    assertThatThrownBy(() -> parse(text)).hasMessageContaining("ends with a comma");
+    assertThatThrownBy(() -> load(text, UTF_8)).hasMessageContaining("ends with a comma");
+  }
+
+  @Test
+  void unknownEnvironmentVariableIsOnlyLogged() throws IOException {
     try (LogCapture log = new LogCapture()) {
-      parse("bowline.electon-timeout=5s", "server.port=80");
+      parse("BOWLINE_ELECTON_TIMEOUT=5s", "server.port=80");
 
       assertThat(log.lines("unknown property"))
           .containsExactly(
-              "WARN ignoring unknown property bowline.electon-timeout: did you mean bowline.election-timeout?");
+              "WARN ignoring unknown property BOWLINE_ELECTON_TIMEOUT: did you mean bowline.election-timeout?");
     }
   }
 }

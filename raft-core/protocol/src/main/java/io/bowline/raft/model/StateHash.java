@@ -15,5 +15,6 @@ public record StateHash(int version, String sha256) {
       new Refusal.Invalid("the state machine does not implement ComparableState");
 
   /** The refusal of a hash while the replica computes one for another caller. */
-  public static final Refusal IN_PROGRESS = new Refusal.Overloaded("state hashes in progress", 1, 1);
+  public static final Refusal IN_PROGRESS =
+      new Refusal.Overloaded("state hashes in progress", 1, 1);
 }

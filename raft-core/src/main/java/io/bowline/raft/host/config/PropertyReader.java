@@ -27,6 +27,18 @@ public final class PropertyReader {
   private static final String PREFIX = "bowline.";
   private static final int MAX_SUGGESTION_EDITS = 3;
 
+  /** The system properties that Bowline's libraries, test kits and programs read. */
+  private static final List<String> JVM_PROPERTIES =
+      List.of(
+          "bowline.allowUndeclaredTables",
+          "bowline.rejectingExceptions",
+          "bowline.failOnBug",
+          "bowline.log",
+          "bowline.seed",
+          "bowline.seeds",
+          "bowline.histories",
+          "bowline.pictures");
+
   private record Property(String key, String value) {}
 
   private final Map<String, Property> byNormalizedKey = new TreeMap<>();
@@ -144,15 +156,31 @@ public final class PropertyReader {
     return List.copyOf(knownKeys);
   }
 
-  /** Describes each key that is neither known nor listed. Omits values, which may be secrets. */
-  public List<String> unknownKeyWarnings(Collection<String> otherKeys) {
+  /**
+   * Records a problem for each {@code bowline.*} key that is neither known nor listed. Neither the
+   * problems nor the warnings have values, which may be secrets.
+   *
+   * @return a warning for each unknown key that only resembles those, such as {@code BOWLINE_PORT}.
+   *     It may belong to the CLI, or come from Kubernetes
+   */
+  public List<String> checkUnknownKeys(Collection<String> otherKeys) {
     List<String> valid = Stream.concat(knownKeys.stream(), otherKeys.stream()).toList();
     Map<String, Property> unknown = new TreeMap<>(byNormalizedKey);
     valid.forEach(key -> unknown.remove(normalize(key)));
-    return unknown.values().stream()
-        .map(Property::key)
-        .map(key -> "ignoring unknown property " + key + ": " + suggestion(key, valid))
-        .toList();
+    // In a file, such a property would have no effect.
+    JVM_PROPERTIES.stream()
+        .filter(key -> System.getProperty(key) != null)
+        .forEach(key -> unknown.remove(normalize(key)));
+    List<String> warnings = new ArrayList<>();
+    for (Property property : unknown.values()) {
+      String text = "unknown property " + property.key() + ": " + suggestion(property.key(), valid);
+      if (normalize(property.key()).startsWith(PREFIX)) {
+        problems.unless(false, "%s", text);
+      } else {
+        warnings.add("ignoring " + text);
+      }
+    }
+    return List.copyOf(warnings);
   }
 
   private static String suggestion(String key, List<String> valid) {

@@ -82,10 +82,13 @@ public final class BowlineAutoConfiguration {
   /** A post-processor precedes all other beans, one of which might create the missing parent. */
   @Bean
   static BeanPostProcessor bowlineVolumeCheck(Environment environment) {
-    Path parent = Path.of(environment.getProperty("bowline.directory", "").strip()).getParent();
     String start = environment.getProperty("bowline.start", "").strip();
     boolean mayStartEmpty = start.matches("(?i)auto|bootstrap.?or.?resume");
-    if (mayStartEmpty && parent != null && !Files.exists(parent) && !TrainingRun.isActive()) {
+    Path parent =
+        mayStartEmpty
+            ? Path.of(environment.getProperty("bowline.directory", "").strip()).getParent()
+            : null;
+    if (parent != null && !Files.exists(parent) && !TrainingRun.isActive()) {
       throw new IllegalStateException(
           parent + ", the parent of bowline.directory, does not exist: mount or create it");
     }
@@ -93,14 +96,19 @@ public final class BowlineAutoConfiguration {
   }
 
   @Bean
-  static ConfigurationPropertiesBindHandlerAdvisor bowlineDurationFormats() {
-    return DurationBindHandler::new;
+  static ConfigurationPropertiesBindHandlerAdvisor bowlineLenientBinding() {
+    return LenientBindHandler::new;
   }
 
   @Bean
   @ConditionalOnMissingBean
   RaftSettings bowlineSettings(Environment environment, BowlineProperties properties) {
     return SettingsBinder.bind(environment, properties);
+  }
+
+  @Bean
+  DevelopmentMode bowlineDevelopmentMode(BowlineProperties properties) {
+    return new DevelopmentMode(properties);
   }
 
   @Bean
@@ -137,16 +145,7 @@ public final class BowlineAutoConfiguration {
       Environment environment,
       ObjectProvider<RaftMetrics> metrics)
       throws RaftException {
-    String listed = properties.members().getOrDefault(properties.node(), properties.listen());
-    String address = environment.getProperty(SettingsBinder.ADVERTISE, listed).strip();
-    if (address.isEmpty()) {
-      throw new IllegalStateException("bowline.advertise is not set: give this node's host:port");
-    }
-    String listen = properties.listen().isEmpty() ? address : properties.listen();
-    GrpcTransport.Builder transport =
-        TrainingRun.isActive()
-            ? GrpcTransport.builder().listen(TrainingRun.ADDRESS)
-            : GrpcTransport.builder().listen(listen).advertise(address);
+    GrpcTransport.Builder transport = transportAt(properties, environment);
     sharedTls.tls().ifPresentOrElse(transport::tls, transport::plaintext);
     GrpcTransport grpc = transport.build();
     RaftHost.Builder host =
@@ -163,6 +162,20 @@ public final class BowlineAutoConfiguration {
     return open;
   }
 
+  private static GrpcTransport.Builder transportAt(
+      BowlineProperties properties, Environment environment) {
+    if (TrainingRun.isActive() || properties.start() == BowlineProperties.Start.DEV) {
+      return GrpcTransport.builder().listen(BowlineProperties.FREE_LOOPBACK_ADDRESS);
+    }
+    String listed = properties.members().getOrDefault(properties.node(), properties.listen());
+    String address = environment.getProperty(SettingsBinder.ADVERTISE, listed).strip();
+    if (address.isEmpty()) {
+      throw new IllegalStateException("bowline.advertise is not set: give this node's host:port");
+    }
+    String listen = properties.listen().isEmpty() ? address : properties.listen();
+    return GrpcTransport.builder().listen(listen).advertise(address);
+  }
+
   @Bean
   // Spring cannot match a bean's type arguments with this method's, so the application must.
   @SuppressWarnings("unchecked")
@@ -174,6 +187,7 @@ public final class BowlineAutoConfiguration {
       ObjectProvider<StateMachineFactory<?, ?>> typed,
       GroupHealth health,
       ListenerBeans listeners,
+      DevelopmentMode development,
       Environment environment,
       List<LeaderTask<?, ?>> leaderTasks,
       ObjectProvider<GroupCustomizer> customizers)
@@ -206,6 +220,7 @@ public final class BowlineAutoConfiguration {
       case RESUME_OR_JOIN -> resumeOrJoin(group, properties.membership());
       case JOIN -> group.join();
       case AUTO -> group.open();
+      case DEV -> development.bootstrap(group, host);
     };
   }
 
@@ -239,7 +254,9 @@ public final class BowlineAutoConfiguration {
       BowlineProperties properties, ClientTransport transport, RaftHost host, RaftNode<C, R> node) {
     RaftClientBuilder<C, R> client =
         node.clientBuilder().transport(transport).timeout(properties.timeout());
-    if (!TrainingRun.isActive() && properties.start() != BowlineProperties.Start.AUTO) {
+    if (!TrainingRun.isActive()
+        && properties.start() != BowlineProperties.Start.AUTO
+        && properties.start() != BowlineProperties.Start.DEV) {
       // A joining node knows no members yet, and the stored addresses may be outdated.
       client.addresses(List.copyOf(properties.members().values()));
     }

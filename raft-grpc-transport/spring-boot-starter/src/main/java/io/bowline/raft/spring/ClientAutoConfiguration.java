@@ -50,7 +50,7 @@ final class ClientAutoConfiguration {
         .bindOrCreate(
             "bowline",
             Bindable.of(ClientProperties.class),
-            new DurationBindHandler(BindHandler.DEFAULT));
+            new LenientBindHandler(BindHandler.DEFAULT));
   }
 
   @Bean

@@ -4,6 +4,7 @@ import io.bowline.raft.RaftSettings;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Properties;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -14,10 +15,11 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
  * Reads {@link RaftSettings} from Spring's environment. Spring resolves precedence, placeholders
- * and relaxed names; {@code RaftSettings} parses the values and warns of unknown keys.
+ * and relaxed names; {@code RaftSettings} parses the values and refuses unknown keys.
  */
 final class SettingsBinder {
   static final String UNIT_NEUTRAL_NAMES = "bowline.metrics.unit-neutral-names";
@@ -31,13 +33,18 @@ final class SettingsBinder {
 
   static RaftSettings bind(Environment environment, BowlineProperties bound) {
     Properties values = read(environment);
-    if (bound.start() == BowlineProperties.Start.AUTO
+    if (bound.start() == BowlineProperties.Start.DEV) {
+      RaftSettings.keys().stream()
+          .filter(key -> key.startsWith("bowline.autopilot."))
+          .forEach(values::remove);
+    } else if (bound.start() == BowlineProperties.Start.AUTO
         && !values.containsKey("bowline.autopilot.hosts-file")) {
+      // With one host on each line, a comment after an address hides no other host.
       values.putIfAbsent(
           "bowline.autopilot.hosts",
           bound.members().entrySet().stream()
               .map(Object::toString)
-              .collect(Collectors.joining(",")));
+              .collect(Collectors.joining("\n")));
     }
     // Spring has already converted these three, for which a bare number means milliseconds.
     values.setProperty("bowline.heartbeat-interval", String.valueOf(bound.heartbeatInterval()));
@@ -46,7 +53,7 @@ final class SettingsBinder {
     return RaftSettings.from(values, starterKeys());
   }
 
-  /** Reads the one setting that a client shares with the nodes, and warns of unknown keys. */
+  /** Reads the one setting that a client shares with the nodes, and refuses unknown keys. */
   static int maxCommandBytes(Environment environment) {
     Properties values = read(environment);
     RaftSettings.keys().stream()
@@ -95,8 +102,7 @@ final class SettingsBinder {
         names.stream()
             .filter(name -> ROOT.isAncestorOf(name) && !MEMBERS.isAncestorOf(name))
             .filter(name -> known.stream().noneMatch(key -> bindsTo(name, key, source)))
-            .filter(name -> !isJvmSwitch(name))
-            .forEach(name -> unknown.add(name.toString()));
+            .forEach(name -> unknown.add(spellingIn(source, name)));
       }
     }
     return unknown;
@@ -116,11 +122,13 @@ final class SettingsBinder {
             && source.getConfigurationProperty(canonical) != null);
   }
 
-  /** Returns whether the name is one that raft-rocksdb reads, and is set where it looks. */
-  private static boolean isJvmSwitch(ConfigurationPropertyName name) {
-    return Stream.of("bowline.rejectingExceptions", "bowline.allowUndeclaredTables")
-        .anyMatch(key ->
-            System.getProperty(key) != null
-                && name.equals(ConfigurationPropertyName.adapt(key, '.')));
+  /**
+   * {@code RaftSettings} only warns of an unknown key that is spelled as an environment variable.
+   */
+  private static String spellingIn(
+      ConfigurationPropertySource source, ConfigurationPropertyName name) {
+    return source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource
+        ? name.toString().toUpperCase(Locale.ROOT).replace('.', '_')
+        : name.toString();
   }
 }

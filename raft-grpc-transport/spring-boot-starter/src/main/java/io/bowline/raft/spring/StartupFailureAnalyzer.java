@@ -29,6 +29,8 @@ final class StartupFailureAnalyzer extends AbstractFailureAnalyzer<Throwable> {
   private static final Map<String, String> PROPERTIES =
       Map.of(
           "bowlineVolumeCheck", "bowline.directory",
+          "bowlineServiceCheck", "bowline.start",
+          "bowlineDevelopmentMode", "bowline.start",
           "bowlineTrust", "bowline.tls",
           "raftClientTransport", "bowline.tls",
           "raftHost",

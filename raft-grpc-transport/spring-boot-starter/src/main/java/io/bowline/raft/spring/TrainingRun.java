@@ -23,9 +23,6 @@ import org.springframework.util.FileSystemUtils;
  * then not use the node while they initialize.
  */
 final class TrainingRun {
-  /** A free loopback port, which no peer knows. */
-  static final String ADDRESS = "127.0.0.1:0";
-
   private TrainingRun() {}
 
   /** This is not a bean condition, because Spring AOT fixes conditions at build time. */

@@ -16,8 +16,6 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.actuate.health.HealthIndicator;
-import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.LivenessState;
@@ -83,12 +81,11 @@ class ClientAutoConfigurationTest {
     String address = freeAddress();
     try (var caller = application(Caller.class, "bowline.client.addresses=" + address).run()) {
       RaftClient<Command, Reply> client = caller.getBean(Caller.class).client();
-      HealthIndicator indicator = caller.getBean(HealthIndicator.class);
       var original = member(address, directory.resolve("original")).run();
       try (original) {
         assertThat(client.submitAndWait(Lengths.LENGTH, "abc").orElseThrow()).isEqualTo(3);
       }
-      assertThat(indicator.health().getStatus()).isEqualTo(Status.UP);
+      assertThat(HealthReport.of(caller).status()).isEqualTo("UP");
 
       var replacement = member(address, directory.resolve("replacement")).run();
       try (replacement) {
@@ -96,10 +93,21 @@ class ClientAutoConfigurationTest {
             .isNotInstanceOf(Outcome.Committed.class);
       }
 
-      assertThat(indicator.health().getStatus()).isEqualTo(Status.DOWN);
-      assertThat(indicator.health().getDetails().toString()).contains("OtherFounding");
+      assertThat(HealthReport.of(caller).status()).isEqualTo("DOWN");
+      assertThat(HealthReport.of(caller).details().toString()).contains("OtherFounding");
       assertThat(caller.getBean(ApplicationAvailability.class).getLivenessState())
           .isEqualTo(LivenessState.CORRECT);
+    }
+  }
+
+  @Test
+  void unknownKeyStopsTheClient() throws IOException {
+    try (ServerSocket group = new ServerSocket(0)) {
+      String addresses = "bowline.client.addresses=127.0.0.1:" + group.getLocalPort();
+      var mistyped = application(Caller.class, addresses, "bowline.client.group=orders");
+
+      assertThat(StartupFailureTest.analysisOf(mistyped))
+          .contains("unknown property bowline.client.group");
     }
   }
 

@@ -54,6 +54,8 @@ class StartupFailureTest {
   @CsvSource({
     "bowline.start=resume, bowline.start=auto",
     "bowline.directory=${base}/missing/n1 bowline.start=auto, parent of bowline.directory",
+    "bowline.start=join bowline.election.timeout=5s, did you mean bowline.election-timeout?",
+    "bowline.start=join bowline.tls=true, unknown property bowline.tls",
     "bowline.cluster=a/b, bowline.cluster",
     "bowline.group=a/b, bowline.group",
     "bowline.listen=nonsense, bowline.listen",

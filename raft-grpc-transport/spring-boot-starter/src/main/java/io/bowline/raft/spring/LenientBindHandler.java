@@ -3,24 +3,26 @@ package io.bowline.raft.spring;
 import io.bowline.raft.RaftSettings;
 import io.bowline.raft.model.internal.Units;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
 import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.core.convert.ConversionFailedException;
+import org.springframework.core.convert.ConverterNotFoundException;
 
 /**
- * Lets the durations in {@link BowlineProperties} use the formats that Spring refuses but the other
- * Bowline settings accept, such as {@code 1.5s} or a trailing space.
+ * Accepts two inputs that Spring cannot bind to {@link BowlineProperties}: a duration in a format
+ * of the other Bowline settings, such as {@code 1.5s}, and the CLI's variable {@code BOWLINE_TLS}.
  */
-final class DurationBindHandler extends AbstractBindHandler {
-  DurationBindHandler(BindHandler parent) {
+final class LenientBindHandler extends AbstractBindHandler {
+  LenientBindHandler(BindHandler parent) {
     super(parent);
   }
 
   @Override
-  public Object onFailure(
+  public @Nullable Object onFailure(
       ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
       throws Exception {
     if (target.getType().resolve() == Duration.class
@@ -28,6 +30,10 @@ final class DurationBindHandler extends AbstractBindHandler {
         && error instanceof ConversionFailedException failed
         && failed.getValue() instanceof String text) {
       return Units.parseDuration(text);
+    }
+    if (target.getType().resolve() == BowlineProperties.TlsFiles.class
+        && error instanceof ConverterNotFoundException) {
+      return null; // SettingsBinder reports it as an unknown key
     }
     return super.onFailure(name, target, context, error);
   }
