@@ -203,7 +203,7 @@ public interface DurableState extends Snapshottable {
   }
 
   /**
-   * Returns the last entry in a state that no node is using, for {@code bowline recover --applied}.
+   * Returns the last entry in a state that no node is using.
    *
    * @param state the opened database
    * @return the entry's index and term

@@ -14,13 +14,11 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.directory.Recovery;
-import io.bowline.raft.storage.directory.RecoveryWish;
+import io.bowline.raft.storage.directory.DisasterDrill;
 import io.bowline.raft.storage.directory.Renewal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -136,8 +134,7 @@ class RecoveredGroupTest {
   }
 
   private void recover(String id) throws IOException {
-    RecoveryWish request = RecoveryWish.keepingAll("a test");
-    Recovery.recover(new FileDisk(), root.resolve(id), request, random, new ArrayList<>()::add);
+    assertThat(new DisasterDrill().run(root.resolve(id))).contains("recovers ");
   }
 
   @ParameterizedTest

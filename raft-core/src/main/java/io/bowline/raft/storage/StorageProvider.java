@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>Its snapshots are still files, kept by {@link SnapshotFiles}.
  *   <li>{@code rebuildFromPeers} does not rebuild it. Replace a corrupt replica by a new member.
  *   <li>It cannot be part of a host directory.
- *   <li>The offline commands, such as {@code recover}, {@code restore} and {@code renew}, read only
- *       the files of the built-in storage. No tool can therefore recover a group that has lost its
- *       majority.
+ *   <li>The offline commands, such as {@code disaster}, {@code restore} and {@code renew}, read
+ *       only the files of the built-in storage. No tool can therefore recover a group that has lost
+ *       its majority.
  * </ul>
  *
  * <p>An open storage holds a lock, so that a second attempt to open it fails, in this process or

@@ -41,7 +41,7 @@ final class ApplyFailureMessages {
         ? reason
         : reason
             + ". If that is impossible and every member halts here, drop the command with bowline"
-            + " recover --stop-before "
+            + " disaster plan --stop-before "
             + command
             + "; see docs/operations/failing-command.md";
   }

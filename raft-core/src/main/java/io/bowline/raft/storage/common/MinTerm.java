@@ -1,5 +1,8 @@
 package io.bowline.raft.storage.common;
 
+import java.time.Duration;
+import java.time.Instant;
+
 /** Chooses the term above which a restored or recovered group must lead. */
 public final class MinTerm {
   /**
@@ -11,7 +14,31 @@ public final class MinTerm {
   /** Covers the elections that a restore's source has missed. */
   private static final long MARGIN = 1_000_000;
 
+  private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
+
+  /** A wrong clock must not use up the terms of all later restores. */
+  private static final long MAX_FROM_CLOCK = 1L << 30;
+
   private MinTerm() {}
+
+  /**
+   * Returns the default lower bound, which is the seconds since 2026. A group holds far fewer than
+   * one election a second, so a second restore of the same files has higher terms than the first.
+   *
+   * @throws IllegalArgumentException if the clock is decades ahead
+   */
+  public static long at(Instant now) {
+    long seconds = Duration.between(EPOCH, now).toSeconds();
+    if (seconds > MAX_FROM_CLOCK) {
+      throw new IllegalArgumentException(
+          "the clock shows "
+              + now
+              + ", which gives a term above "
+              + MAX_FROM_CLOCK
+              + ": correct it, or give --min-term");
+    }
+    return Math.max(0, seconds);
+  }
 
   /**
    * Returns the term from which a new group continues, so that its fencing tokens do not repeat.

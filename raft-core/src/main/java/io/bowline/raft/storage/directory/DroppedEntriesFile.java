@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.protocol.SessionHeader;
@@ -14,32 +13,26 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.Objects;
 
 /**
  * Saves the entries that a recovery drops, as text for the operator. Each line has an entry's
  * {@code INDEX@TERM}, its type, and its payload in Base64, without a session's header.
  */
 final class DroppedEntriesFile {
-  /** How much of the log to read at a time. */
-  static final int READ_BYTES = 1 << 20;
-
-  private static final String TEMP = "dropped.tmp";
-
   private DroppedEntriesFile() {}
 
-  /** Writes the file into the directory, and returns when it is durable. */
-  static void write(Disk disk, Path directory, DroppedTail tail, EntrySource log)
+  /** Writes a new file, and returns when it is durable. Both indexes are included. */
+  static void write(Disk disk, Path path, long firstIndex, long lastIndex, EntrySource log)
       throws IOException {
-    Path temp = directory.resolve(TEMP);
-    WholeFile.deleteIfThere(disk, temp);
-    try (DiskFile file = disk.create(temp)) {
+    try (DiskFile file = disk.create(path)) {
       long offset = 0;
-      for (long next = tail.firstIndex(); next <= tail.lastReadableIndex(); ) {
+      for (long next = firstIndex; next <= lastIndex; ) {
         EntryBatch batch = log.read(next);
         if (batch.isEmpty()) {
-          throw new StorageException(directory + ": cannot read the entry at index " + next);
+          throw new StorageException(path + ": cannot read the entry at index " + next);
         }
-        long last = Math.min(batch.lastIndex(), tail.lastReadableIndex());
+        long last = Math.min(batch.lastIndex(), lastIndex);
         byte[] lines = format(batch.range(next, last)).getBytes(UTF_8);
         file.write(ByteBuffer.wrap(lines), offset);
         offset += lines.length;
@@ -47,7 +40,7 @@ final class DroppedEntriesFile {
       }
       file.force();
     }
-    WholeFile.publish(disk, temp, directory.resolve(tail.fileName()));
+    disk.syncDirectory(Objects.requireNonNull(path.getParent()));
   }
 
   private static String format(EntryBatch batch) {

@@ -2,52 +2,19 @@ package io.bowline.raft.storage.directory;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.model.EntryId;
-import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.common.RebuildJournal;
 import io.bowline.raft.storage.common.RebuildJournal.Phase;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
-import io.bowline.raft.storage.shared.offline.SalvagedLog;
-import io.bowline.raft.storage.shared.offline.SalvagedReplica;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Shows offline commands the files that an unfinished rebuild from peers has set aside (identity.md
- * rule 22). They may hold more than the new replicas. Not thread-safe; calls block on disk I/O.
+ * rule 22). They may hold more than the new replicas. Calls block on disk I/O.
  */
 final class UnfinishedRebuild {
-  /**
-   * A group's data among the old files.
-   *
-   * @param last the last entry that can be recovered from them
-   * @param lastSeen the highest index that they held, or {@link #UNREADABLE}
-   */
-  record OldFiles(Path path, EntryId last, long lastSeen) {
-    static final long UNREADABLE = Long.MAX_VALUE;
-  }
-
-  private final Disk disk;
-  private final boolean isHost;
-  private final RebuildJournal journal;
-  private final Map<GroupId, List<Incarnation>> lost = new LinkedHashMap<>();
-  private final Map<Path, Map<Incarnation, SalvagedReplica>> scanned = new LinkedHashMap<>();
-
-  UnfinishedRebuild(Disk disk, Path directory, boolean isHost) throws IOException {
-    this.disk = disk;
-    this.isHost = isHost;
-    this.journal = new RebuildJournal(disk, directory);
-    journal
-        .replicas()
-        .forEach(one ->
-            lost.computeIfAbsent(one.group(), any -> new ArrayList<>()).add(one.incarnation()));
-  }
+  private UnfinishedRebuild() {}
 
   /**
    * Refuses a directory that a rebuild is still emptying or filling, and old files that are still
@@ -116,58 +83,5 @@ final class UnfinishedRebuild {
         .filter(name -> name.matches("[0-9]+") && !names.contains(name + ".done"))
         .map(journal.root()::resolve)
         .toList();
-  }
-
-  /** Returns the old files that may hold entries which the given new replica lacks. */
-  @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
-  List<OldFiles> oldFiles(Identity current, RecoverableState state) throws IOException {
-    List<Incarnation> replaced = lost.getOrDefault(current.group(), List.of());
-    // The removal of an old replica follows every entry that it helped to commit. An earlier
-    // recovery has already chosen between the two.
-    if (!current.past().recoveries().isEmpty()
-        || replaced.stream()
-            .allMatch(old -> state.latestMembership(current).removedAt(old).isPresent())) {
-      return List.of();
-    }
-    List<OldFiles> found = new ArrayList<>();
-    for (Path path : paths(disk, journal)) {
-      found.add(read(path, current, replaced));
-    }
-    return found;
-  }
-
-  private OldFiles read(Path path, Identity current, List<Incarnation> replaced) {
-    try {
-      RecoverableState state = null;
-      if (isHost) {
-        for (Incarnation old : replaced) {
-          SalvagedReplica replica = scan(path, current).get(old);
-          state = replica == null ? state : RecoverableState.of(disk, replica);
-        }
-      } else {
-        try (OfflineDirectory old = OfflineDirectory.open(disk, path, "recover")) {
-          state = RecoverableState.of(old);
-        }
-      }
-      if (state != null) {
-        return new OldFiles(path, state.last(), state.lastSeen());
-      }
-    } catch (IOException expected) {
-      // These files were set aside because they are corrupt.
-    }
-    return new OldFiles(path, EntryId.ZERO, OldFiles.UNREADABLE);
-  }
-
-  private Map<Incarnation, SalvagedReplica> scan(Path path, Identity current) throws IOException {
-    Map<Incarnation, SalvagedReplica> replicas = scanned.get(path);
-    if (replicas == null) {
-      replicas = new LinkedHashMap<>();
-      scanned.put(path, replicas);
-      for (SalvagedReplica replica :
-          SalvagedLog.read(disk, path, current.cluster(), current.node(), any -> {}).replicas()) {
-        replicas.put(replica.incarnation(), replica);
-      }
-    }
-    return replicas;
   }
 }

@@ -13,7 +13,6 @@ import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.protocol.SnapshotId;
 import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
@@ -38,13 +37,13 @@ class EntriesBeforeSnapshotTest {
 
   @ParameterizedTest
   @CsvSource({
-    "9, , '', 9", // the log ends at the snapshot
-    "2, 2000, 7-9, 6", // an entry after the snapshot is corrupt
-    "6, 2000, 7-9, 6", // the first entry after the snapshot is corrupt
-    "5, 520, 6-6, 5" // the lost block may have overwritten all entries after the commit index, 3
+    "9, , 9", // the log ends at the snapshot
+    "2, 2000, 6", // an entry after the snapshot is corrupt
+    "6, 2000, 6", // the first entry after the snapshot is corrupt
+    "5, 520, 5" // the lost block may have overwritten all entries after the commit index, 3
   })
   void recoveryReplaysALogFromIndexOneWithoutADatabase(
-      long snapshot, @Nullable Integer corruptByte, String lost, int kept) throws IOException {
+      long snapshot, @Nullable Integer corruptByte, int kept) throws IOException {
     ForcedRecoveryFixture survivor = new ForcedRecoveryFixture();
     try (RaftStorage storage = StorageFixture.resume(survivor.disk, StorageFixture.SMALL_PACKED)) {
       storeMetadataSnapshot(storage, new EntryId(snapshot, 3));
@@ -53,7 +52,7 @@ class EntriesBeforeSnapshotTest {
       survivor.flip(StorageFixture.segment(3), corruptByte);
     }
 
-    survivor.recover(survivor.disk, ForcedRecoveryFixture.options(false, lost, 0));
+    survivor.recover(survivor.disk);
 
     survivor.assertRecovered(survivor.disk, new EntryId(kept + 1, 1_000_004));
     assertThat(StorageFixture.recovered(StorageFixture.resume(survivor.disk))).hasSize(kept + 1);
@@ -66,8 +65,8 @@ class EntriesBeforeSnapshotTest {
     storeMetadataSnapshot(replica(), new EntryId(4, 3));
     hosts.stop();
 
-    HostRecovery.renew(disk, DIRECTORY, List.of(GROUP), hosts.random, result -> {});
-    assertThat(recoverWithoutDatabase(DIRECTORY)).isNull();
+    HostRenewal.renew(disk, DIRECTORY, List.of(GROUP), hosts.random, result -> {});
+    recoverWithoutDatabase(DIRECTORY);
 
     assertThat(entries(DIRECTORY)).startsWith("1@3:10", "2@3:100", "3@3:100", "4@3:100");
   }
@@ -80,7 +79,7 @@ class EntriesBeforeSnapshotTest {
     storeMetadataSnapshot(replica(), new EntryId(4, 4));
     hosts.stop();
 
-    assertThat(recoverWithoutDatabase(DIRECTORY)).isEqualTo(Reason.NEEDS_DATABASE);
+    assertThat(hosts.drill.run(disk, DIRECTORY)).contains("REFUSED", "That log needs a database");
   }
 
   @Test
@@ -90,9 +89,9 @@ class EntriesBeforeSnapshotTest {
     appendEach(2, 6, 4);
     storeMetadataSnapshot(replica(), new EntryId(3, 4));
 
-    assertThat(corruptAndSalvage("5@45@4")).contains("up to 4@4").doesNotContain("its database");
+    assertThat(corruptAndSalvage("5@45@4")).contains("up to 4@4");
 
-    assertThat(recoverWithoutDatabase(SALVAGED)).isNull();
+    recoverWithoutDatabase(SALVAGED);
     assertThat(entries(SALVAGED)).startsWith("1@3:10", "2@4:100", "3@4:100", "4@4:100");
   }
 
@@ -105,7 +104,7 @@ class EntriesBeforeSnapshotTest {
 
     corruptAndSalvage("2@32@3");
 
-    assertThat(recoverWithoutDatabase(SALVAGED)).isNull();
+    recoverWithoutDatabase(SALVAGED);
     var recovered = HostFixture.stored(disk, SALVAGED, "a");
     assertThat(recovered.log().before()).isEqualTo(new EntryId(3, 3));
     Path copies = SALVAGED.resolve("snapshots/" + recovered.identity().incarnation());
@@ -121,7 +120,7 @@ class EntriesBeforeSnapshotTest {
     appendEach(2, 6, 4);
     storeMetadataSnapshot(replica(), new EntryId(5, 4));
 
-    assertThat(corruptAndSalvage("2@42@4")).contains("only copy of entries up to 3");
+    corruptAndSalvage("2@42@4");
 
     assertThat(HostFixture.stored(disk, SALVAGED, "a").log().before()).isEqualTo(new EntryId(3, 4));
   }
@@ -162,13 +161,11 @@ class EntriesBeforeSnapshotTest {
   private String corruptAndSalvage(String text) throws IOException {
     hosts.stop();
     hosts.corrupt(1, text);
-    HostSalvage plan = HostSalvage.plan(disk, DIRECTORY, null, null, segment -> {});
-    plan.writeTo(SALVAGED, plan.confirmation(), hosts.random, group -> {});
-    return plan.text();
+    return hosts.salvage(disk, SALVAGED);
   }
 
-  private @Nullable Reason recoverWithoutDatabase(Path directory) throws IOException {
-    return hosts.recover(disk, directory, HostFixture.options(List.of()), "a").get(0).refusal();
+  private void recoverWithoutDatabase(Path directory) throws IOException {
+    assertThat(hosts.drill.run(disk, directory)).contains("recovers a on n1");
   }
 
   private List<String> entries(Path directory) throws IOException {

@@ -18,13 +18,8 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.SplittableRandom;
 
 /**
  * The last surviving replica of a group, for recovery tests. It has entries 1 to 9 of term 3 (three
@@ -33,8 +28,7 @@ import java.util.SplittableRandom;
 final class ForcedRecoveryFixture {
   final CrashDisk disk = new CrashDisk();
   final Identity originalIdentity;
-  final List<String> plans = new ArrayList<>();
-  private final SplittableRandom random = new SplittableRandom(19);
+  final DisasterDrill drill = new DisasterDrill();
 
   ForcedRecoveryFixture() throws StorageException {
     try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL_PACKED)) {
@@ -47,12 +41,6 @@ final class ForcedRecoveryFixture {
     }
   }
 
-  static RecoveryWish options(boolean dropsTail, String givenUp, long applied) {
-    RecoveryWish.Range range = givenUp.isEmpty() ? null : RecoveryWish.Range.parse(givenUp);
-    return new RecoveryWish(
-        dropsTail, range, applied, null, List.of(), "by a test", Set.of(), 0, null, false);
-  }
-
   void addSnapshot(long index) throws IOException {
     Snapshots.publish(Snapshots.on(disk), index, 10, 5000);
   }
@@ -63,8 +51,8 @@ final class ForcedRecoveryFixture {
     disk.overwrite(file, bytes);
   }
 
-  Recovery.Result recover(CrashDisk on, RecoveryWish options) throws IOException {
-    return Recovery.recover(on, DIRECTORY, options, random, plans::add);
+  String recover(CrashDisk on) throws IOException {
+    return drill.run(on, DIRECTORY);
   }
 
   /**
@@ -87,13 +75,6 @@ final class ForcedRecoveryFixture {
       for (long index = storage.log().before().index() + 1; index < entry.index(); index++) {
         assertThat(storage.read(index, 1).termAt(index)).isLessThan(entry.term());
       }
-      byte[] audit = on.content(DIRECTORY.resolve("recovered-" + now.founding().id() + ".txt"));
-      assertThat(new String(audit, StandardCharsets.UTF_8))
-          .contains(originalIdentity.incarnation().toString(), now.incarnation().toString())
-          .contains(
-              String.valueOf(originalIdentity.founding().id()),
-              "appends      " + entry,
-              "by a test");
     }
   }
 }

@@ -18,7 +18,6 @@ import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StoredGroup;
-import io.bowline.raft.storage.directory.HostRecovery.GroupResult;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
@@ -39,6 +38,7 @@ import java.util.stream.IntStream;
 final class HostFixture {
   final CrashDisk disk = new CrashDisk();
   final SplittableRandom random = new SplittableRandom(3);
+  final DisasterDrill drill = new DisasterDrill();
   StorageOptions storageOptions = SMALL;
   private final Map<Integer, SharedLog> running = new TreeMap<>();
   private final Map<String, RaftStorage> replicas = new TreeMap<>();
@@ -49,11 +49,6 @@ final class HostFixture {
 
   static NodeId id(int node) {
     return NodeId.of("n" + node);
-  }
-
-  static RecoveryWish options(List<Path> others, int... lost) {
-    var ids = Arrays.stream(lost).mapToObj(HostFixture::id).collect(Collectors.toSet());
-    return new RecoveryWish(false, null, 0, null, others, "test", ids, 0, null, false);
   }
 
   SharedLog open(CrashDisk on, Path directory, int node) throws StorageException {
@@ -149,10 +144,22 @@ final class HostFixture {
     on.overwrite(file, bytes);
   }
 
-  List<GroupResult> recover(CrashDisk on, Path directory, RecoveryWish options, String... groups)
-      throws IOException {
-    List<GroupId> ids = Arrays.stream(groups).map(GroupId::of).toList();
-    return HostRecovery.recover(on, directory, ids, options, random, result -> {});
+  /** Stops all hosts, and recovers the groups from these nodes' directories. */
+  String recover(int... nodes) throws IOException {
+    stop();
+    return drill.run(
+        disk, Arrays.stream(nodes).mapToObj(HostFixture::directory).toArray(Path[]::new));
+  }
+
+  /** Copies all groups of n1's corrupt directory to the target, and returns the record of that. */
+  String salvage(CrashDisk on, Path target) throws IOException {
+    HostSalvage salvage = new HostSalvage(on, directory(1), null, null);
+    on.createDirectories(target);
+    salvage.writeTo(
+        target,
+        salvage.groups().stream().map(GroupSalvage::id).collect(Collectors.toSet()),
+        random);
+    return salvage.text();
   }
 
   static StoredGroup stored(CrashDisk on, Path directory, String group) throws IOException {

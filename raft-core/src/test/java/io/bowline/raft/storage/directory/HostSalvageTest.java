@@ -1,7 +1,6 @@
 package io.bowline.raft.storage.directory;
 
 import static io.bowline.raft.storage.directory.HostFixture.id;
-import static io.bowline.raft.storage.directory.HostFixture.options;
 import static io.bowline.raft.storage.directory.StorageFixture.CLUSTER;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static io.bowline.raft.storage.directory.StorageFixture.saveBallot;
@@ -11,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
@@ -21,7 +21,7 @@ import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StoredGroup;
-import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
+import io.bowline.raft.storage.directory.disaster.Source.Flag;
 import io.bowline.raft.storage.shared.DestroyJournal;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
@@ -48,20 +48,42 @@ class HostSalvageTest {
   private final HostFixture hosts = new HostFixture();
   private final CrashDisk disk = hosts.disk;
 
-  private static HostSalvage plan(CrashDisk on) throws IOException {
-    return HostSalvage.plan(on, DIRECTORY, null, null, segment -> {});
-  }
-
   private String salvage(CrashDisk on) throws IOException {
-    HostSalvage plan = plan(on);
-    plan.writeTo(TARGET, plan.confirmation(), hosts.random, group -> {});
-    return plan.text();
+    return hosts.salvage(on, TARGET);
   }
 
   private String corruptAndSalvage(String... texts) throws IOException {
     hosts.stop();
     Arrays.stream(texts).forEach(text -> hosts.corrupt(1, text));
     return salvage(disk);
+  }
+
+  private String corruptAndRecover(String... texts) throws IOException {
+    hosts.stop();
+    Arrays.stream(texts).forEach(text -> hosts.corrupt(1, text));
+    return hosts.recover(1);
+  }
+
+  private StoredGroup recovered(String group) throws IOException {
+    return HostFixture.stored(disk, DIRECTORY, group);
+  }
+
+  /** Returns whether a plan could keep the salvaged replica of group a as one that rejoins. */
+  private boolean canRejoin() throws IOException {
+    return new HostSalvage(disk, DIRECTORY, null, null)
+        .groups()
+        .iterator()
+        .next()
+        .asStoppedReplica()
+        .flags()
+        .contains(Flag.OPENS);
+  }
+
+  /** Checks that a plan makes the corrupt replica of group a the only member of a new group. */
+  private void assertRecoversUpTo(long index) throws IOException {
+    assertThat(hosts.recover(1)).contains("recovers a on n1");
+    assertThat(recovered("a").identity().founding().isComplete()).isTrue();
+    assertThat(recovered("a").log().last().index()).isEqualTo(index + 1);
   }
 
   private StoredGroup salvaged(String group) throws IOException {
@@ -84,21 +106,22 @@ class HostSalvageTest {
     hosts.append("shared", 1, Entries.batch(2, 4, 1, 10));
 
     assertThat(corruptAndSalvage("2@32@3"))
-        .contains("alone keeps entries up to 1@3 and MAY LOSE later ones; recovered as a new group")
-        .contains("shared keeps entries up to 2@4 and loses none; renewed")
+        .contains("alone keeps entries up to 1@3 and MAY LOSE later ones")
+        .contains("shared keeps entries up to 2@4 and loses none")
         .doesNotContain("gone");
 
-    Identity alone = salvaged("alone").identity();
-    assertThat(alone.incarnation()).isNotEqualTo(hosts.incarnation("alone", 1));
-    assertThat(alone.founding().isComplete()).isTrue();
-    assertThat(alone.founding()).isNotEqualTo(hosts.replica("alone", 1).identity().founding());
-    assertThat(salvaged("alone").log().last()).isEqualTo(new EntryId(2, 1_000_003));
     Identity shared = salvaged("shared").identity();
     assertThat(shared.incarnation().high()).isNotEqualTo(hosts.incarnation("shared", 1).high());
     assertThat(shared.founding()).isEqualTo(Founding.rejoining(record));
     assertThatThrownBy(() -> hosts.open(disk, DIRECTORY, 1)).hasMessageContaining("is corrupt");
-    assertThat(hosts.recover(disk, TARGET, options(List.of(), 2, 3)))
-        .allMatch(result -> result.refusal() == null);
+
+    assertThat(hosts.recover(1)).contains("recovers alone", "recovers shared");
+    Identity alone = recovered("alone").identity();
+    assertThat(alone.incarnation()).isNotEqualTo(hosts.incarnation("alone", 1));
+    assertThat(alone.founding().isComplete()).isTrue();
+    assertThat(alone.founding()).isNotEqualTo(hosts.replica("alone", 1).identity().founding());
+    assertThat(recovered("alone").log().last()).isEqualTo(new EntryId(2, 1_000_003));
+    assertThat(recovered("shared").log().last()).isEqualTo(new EntryId(3, 1_000_004));
   }
 
   @Test
@@ -109,7 +132,7 @@ class HostSalvageTest {
     disk.lose(StorageFixture.segment(1));
 
     assertThat(salvage(disk)).contains("a keeps entries up to 1@3 and MAY LOSE later ones");
-    assertThat(salvaged("a").log().last()).isEqualTo(new EntryId(2, 1_000_003));
+    assertRecoversUpTo(1);
   }
 
   @Test
@@ -150,11 +173,12 @@ class HostSalvageTest {
             .putLong(hosts.incarnation("a", 1).low());
     record.put((byte) 2).put((byte) 0).putInt(1).put((byte) 'a');
 
+    hosts.drill.acceptsLoss = true; // the block also has the only entry of b
+
     assertThat(
-            corruptAndSalvage(inOwner ? new String(bytes, StandardCharsets.ISO_8859_1) : "host:1"))
-        .contains("a keeps entries up to 2@3", "come from a corrupt block")
-        .doesNotContain("omits");
-    assertThat(salvaged("a").log().last().index()).isEqualTo(3);
+            corruptAndRecover(inOwner ? new String(bytes, StandardCharsets.ISO_8859_1) : "host:1"))
+        .contains("from n1's log at 2@3", "from a corrupt block");
+    assertThat(recovered("a").log().last().index()).isEqualTo(3);
   }
 
   @Test
@@ -163,16 +187,18 @@ class HostSalvageTest {
     hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
     hosts.append("a", 1, Entries.batch(3, 3, 2, 100));
 
-    assertThat(corruptAndSalvage("2@32@3")).contains("keeps entries up to 1@3 and LOSES 2-4;");
+    assertThat(corruptAndSalvage("2@32@3")).contains("keeps entries up to 1@3 and LOSES 2-4\n");
   }
 
   @Test
-  void snapshotCoversALostEntryAndKeepsItsRestoreMarker() throws IOException {
+  void snapshotCoversALostEntryAndKeepsItsMarks() throws IOException {
     hosts.create("a", 3);
     hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
     hosts.append("a", 1, Entries.batch(3, 3, 2, 100));
     Snapshots.publish(snapshots("a"), 2, 10, 100);
     snapshots("a").marks().setRestoring(true);
+    FoundingId id = hosts.replica("a", 1).identity().founding().id();
+    snapshots("a").marks().setOutvotedIndex(id, 2);
 
     assertThat(corruptAndSalvage("2@32@3")).contains("keeps entries up to 4@3 and loses none");
 
@@ -180,6 +206,7 @@ class HostSalvageTest {
     SnapshotFiles files = new SnapshotFiles(disk, copy, 0);
     Snapshots.assertIntact(files, new EntryId(2, 3), 10, 100);
     assertThat(files.marks().isRestoring()).isTrue();
+    assertThat(files.marks().outvotedIndex(id)).isEqualTo(2);
   }
 
   @Test
@@ -190,36 +217,34 @@ class HostSalvageTest {
     hosts.append("a", 1, Entries.batch(2, 4, 1, 100));
     hosts.append("a", 1, Entries.batch(3, 4, 1, 100));
 
-    assertThat(corruptAndSalvage("2@42@4")).contains("keeps entries up to 2@3 and LOSES 3-3;");
+    assertThat(corruptAndSalvage("2@42@4")).contains("keeps entries up to 2@3 and LOSES 3-3\n");
   }
 
   @Test
-  void soleVoterThatMayHaveAddedVotersIsOnlyRenewed() throws IOException {
+  void soleVoterThatMayHaveAddedVotersCanRejoinOrBeRecovered() throws IOException {
     hosts.create("a", 1);
     hosts
         .replica("a", 1)
         .remember(StorageFixture.OTHER.incarnation(), new BootId(1, 1), any -> true);
     hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
 
-    assertThat(corruptAndSalvage("2@32@3")).contains("MAY LOSE later ones; renewed");
-    assertThat(hosts.recover(disk, TARGET, options(List.of())).get(0).refusal())
-        .isEqualTo(Reason.MAY_BE_RUNNING);
-    assertThat(hosts.recover(disk, TARGET, options(List.of()), "a").get(0).refusal()).isNull();
+    assertThat(corruptAndSalvage("2@32@3")).contains("MAY LOSE later ones");
+    assertThat(canRejoin()).isTrue();
+    assertRecoversUpTo(1);
   }
 
   @Test
-  void soleVoterThatMayHavePromotedItsLearnerIsRenewedAndCanBeRecovered() throws IOException {
+  void soleVoterThatMayHavePromotedItsLearnerCanRejoinOrBeRecovered() throws IOException {
     createSoleVoterWithLearner();
     hosts.append("a", 1, Entries.batch(5, 3, 1, 100));
 
     assertThat(corruptAndSalvage("learner:2", "5@35@3"))
-        .contains("a keeps entries up to 4@3 and MAY LOSE later ones; renewed");
-    assertThat(hosts.recover(disk, TARGET, options(List.of())).get(0).refusal())
-        .isEqualTo(Reason.MAY_BE_RUNNING);
-    assertThat(hosts.recover(disk, TARGET, options(List.of()), "a").get(0).refusal()).isNull();
+        .contains("a keeps entries up to 4@3 and MAY LOSE later ones");
+    assertThat(canRejoin()).isTrue();
+    assertRecoversUpTo(4);
 
     GroupId group = GroupId.of("a");
-    try (SharedLog log = hosts.open(disk, TARGET, 1)) {
+    try (SharedLog log = hosts.open(disk, DIRECTORY, 1)) {
       RaftStorage revived = log.storageProvider(group).resume(CLUSTER, group, id(1), hosts.random);
       assertThat(revived.identity().founding().isComplete()).isTrue();
       assertThat(revived.log().last()).isEqualTo(new EntryId(5, 1_000_003));
@@ -231,8 +256,9 @@ class HostSalvageTest {
   void soleVoterThatHasALearnerButLosesNothingIsRecovered() throws IOException {
     createSoleVoterWithLearner();
 
-    assertThat(corruptAndSalvage("learner:2"))
-        .contains("a keeps entries up to 4@3 and loses none; recovered");
+    assertThat(corruptAndSalvage("learner:2")).contains("a keeps entries up to 4@3 and loses none");
+    assertThat(canRejoin()).isFalse();
+    assertRecoversUpTo(4);
   }
 
   /** Adds the learner in entry 2, which a snapshot covers, and then appends entries 3 and 4. */
@@ -257,8 +283,9 @@ class HostSalvageTest {
     saveBallot(hosts.replica("a", 1), 4);
     hosts.append("a", 1, Entries.batch(2, 4, 1, 10));
 
-    assertThat(corruptAndSalvage("2@32@3"))
-        .contains("a keeps entries up to 2@4 and loses none; recovered");
+    assertThat(corruptAndSalvage("2@32@3")).contains("a keeps entries up to 2@4 and loses none");
+    assertThat(canRejoin()).isFalse();
+    assertRecoversUpTo(2);
   }
 
   @Test
@@ -272,7 +299,9 @@ class HostSalvageTest {
     hosts.append("a", 1, Entries.batch(3, 3, 1, 100));
 
     assertThat(corruptAndSalvage("3@33@3"))
-        .contains("a keeps entries up to 2@3 and MAY LOSE later ones; recovered");
+        .contains("a keeps entries up to 2@3 and MAY LOSE later ones");
+    assertThat(canRejoin()).isFalse();
+    assertRecoversUpTo(2);
   }
 
   @Test
@@ -281,11 +310,9 @@ class HostSalvageTest {
     hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
     hosts.replica("a", 1).fence("a copy");
 
-    assertThat(corruptAndSalvage("2@32@3")).contains("stays fenced");
-    assertThat(
-            HostRecovery.renew(disk, TARGET, List.of(), hosts.random, any -> {}).get(0).refusal())
-        .isEqualTo(Reason.ONLY_VOTER);
-    assertThat(hosts.recover(disk, TARGET, options(List.of()), "a").get(0).refusal()).isNull();
+    assertThat(corruptAndSalvage("2@32@3")).contains("a keeps entries up to 1@3");
+    assertThat(canRejoin()).isFalse();
+    assertRecoversUpTo(1);
   }
 
   @Test
@@ -300,21 +327,13 @@ class HostSalvageTest {
   }
 
   @Test
-  void refusesAnIntactSourceAnotherPlansCodeAndAUsedTarget() throws IOException {
-    hosts.create("a", 2);
-    assertThatThrownBy(() -> plan(disk)).hasMessageContaining("stop its node first");
+  void unfinishedCopyOfAnEarlierReleaseIsNotTakenForTheWholeDirectory() throws IOException {
+    hosts.create("a", 1);
     hosts.stop();
-    assertThatThrownBy(() -> plan(disk)).hasMessageContaining("is intact");
-    hosts.corrupt(1, "1@31@3");
-    HostSalvage plan = plan(disk);
-    int operations = disk.operations();
+    disk.rename(StorageFixture.IDENTITY, DIRECTORY.resolve("identity.salvage"));
+    disk.create(DIRECTORY.resolve("salvaged-0123abcd.tmp")).close();
 
-    assertThatThrownBy(() -> plan.writeTo(TARGET, "yes", hosts.random, any -> {}))
-        .hasMessageContaining("does not confirm this plan");
-    assertThatThrownBy(() ->
-            plan.writeTo(HostFixture.directory(2), plan.confirmation(), hosts.random, any -> {}))
-        .hasMessageContaining("salvage into an empty directory");
-    assertThat(disk.operations()).isEqualTo(operations);
+    assertThatThrownBy(() -> hosts.recover(1)).hasMessageContaining("report the corrupt original");
   }
 
   @Test
@@ -323,11 +342,12 @@ class HostSalvageTest {
     hosts.stop();
     HostFixture.flip(disk, StorageFixture.IDENTITY, 3);
 
-    assertThatThrownBy(() -> plan(disk)).hasMessageContaining("give --cluster and --node");
-    assertThatThrownBy(() -> HostSalvage.plan(disk, DIRECTORY, CLUSTER, id(2), any -> {}))
+    assertThatThrownBy(() -> new HostSalvage(disk, DIRECTORY, null, null))
+        .hasMessageContaining("give --cluster and --node");
+    assertThatThrownBy(() -> new HostSalvage(disk, DIRECTORY, CLUSTER, id(2)))
         .hasMessageContaining("check --node");
-    assertThat(HostSalvage.plan(disk, DIRECTORY, CLUSTER, id(1), any -> {}).text())
-        .contains("a keeps entries up to 1@3 and MAY LOSE later ones; recovered");
+    assertThat(new HostSalvage(disk, DIRECTORY, CLUSTER, id(1)).text())
+        .contains("a keeps entries up to 1@3 and MAY LOSE later ones");
   }
 
   /** Each salvaged log must be one that the replica once had, and each loss must be announced. */

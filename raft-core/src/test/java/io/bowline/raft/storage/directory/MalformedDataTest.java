@@ -78,7 +78,7 @@ class MalformedDataTest {
   }
 
   private String salvagePlan() throws IOException {
-    return HostSalvage.plan(disk, DIRECTORY, null, null, segment -> {}).text();
+    return new HostSalvage(disk, DIRECTORY, null, null).text();
   }
 
   @ParameterizedTest

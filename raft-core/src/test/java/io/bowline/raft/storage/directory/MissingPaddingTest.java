@@ -15,8 +15,6 @@ import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.List;
-import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /** Tests the offline readers on a log whose file ends, after a power cut, at its last entry. */
@@ -30,10 +28,10 @@ class MissingPaddingTest {
   @Test
   void recoverySavesTheEntriesThatItDrops() throws IOException {
     writeOwnLog();
-    RecoveryWish options =
-        ForcedRecoveryFixture.options(false, "2-3", 0).withStopBefore(new EntryId(2, 3));
+    hosts.drill.stopBefore = new EntryId(2, 3);
+    hosts.drill.acceptsLoss = true;
 
-    Recovery.recover(disk, DIRECTORY, options, new SplittableRandom(1), plan -> {});
+    hosts.drill.run(disk, DIRECTORY);
 
     assertThat(disk.list(DIRECTORY)).anyMatch(name -> name.startsWith("dropped-"));
     assertThat(StorageFixture.resume(disk).log().last()).isEqualTo(new EntryId(2, 1_000_003));
@@ -65,8 +63,7 @@ class MissingPaddingTest {
 
     assertThat(SharedLogInspection.open(left, DIRECTORY).read(GroupId.of("a"), 3, 100).lastIndex())
         .isEqualTo(3);
-    assertThat(hosts.recover(left, DIRECTORY, HostFixture.options(List.of()), "a").get(0).text())
-        .contains("entries up to 3");
+    assertThat(hosts.drill.run(left, DIRECTORY)).contains("recovers a on n1, from n1's log at 3@3");
   }
 
   private RaftStorage writeOwnLog() throws IOException {

@@ -1,6 +1,5 @@
 package io.bowline.raft.storage.directory;
 
-import static io.bowline.raft.storage.directory.HostFixture.options;
 import static io.bowline.raft.storage.directory.StorageFixture.CLUSTER;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static io.bowline.raft.storage.directory.StorageFixture.GROUP;
@@ -18,7 +17,6 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
-import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
@@ -41,13 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("long")
 class OfflineCrashPairTest {
-  /** The entry that a recovery appends, which skips a million terms. */
-  private static final EntryId RECOVERED_END = new EntryId(3, 1_000_003);
-
   private final HostFixture hosts = new HostFixture();
-
-  /** The last index of the latest recovery that has returned. */
-  private long recovered;
 
   private static void sweep(CrashDisk initial, Step command, Step start, Step check)
       throws IOException {
@@ -86,45 +78,6 @@ class OfflineCrashPairTest {
     return disk.afterPowerCut(true);
   }
 
-  private void recover(CrashDisk disk) throws IOException {
-    recovered =
-        Recovery.recover(disk, DIRECTORY, options(List.of()), hosts.random, plan -> {})
-            .entry()
-            .index();
-  }
-
-  @Test
-  void recoverGroupDirectory() throws IOException {
-    sweep(
-        groupDirectory(),
-        this::recover,
-        OfflineCrashPairTest::start,
-        disk ->
-            assertThat(StorageFixture.recovered(start(disk)))
-                .startsWith("1@3:10", "2@3:10")
-                .hasSize((int) recovered));
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void recoverAfterTheNodeWasKilledWhileStoringData(boolean snapshot) throws IOException {
-    CrashPairSweep.run(
-        groupDirectory(),
-        disk -> {
-          RaftStorage storage = start(disk);
-          if (snapshot) {
-            HostFixture.snapshot(storage, 9);
-          } else {
-            StorageFixture.append(storage, Entries.batch(3, 3, 1, 10));
-          }
-        },
-        this::recover,
-        disk -> {
-          recover(disk);
-          assertThat(start(disk).log().last().index()).isEqualTo(recovered).isGreaterThan(2);
-        });
-  }
-
   @Test
   void renewGroupDirectory() throws IOException {
     sweep(
@@ -159,45 +112,12 @@ class OfflineCrashPairTest {
   }
 
   @Test
-  void recoverHostDirectory() throws IOException {
-    sweep(
-        hostDirectory(3),
-        disk -> hosts.recover(disk, DIRECTORY, options(List.of())),
-        this::startHost,
-        disk -> {
-          Identity identity = assertComplete(disk, DIRECTORY, RECOVERED_END);
-          assertThat(disk.exists(Recovery.auditFile(DIRECTORY, identity))).isTrue();
-        });
-  }
-
-  @Test
   void renewHostDirectory() throws IOException {
     sweep(
         hostDirectory(3),
-        disk -> HostRecovery.renew(disk, DIRECTORY, List.of(), hosts.random, result -> {}),
+        disk -> HostRenewal.renew(disk, DIRECTORY, List.of(), hosts.random, result -> {}),
         this::startHost,
         disk -> assertComplete(disk, DIRECTORY, new EntryId(2, 3)));
-  }
-
-  @Test
-  void salvage() throws IOException {
-    CrashDisk initial = hostDirectory(1);
-    HostFixture.flip(initial, StorageFixture.segment(1), 20);
-    Path target = Path.of("/data/new");
-    Step check = disk -> assertComplete(disk, target, RECOVERED_END);
-    sweep(
-        initial,
-        disk -> {
-          HostSalvage plan = HostSalvage.plan(disk, DIRECTORY, null, null, segment -> {});
-          plan.writeTo(target, plan.confirmation(), hosts.random, group -> {});
-        },
-        disk -> {
-          if (SharedLog.exists(disk, target)) {
-            hosts.open(disk, target, 1).close();
-            check.run(disk);
-          }
-        },
-        check);
   }
 
   @ParameterizedTest

@@ -55,7 +55,7 @@ class SharedLogChecksTest extends SharedLogTestBase {
     log.close();
     flipFirstByte(IDENTITY);
 
-    SalvagedLog salvaged = SalvagedLog.read(disk, DIRECTORY, CLUSTER, NODE, file -> {});
+    SalvagedLog salvaged = SalvagedLog.read(disk, DIRECTORY, CLUSTER, NODE);
 
     assertThat(salvaged.gaps()).singleElement().asString().contains("the identity file");
   }

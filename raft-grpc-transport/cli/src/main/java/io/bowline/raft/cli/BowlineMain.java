@@ -6,10 +6,8 @@ import io.bowline.raft.cli.offline.ConfirmCommand;
 import io.bowline.raft.cli.offline.DisasterCommand;
 import io.bowline.raft.cli.offline.LogCommand;
 import io.bowline.raft.cli.offline.MigrateCommand;
-import io.bowline.raft.cli.offline.RecoverCommand;
 import io.bowline.raft.cli.offline.RenewIncarnationCommand;
 import io.bowline.raft.cli.offline.RestoreCommand;
-import io.bowline.raft.cli.offline.SalvageCommand;
 import io.bowline.raft.cli.offline.SnapshotCommand;
 import io.bowline.raft.cli.output.CommandHelp;
 import io.bowline.raft.cli.remote.AdminCommand;
@@ -41,8 +39,6 @@ import picocli.CommandLine.Spec;
       RenewIncarnationCommand.class,
       ConfirmCommand.class,
       DisasterCommand.class,
-      RecoverCommand.class,
-      SalvageCommand.class,
       RestoreCommand.class,
       MigrateCommand.class,
       AutoComplete.GenerateCompletion.class

@@ -1,5 +1,7 @@
 package io.bowline.raft.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -51,5 +53,27 @@ record CommandOutput(int exit, String out, String err) {
       files.filter(Files::isRegularFile).forEach(file -> file.toFile().setReadOnly());
     }
     return ofUnprivileged(args);
+  }
+
+  /**
+   * Runs the three steps of {@code disaster} for a directory of n1 whose state is in memory, and
+   * returns the output of the plan. The report and the plan are written into {@code files}.
+   */
+  static CommandOutput ofDisaster(Path directory, Path files, String planOptions)
+      throws IOException {
+    Path report =
+        Files.writeString(
+            files.resolve("report"),
+            of("disaster", "report", directory.toString(), "--database=none").out());
+    String file = files.resolve("plan").toString();
+    List<String> command =
+        new ArrayList<>(List.of("disaster", "plan", report.toString(), "--write", file));
+    Stream.of(planOptions.split(" ")).filter(word -> !word.isEmpty()).forEach(command::add);
+    CommandOutput plan = of(command.toArray(String[]::new));
+    if (plan.exit() == 0) {
+      CommandOutput applied = of("disaster", "apply", file, "--node=n1");
+      assertThat(applied.exit()).as(applied.err()).isZero();
+    }
+    return plan;
   }
 }

@@ -18,11 +18,14 @@ import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.common.MinTerm;
 import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.directory.disaster.PlanFormat;
 import io.bowline.raft.storage.shared.offline.SharedLogEditor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -32,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the output and exit codes of {@code renew}, {@code restore} and {@code recover}. */
+/** Tests the output and exit codes of {@code renew}, {@code restore} and {@code disaster}. */
 class DirectoryCommandsTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
@@ -42,6 +45,7 @@ class DirectoryCommandsTest {
   private static final Completion DURABLE = failure -> assertThat(failure).isNull();
 
   @TempDir Path temp;
+  @TempDir Path files;
 
   /** Opens a storage with entries 1 to 4, one per block, and commit index 2. */
   private RaftStorage openStorage() throws IOException {
@@ -69,6 +73,11 @@ class DirectoryCommandsTest {
             .toArray(String[]::new));
   }
 
+  /** Reports the directory, and applies the plan with these options unless it is refused. */
+  private CommandOutput recover(String options) throws IOException {
+    return CommandOutput.ofDisaster(temp, files, "--lost n2 " + options);
+  }
+
   private void assertResult(String command, int exit, String expected) {
     CommandOutput output = run(command);
     assertThat(output.exit()).as(output.err()).isEqualTo(exit);
@@ -76,7 +85,7 @@ class DirectoryCommandsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"confirm", "renew", "recover"})
+  @ValueSource(strings = {"confirm", "renew"})
   void rootKeepsTheOwnerOfADataDirectory(String command) throws Exception {
     openStorage().close();
     chown(SERVICE, temp);
@@ -87,7 +96,7 @@ class DirectoryCommandsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"confirm", "renew --all", "recover --all --lost n2"})
+  @ValueSource(strings = {"confirm", "renew --all"})
   void rootKeepsTheOwnerOfAHostDirectory(String command) throws Exception {
     SharedLogEditor.open(new FileDisk(), temp, ClusterId.of("shop"), N1, new SplittableRandom(1))
         .close();
@@ -196,53 +205,51 @@ class DirectoryCommandsTest {
   }
 
   @Test
-  void recoverCommandPrintsDroppedEntryRangeBeforeItsResult() throws IOException {
+  void runningNodeIsNotReported() throws IOException {
     RaftStorage running = openStorage();
-    assertResult("recover", 1, "RUNNING: ");
+
+    assertResult("disaster report --database none", 1, "stop its node first");
     running.close();
-    assertResult("recover --drop-tail --dry-run", 0, "drops        3-4");
-    assertThat(SegmentedStorage.identityOf(temp)).isEqualTo(running.identity());
-
-    CommandOutput done = run("recover --drop-tail --applied 3 --address there:1");
-
-    Founding now = SegmentedStorage.identityOf(temp).founding();
-    assertThat(done.out())
-        .containsSubsequence(
-            "drops        4-4",
-            "4@1000003: n1 at there:1 as the only member",
-            "" + now.id(),
-            "LOST");
-    assertThat(temp.resolve("recovered-" + now.id() + ".txt"))
-        .content()
-        .contains("note         by ");
-    assertResult("log dump --from 4", 0, "term 1000003  type MEMBERSHIP");
   }
 
   @Test
-  void stopBeforeWithoutProofNeedsTheRangeConfirmed() throws IOException {
+  void planTakesItsMinimumTermFromTheClockUnlessOneIsGiven() throws IOException {
+    openStorage().close();
+    long earliest = MinTerm.at(Instant.now());
+
+    assertThat(recover("--from n1").exit()).isZero();
+
+    long stored = PlanFormat.decode(Files.readString(files.resolve("plan"))).choices().minTerm();
+    assertThat(stored).isGreaterThanOrEqualTo(earliest);
+    assertResult(
+        "log dump --from 5", 0, "term " + MinTerm.safelyAbove(3, stored) + "  type MEMBERSHIP");
+    assertThat(recover("--min-term 2000000000").exit()).isZero();
+    assertResult("log dump --from 5", 0, "term 2000000000  type MEMBERSHIP");
+  }
+
+  @Test
+  void stopBeforeWithoutProofNeedsTheLossAccepted() throws IOException {
     EntryId last;
     try (RaftStorage storage = openStorage()) {
       last = storage.read(4, 1).last();
     }
 
-    assertResult("recover --stop-before 4", 2, "copy INDEX@TERM");
-    assertResult("recover --stop-before 0@1", 2, "1 or more");
-    assertResult("recover --drop-tail --stop-before " + last, 2, "give one of them");
-    assertResult("recover --stop-before " + last, 1, "accept the loss with --give-up 4-4");
-    assertResult("recover --give-up 4-4 --stop-before " + last, 0, "the dropped entries in");
+    assertThat(recover("--stop-before 4").err()).contains("copy INDEX@TERM");
+    assertThat(recover("--stop-before 0@1").err()).contains("1 or more");
+    assertThat(recover("--stop-before " + last).out()).contains("REFUSED", "--accept-loss g");
+    assertThat(recover("--accept-loss g --stop-before " + last).out())
+        .contains("the entries 4 to 4 of g, and saves them");
     assertResult("log dump --from 4", 0, "type MEMBERSHIP");
   }
 
   @Test
-  void recoverOfCorruptLogPrintsRangeToDiscard() throws IOException {
+  void planForACorruptLogNamesTheLoss() throws IOException {
     openStorage().close();
     byte[] log = Files.readAllBytes(segment());
     log[2 * StorageOptions.defaults().blockAlignment() + 128 + 42] ^= 1;
     Files.write(segment(), log);
 
-    assertResult("recover", 1, "--give-up 2-4");
-    assertResult("recover --give-up 2", 2, "give FIRST-LAST");
-    assertResult("recover --give-up 2-4", 0, "gives up     2-4");
+    assertThat(recover("").out()).contains("probably loses writes", "at least 3 more entries");
     assertResult("log verify", 0, "last         2");
   }
 
@@ -253,6 +260,6 @@ class DirectoryCommandsTest {
     Files.createDirectory(segment());
 
     assertResult("log verify", 2, "cannot be read");
-    assertResult("recover --give-up 1-2", 2, "cannot be recovered");
+    assertResult("disaster report --database none", 2, segment().getFileName().toString());
   }
 }

@@ -12,7 +12,6 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.storage.directory.Restoration;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -37,7 +36,7 @@ class ImportedIndexTest {
   @TempDir Path temp;
 
   @Test
-  void restoreAndRecoverAcceptTheEntryThatAHaltNames() throws Exception {
+  void restoreAndDisasterAcceptTheEntryThatAHaltNames() throws Exception {
     String directory = temp.resolve("n1").toString();
     Path backup = temp.resolve("backup");
     String entry = importAndHalt(Path.of(directory), backup);
@@ -53,21 +52,15 @@ class ImportedIndexTest {
             "--address=there:1",
             "--log=" + directory,
             "--before=" + entry);
-    // Without --give-up, the command needs the replica's proof that it never applied the entry.
-    CommandOutput recovered = CommandOutput.of("recover", "--stop-before", entry, directory);
+    // Without --accept-loss, the command needs the replica's proof that it never applied the entry.
+    CommandOutput recovered =
+        CommandOutput.ofDisaster(Path.of(directory), temp, "--stop-before " + entry);
 
     assertThat(restored.exit()).as(restored.err()).isZero();
     assertThat(restored.out())
         .containsPattern(
             "log +keeps .*, and drops the entries " + entry.replaceAll("@.*", "") + " to ");
-    assertThat(recovered.exit()).as(recovered.err()).isZero();
-  }
-
-  @Test
-  void rangeToGiveUpIsParsedAsItIsPrinted() {
-    var range = new RecoveryWish.Range(INDEX, 2 * INDEX);
-
-    assertThat(RecoveryWish.Range.parse(range.toString())).isEqualTo(range);
+    assertThat(recovered.exit()).as(recovered.out()).isZero();
   }
 
   /** Returns the entry at which the node has halted, as {@code INDEX@TERM}. */

@@ -141,48 +141,43 @@ class LogGroupsCommandTest {
   }
 
   @Test
-  void recoverChangesOnlyExplicitlySelectedGroups() throws Exception {
+  void namedReplicaReplacesOnlyTheSelectedGroups(@TempDir Path files) throws Exception {
     openHost().close();
     String directory = temp.toString();
 
-    assertThat(CommandOutput.of("recover", directory).err()).contains("either --all or --group");
-    assertThat(succeeding("recover", "--group=orders", "--address=new:1", directory))
-        .contains("keeps        entries up to 2", "RECOVERED");
-    assertThat(succeeding("recover", "--dry-run", "--address=new:1", directory))
-        .contains("'orders' needs no recovery", "n1 of group stock");
+    assertThat(CommandOutput.ofDisaster(temp, files, "--from n1").out())
+        .contains("select the groups with --group");
+    assertThat(CommandOutput.ofDisaster(temp, files, "--from n1 --group orders").out())
+        .containsPattern("recovers +orders")
+        .doesNotContain("stock");
+    assertThat(CommandOutput.of("renew", directory).err()).contains("either --all or --group");
     assertThat(CommandOutput.of("renew", "--all", directory).err()).contains("ONLY_VOTER");
   }
 
   @Test
-  void recoverSkipsGroupsThatHaveAMajorityWithoutTheLostHosts() throws Exception {
+  void planLeavesGroupsThatHaveAMajorityWithoutTheLostHosts(@TempDir Path files) throws Exception {
     openHost().close();
 
-    assertThat(succeeding("recover", "--lost=n2,n3", "--address=new:1", temp.toString()))
-        .contains("'orders' has a majority without [n2, n3]", "2 skipped")
-        .doesNotContain("RECOVERED");
+    assertThat(CommandOutput.ofDisaster(temp, files, "--lost n2,n3").out())
+        .contains("orders alone", "stock alone")
+        .doesNotContain("recovers");
   }
 
   @Test
-  void salvageWritesOnlyAfterItsPlanIsConfirmed(@TempDir Path other) throws Exception {
+  void planRecoversTheGroupsOfACorruptDirectory(@TempDir Path other) throws Exception {
     openHost().close();
     byte[] log = Files.readAllBytes(segment());
     log[new String(log, StandardCharsets.ISO_8859_1).indexOf("pears")] ^= 1;
     Files.write(segment(), log);
-    Path target = other.resolve("host");
 
-    CommandOutput plan = CommandOutput.of("salvage", temp.toString(), target.toString());
-    assertThat(plan.exit()).isEqualTo(1);
-    assertThat(plan.out()).contains("MAY LOSE", "stock keeps entries up to");
-    assertThat(target).doesNotExist();
-
-    String code = plan.out().substring(plan.out().lastIndexOf(' ')).strip();
-    succeeding("salvage", temp.toString(), target.toString(), "--confirm", code);
-    assertThat(succeeding("log", "groups", target.toString())).contains("orders", "stock");
-    assertThat(segment()).hasBinaryContent(log);
+    assertThat(CommandOutput.ofDisaster(temp, other, "").out())
+        .containsPattern("recovers +stock")
+        .containsPattern("orders may lose writes");
+    assertThat(succeeding("log", "groups", temp.toString())).contains("orders", "stock");
   }
 
   @Test
-  void rootKeepsTheOwnerInARestoreAndASalvage(@TempDir Path other) throws Exception {
+  void rootKeepsTheOwnerInARestoreAndARecovery(@TempDir Path other) throws Exception {
     assumeTrue(System.getProperty("user.name").equals("root"), "needs root");
     Path backup = other.resolve("orders.backup");
     try (RaftHost host = openHost();
@@ -208,16 +203,8 @@ class LogGroupsCommandTest {
     byte[] log = Files.readAllBytes(segment());
     log[new String(log, StandardCharsets.ISO_8859_1).indexOf("pears")] ^= 1;
     Files.write(segment(), log);
-    String target = other.resolve("new/host").toString();
-    String plan = CommandOutput.of("salvage", temp.toString(), target).out();
-    succeeding(
-        "salvage",
-        temp.toString(),
-        target,
-        "--confirm",
-        plan.substring(plan.lastIndexOf(' ')).strip());
-
-    assertOwner(4001, other.resolve("new"));
+    assertThat(CommandOutput.ofDisaster(temp, other, "").exit()).isZero();
+    assertOwner(4001, temp);
     assertOwner(0, backup);
   }
 

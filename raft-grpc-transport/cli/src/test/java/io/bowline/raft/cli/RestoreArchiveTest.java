@@ -27,6 +27,7 @@ import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.protocol.SnapshotId;
 import io.bowline.raft.protocol.SnapshotMeta;
+import io.bowline.raft.storage.common.MinTerm;
 import io.bowline.raft.storage.directory.LogInspector;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.directory.archive.Archive;
@@ -155,7 +156,9 @@ class RestoreArchiveTest {
 
   private CommandOutput restore(Path source, String group, String options) {
     List<String> words = new ArrayList<>(List.of("restore", source.toString(), data.toString()));
-    String all = "--cluster=shop --node=n1 --address=n1:1 --group=" + group + " " + options;
+    // The default minimum, from the clock, would hide the terms that the files decide.
+    String all =
+        "--cluster=shop --node=n1 --address=n1:1 --min-term=0 --group=" + group + " " + options;
     words.addAll(List.of(all.strip().split(" (?=--)")));
     return CommandOutput.of(words.toArray(String[]::new));
   }
@@ -192,6 +195,27 @@ class RestoreArchiveTest {
         .last()
         .asString()
         .contains("index " + (last + 1) + "  term 1000003  type MEMBERSHIP", "n1:1");
+  }
+
+  @Test
+  void laterRestoreLeadsInHigherTermsByDefault() {
+    long earliest = MinTerm.at(Instant.now());
+
+    String output =
+        CommandOutput.of(
+                "restore",
+                archive.toString(),
+                data.toString(),
+                "--cluster=shop",
+                "--node=n1",
+                "--address=n1:1",
+                "--group=orders")
+            .out();
+
+    long term = Long.parseLong(output.replaceAll("(?s).*terms above (\\d+).*", "$1"));
+    assertThat(term).isGreaterThanOrEqualTo(earliest);
+    assertThat(CommandOutput.of("log", "dump", data.toString()).out())
+        .contains("term " + term + " ");
   }
 
   @ParameterizedTest

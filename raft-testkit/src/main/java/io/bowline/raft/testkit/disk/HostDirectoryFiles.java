@@ -7,7 +7,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.storage.directory.HostRecovery;
+import io.bowline.raft.storage.directory.HostRenewal;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.engine.Names;
@@ -50,8 +50,8 @@ final class HostDirectoryFiles implements DiskLayout {
 
   @Override
   public void renew(Disk disk, Prng random) throws IOException {
-    for (HostRecovery.GroupResult result :
-        HostRecovery.renew(disk, Names.DIRECTORY, List.of(Names.GROUP), random, each -> {})) {
+    for (HostRenewal.GroupResult result :
+        HostRenewal.renew(disk, Names.DIRECTORY, List.of(Names.GROUP), random, each -> {})) {
       if (result.refusal() != null) {
         throw new IOException(result.text());
       }

@@ -22,10 +22,7 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.StoredFile;
 import io.bowline.raft.storage.common.RebuildJournal;
-import io.bowline.raft.storage.directory.HostSalvage;
 import io.bowline.raft.storage.directory.Migration;
-import io.bowline.raft.storage.directory.Recovery;
-import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.directory.archive.Archive;
@@ -33,6 +30,8 @@ import io.bowline.raft.storage.directory.archive.ArchivePolicy;
 import io.bowline.raft.storage.directory.archive.ArchiveSearch;
 import io.bowline.raft.storage.directory.archive.ArchiveVerifier;
 import io.bowline.raft.storage.directory.archive.Archiver;
+import io.bowline.raft.storage.directory.disaster.Directory;
+import io.bowline.raft.storage.directory.disaster.host.LogStore;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.shared.offline.DamagedLogInventory;
 import io.bowline.raft.storage.shared.offline.SharedLogEditor;
@@ -51,8 +50,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
@@ -232,19 +233,32 @@ final class SampleDirectories {
   }
 
   private static void readGroup(Disk disk, Path path) throws Exception {
-    allowIoException(() -> Recovery.plan(disk, path, RecoveryWish.keepingAll("fuzzing")));
+    report(disk, path);
     allowIoException(() -> readReplica(new SegmentedStorage(disk, path, OPTIONS, Runnable::run)));
   }
 
-  private static void readHost(Disk disk, Path path) throws Exception {
-    allowIoException(() -> DamagedLogInventory.read(disk, path, CLUSTER, NODE));
+  private static void report(Disk disk, Path path) throws Exception {
+    // The public call checks its path in the real file system, which does not have these files.
+    var constructor =
+        Class.forName("io.bowline.raft.storage.directory.DisasterLogStore")
+            .getDeclaredConstructors()[0];
+    constructor.setAccessible(true);
+    LogStore logs =
+        (LogStore) constructor.newInstance(disk, new Prng(1), (Consumer<String>) line -> {});
+    Directory directory = new Directory(CLUSTER, NODE, "host:1", null, path.toString(), null);
     try {
-      allowIoException(() -> HostSalvage.plan(disk, path, CLUSTER, NODE, file -> {}).text());
+      allowIoException(() ->
+          logs.read(path, LogStore.Owner.of(directory)).describe(directory, Set.of(), List.of()));
     } catch (IllegalArgumentException e) { // The documented error if the data names another node.
       if (!String.valueOf(e.getMessage()).endsWith("check --node")) {
         throw e;
       }
     }
+  }
+
+  private static void readHost(Disk disk, Path path) throws Exception {
+    allowIoException(() -> DamagedLogInventory.read(disk, path, CLUSTER, NODE));
+    report(disk, path);
     allowIoException(() -> {
       try (SharedLog log = openHost(disk, path)) {
         for (GroupId group : log.groups()) {

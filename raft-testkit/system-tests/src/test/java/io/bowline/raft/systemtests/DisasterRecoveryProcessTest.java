@@ -5,21 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.client.RaftClient;
-import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.examples.counter.ClientCommands;
 import io.bowline.raft.examples.counter.CounterMain;
 import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
+import io.bowline.raft.fixtures.DisasterSteps;
 import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.storage.directory.Recovery;
-import io.bowline.raft.storage.directory.RecoveryWish;
+import io.bowline.raft.storage.directory.SegmentedStorage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,10 +107,8 @@ class DisasterRecoveryProcessTest {
   }
 
   private static FoundingId recover(Path data) throws IOException {
-    RecoveryWish request = RecoveryWish.keepingAll("a test");
-    Recovery.Result done =
-        Recovery.recover(new FileDisk(), data, request, new SecureRandom(), System.out::print);
-    return Objects.requireNonNull(done.identity().founding().id());
+    DisasterSteps.recoverAlone(data, "none", null);
+    return Objects.requireNonNull(SegmentedStorage.identityOf(data).founding().id());
   }
 
   private static String addCommand(ProcessCluster cluster, int number) {

@@ -9,8 +9,10 @@ import io.bowline.raft.examples.recipes.MetadataApi;
 import io.bowline.raft.examples.recipes.MetadataApi.Command;
 import io.bowline.raft.examples.recipes.MetadataApi.Put;
 import io.bowline.raft.examples.recipes.MetadataApi.Result;
+import io.bowline.raft.fixtures.DisasterSteps;
 import io.bowline.raft.fixtures.Report;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -167,9 +169,11 @@ class MetadataAutopilotTest {
   /** Only the survivor is touched. The empty hosts keep running, and join by themselves. */
   private void recover() throws IOException, InterruptedException {
     cluster.kill(2);
-    String directory = MetadataHost.hostDirectory(cluster.data(2)).toString();
-    monitor.print(
-        BowlineCli.run("recover", "--lost", "n1,n2", "--with-databases", directory).output());
+    Path data = cluster.data(2);
+    DisasterSteps.recoverAlone(
+        MetadataHost.hostDirectory(data),
+        MetadataHost.databaseDirectory(data, "{group}").toString(),
+        DisasterSteps.rocksDbReader());
     cluster.expectNewReplicas(2);
     cluster.start(2);
 

@@ -11,10 +11,17 @@ import io.bowline.raft.NodeStatus;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.fixtures.NodeProcess;
+import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.RaftStorage;
+import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.directory.archive.Archive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,9 +36,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs the blocks of {@code recover.md} and {@code failing-command.md} with the real CLI, and then
+ * Runs the blocks of the runbooks that use {@code bowline disaster} with the real CLI, and then
  * checks the rows in every replica's database. Like an operator, it takes the paths and IDs from
  * the commands' output.
  */
@@ -205,15 +214,42 @@ class RunbookPagesTest {
     startNewGroupsAndCheckRows(628);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Tag("long")
+  void namedReplicaReplacesAGroupThatHasAQuorum(boolean hasHostDirectories) throws Exception {
+    bootstrap(hasHostDirectories);
+    String block = RunbookShell.blocks("diverged.md", "Start over from one replica", 1).get(0);
+
+    // The page has the chosen member stop last.
+    String plan = recover(NODES, "", block);
+
+    assertThat(plan)
+        .containsPattern("recovers +orders on n3, from n3's log .*, with n3's database")
+        .doesNotContain("stock");
+    startNewGroupsAndCheckRows(10);
+  }
+
   @Test
   @Tag("long")
-  void oldReplicasAreRemovedAfterOneSurvivorIsRecoveredByHand() throws Exception {
-    bootstrap(/* hasHostDirectories= */ true);
+  void originalsThatCopiesHaveFencedKeepEveryWrite() throws Exception {
+    bootstrap(/* hasHostDirectories= */ false);
     cluster.close();
+    for (String node : NODES) {
+      Path log = directory.resolve("data").resolve(node).resolve("raft");
+      try (RaftStorage storage =
+          new SegmentedStorage(new FileDisk(), log, StorageOptions.defaults(), Runnable::run)
+              .resume(
+                  ClusterId.of("shop"),
+                  GroupId.of("orders"),
+                  NodeId.of(node),
+                  new SecureRandom())) {
+        storage.fence("a copy was started");
+      }
+    }
 
-    on("n1", "stock").run("bowline recover $DATA/$LOG $SELECT --with-databases");
-    removeOldReplica("n2", "stock");
-    removeOldReplica("n3", "stock");
+    assertThat(recover(NODES, "", RunbookShell.blocks("copies.md", "A node is fenced", 1).get(0)))
+        .containsPattern("recovers +orders");
 
     startNewGroupsAndCheckRows(10);
   }
@@ -254,31 +290,25 @@ class RunbookPagesTest {
     startNewGroupsAndCheckRows(310);
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
   @Tag("long")
-  void droppingACommandKeepsTheEarlierWrites() throws Exception {
-    bootstrap(/* hasHostDirectories= */ false);
+  void droppingACommandKeepsTheEarlierWrites(boolean hasHostDirectories) throws Exception {
+    bootstrap(hasHostDirectories);
     try (var client = cluster.root("n1").openClient()) {
       var _ = client.submit(ShopCluster.APPEND, "");
       await().atMost(TIMEOUT).until(this::hasGroupHalted);
     }
     String entry = find("--stop-before (\\d+@\\d+)", haltMessages()).group(1);
 
-    List<String> blocks = RunbookShell.blocks("failing-command.md", "Drop the command", 5);
-    runOn(NODES, blocks.get(0));
-    runOn(NODES, blocks.get(1));
-    for (String node : NODES) {
-      // An election after the first halt can give another member a better log than n1.
-      RunbookShell shell = on(node).set("ENTRY", entry);
-      String plan = shell.attempt(blocks.get(2).replace(node, "n1")).output();
-      if (!plan.contains("BETTER_SURVIVOR")) {
-        assertThat(plan).contains("no loss", "Nothing was changed");
-        shell.run(blocks.get(3).replace(node, "n1"));
-        runOn(NODES.stream().filter(other -> !other.equals(node)).toList(), blocks.get(4));
-        break;
-      }
-    }
+    String block = RunbookShell.blocks("failing-command.md", "Drop the command", 1).get(0);
 
+    String plan = recover(NODES, "", block.replace("42@3", entry));
+
+    assertThat(plan).contains("orders keeps every acknowledged write");
+    assertThat(Path.of(find("saves them in n\\d:(\\S+)", plan).group(1)))
+        .content()
+        .startsWith(entry + " ");
     startNewGroupsAndCheckRows(10);
   }
 
@@ -400,6 +430,11 @@ class RunbookPagesTest {
    * @param options are added to the first candidate's report
    */
   private String recover(List<String> candidates, String options) throws Exception {
+    return recover(candidates, options, step("3. Make the plan", 1).get(0));
+  }
+
+  /** Takes the command of the plan from another page. */
+  private String recover(List<String> candidates, String options, String block) throws Exception {
     runOn(candidates, step("1. Stop every host", 1).get(0));
     String report = step("2. Report each directory", 2).get(cluster.hasHostDirectories ? 1 : 0);
     for (String node : candidates) {
@@ -407,7 +442,6 @@ class RunbookPagesTest {
       on(node).run(asNode(node, report).replace(" > ", " " + added + " > "));
     }
     String lost = NODES.stream().filter(node -> !candidates.contains(node)).collect(joining(","));
-    String block = step("3. Make the plan", 1).get(0);
     String plan = on("n1").run(block.replace("--lost n1", lost.isEmpty() ? "" : "--lost " + lost));
     for (MatchResult copy : COPY.matcher(plan).results().toList()) {
       on("n1").run("cp -a " + copy.group(1) + " " + copy.group(2));
@@ -421,15 +455,6 @@ class RunbookPagesTest {
 
   private static String asNode(String node, String block) {
     return block.replace("n2", node).replace("'service/lib/*'", "\"$CLASSPATH\"");
-  }
-
-  private void removeOldReplica(String node, String group) throws Exception {
-    List<String> blocks = step("Remove the old replicas", 5);
-    RunbookShell shell = on(node, group);
-    shell.set("OLD_ID", find(group + " .*founding (\\S+)", shell.run(blocks.get(0))).group(1));
-    for (String block : blocks.subList(1, blocks.size())) {
-      shell.run(block);
-    }
   }
 
   /** Checks that every replica has the rows up to {@code lastKept}, and then one new row. */

@@ -73,7 +73,10 @@ final class RunbookShell {
   /** Runs commands until one fails. */
   Result attempt(String commands) throws Exception {
     String paths =
-        blocks("recover.md", "Set the variables", 3).get(cluster.hasHostDirectories ? 2 : 1);
+        "DATA=data/$NODE "
+            + (cluster.hasHostDirectories
+                ? "LOG=log DB=db/$GROUP/database"
+                : "LOG=raft DB=database");
     Path output = directory.resolve("output.log");
     ProcessBuilder builder = new ProcessBuilder("bash", "-euc", PROLOGUE + paths + "\n" + commands);
     builder.environment().keySet().removeIf(name -> name.startsWith("BOWLINE_"));

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.directory.disaster;
 
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param bootstrapIds the history to use, for each group that has several
  * @param minTerm the new groups lead only in higher terms than this
  * @param levels the levels of the bootstrap, for groups of which no file records them
+ * @param from the node whose files alone the new groups continue, or null to take the best
+ * @param stopBefore the first entry to drop, because it halts every replica, or null
  */
 public record Choices(
     Set<GroupId> groups,
@@ -27,7 +30,9 @@ public record Choices(
     Set<GroupId> acceptedLosses,
     Set<FoundingId> bootstrapIds,
     long minTerm,
-    List<Levels> levels) {
+    List<Levels> levels,
+    @Nullable NodeId from,
+    @Nullable EntryId stopBefore) {
 
   /** The levels of one group, or of all other groups if {@code group} is null. */
   public record Levels(@Nullable GroupId group, int feature, int application) {
@@ -55,12 +60,21 @@ public record Choices(
     }
   }
 
-  /** Throws {@link IllegalArgumentException} if the term or a level is out of range. */
+  /** Throws {@link IllegalArgumentException} if the term, a level or the entry is out of range. */
   public Choices {
     Problems problems = new Problems("the plan");
     problems.unless(MinTerm.isValid(minTerm), "%s", MinTerm.describeInvalid(minTerm));
     levels.forEach(one -> problems.check(one.settings()));
+    problems.unless(
+        stopBefore == null || (stopBefore.index() > 0 && stopBefore.term() > 0),
+        "--stop-before %s is invalid: give an index and a term of 1 or more",
+        String.valueOf(stopBefore));
     problems.throwIfAny();
+  }
+
+  /** Returns whether the selected groups are replaced even if they have a quorum. */
+  boolean forcesReplacement() {
+    return from != null || stopBefore != null;
   }
 
   boolean selects(GroupId group) {

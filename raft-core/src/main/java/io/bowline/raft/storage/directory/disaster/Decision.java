@@ -32,6 +32,7 @@ public sealed interface Decision {
    * @param term the term of the new group's first own entry
    * @param initial the group's first settings, if the recipe is a database that lacks them
    * @param oldVoters the nodes that could still form a majority of the old group
+   * @param kept the last old entry that the new group has. The recipe's later ones are dropped
    */
   record Replace(
       GroupId group,
@@ -40,6 +41,16 @@ public sealed interface Decision {
       Recipe recipe,
       long term,
       @Nullable GroupSettings initial,
-      Set<NodeId> oldVoters)
-      implements Decision {}
+      Set<NodeId> oldVoters,
+      EntryId kept)
+      implements Decision {
+    /**
+     * Returns the name of the file that receives the dropped entries, or null if there are none.
+     */
+    public @Nullable String droppedFile() {
+      return kept.equals(recipe.end().last())
+          ? null
+          : "dropped-" + from + "-" + (kept.index() + 1) + ".txt";
+    }
+  }
 }

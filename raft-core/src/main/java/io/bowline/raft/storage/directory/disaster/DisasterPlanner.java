@@ -169,6 +169,12 @@ public final class DisasterPlanner {
     for (GroupId group : named) {
       findings.refuse("no report has a file of group " + group + ": check its name");
     }
+    int selected = choices.groups().isEmpty() ? groups.size() : choices.groups().size();
+    if (choices.stopBefore() != null && selected > 1) {
+      findings.refuse("--stop-before names an entry of one group: select that group with --group");
+    } else if (choices.from() != null && choices.groups().isEmpty() && selected > 1) {
+      findings.refuse("--from replaces even a healthy group: select the groups with --group");
+    }
     Set<FoundingId> unknown = new LinkedHashSet<>(choices.bootstrapIds());
     groups.values().forEach(all -> all.forEach(one -> unknown.remove(one.bootstrapId())));
     for (FoundingId id : unknown) {

@@ -34,6 +34,18 @@ public record Entries(List<EntryId> terms, EntryId committed, long seenIndex, lo
             .anyMatch(end -> end.term() == entry.term());
   }
 
+  /** Returns whether these entries contain the given one. */
+  boolean contains(EntryId entry) {
+    return entry.index() > terms.get(0).index() && continues(entry);
+  }
+
+  /** Returns the entry before one that these entries contain. */
+  EntryId before(EntryId entry) {
+    long index = entry.index() - 1;
+    return new EntryId(
+        index, terms.stream().filter(end -> end.index() >= index).findFirst().orElseThrow().term());
+  }
+
   /** Returns the highest index at which both are known to have the same entry, or 0. */
   long lastCommonIndex(Entries other) {
     long common = 0;

@@ -4,6 +4,7 @@ import static java.util.Comparator.comparing;
 import static java.util.Comparator.comparingLong;
 import static java.util.stream.Collectors.toCollection;
 
+import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
@@ -29,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>Rank the sources (rule 4).
  *   <li>Leave the group alone if it can elect a leader, and loses no committed entry (rule 5).
- *   <li>Otherwise take the recipe with the best last entry (rule 6).
+ *   <li>Otherwise take the recipe with the best last entry (rule 6), among those that the
+ *       operator's choice of a replica or of an entry to drop allows (rules 12 and 13).
  *   <li>Skip a group that may have gone on elsewhere, or was destroyed (rule 7).
  *   <li>Let {@link LossCheck} compare the recipe with everything that the files show (rule 8).
  *   <li>Let {@link VerdictCheck} say what becomes of the acknowledged writes (rule 11).
@@ -47,7 +49,7 @@ final class GroupPlanner {
           .thenComparing(recipe -> recipe.end().kind())
           .thenComparing(recipe -> !recipe.end().is(Flag.VOTES))
           .thenComparing(recipe -> !recipe.end().isInPlace())
-          .thenComparingLong(recipe -> recipe.state() == null ? 0 : -recipe.state().last().index());
+          .thenComparingLong(recipe -> -recipe.stateIndex());
 
   private final History history;
   private final GroupId group;
@@ -78,30 +80,44 @@ final class GroupPlanner {
 
   Decision decide() {
     FoundingId bootstrapId = history.bootstrapId();
-    if (bootstrapId == null && history.sources().stream().noneMatch(s -> s.is(Flag.UNREADABLE))) {
+    if (bootstrapId == null
+        && !choices.forcesReplacement()
+        && history.sources().stream().noneMatch(s -> s.is(Flag.UNREADABLE))) {
       findings.warn(group, "is skipped, because its reported replicas are empty");
       return skip(history.all(), startup, findings);
     }
     Source furthest = history.sources().stream().max(rank).orElseThrow();
     List<Source> voters = votersThatCanStart();
-    if (canContinue(voters, furthest)) {
+    if (!choices.forcesReplacement() && canContinue(voters, furthest)) {
       return leave(voters);
     }
-    Recipe best =
-        recipes()
-            .min(comparing(Recipe::end, rank.reversed()).thenComparing(SAFEST_AND_CHEAPEST_FIRST))
-            .orElse(null);
+    DroppedTail tail =
+        choices.stopBefore() == null
+            ? null
+            : new DroppedTail(history, startup, findings, choices.stopBefore());
+    if (tail != null && !tail.checkDroppable()) {
+      return skip(history.all(), startup, findings);
+    }
+    Recipe best = bestRecipe(tail);
+    if (best == null && choices.forcesReplacement()) {
+      refuseChoice();
+      return skip(history.all(), startup, findings);
+    }
     if (mayBeLeftover(best == null ? furthest : best.end())) {
       return skip(history.all(), startup, findings);
     }
-    boolean isFurthest = best != null && rank.compare(best.end(), furthest) == 0;
-    new LossCheck(history, startup, findings).run(best, isFurthest ? null : furthest);
+    // A better source with the dropped entry differs only in entries that are dropped too.
+    boolean endsAlike = tail != null && tail.isIn(furthest);
+    boolean isFurthest = best != null && (endsAlike || rank.compare(best.end(), furthest) == 0);
+    new LossCheck(history, startup, choices.from(), findings)
+        .run(best, isFurthest ? null : furthest);
     List<Source> inPlace = inPlaceExcept(List.of(), history.all());
     if (best == null || bootstrapId == null) {
       findings.add(verdicts.judgeGivenUp(furthest));
       return new Decision.GiveUp(group, inPlace);
     }
-    findings.add(verdicts.judge(best.end()));
+    LossVerdict verdict = verdicts.judge(endsAlike ? furthest : best.end());
+    findings.add(tail == null ? verdict : tail.judge(best.end(), verdict));
     List<Source> removed = inPlace.stream().filter(one -> !best.places(one)).toList();
     // The lost members may have reached later terms, whose fencing tokens must not repeat.
     long term = MinTerm.safelyAbove(history.highestTerm(), choices.minTerm());
@@ -112,7 +128,41 @@ final class GroupPlanner {
         best,
         term,
         initialSettings(best),
-        oldVoters(best.end().node()));
+        oldVoters(best.end().node()),
+        tail == null ? best.end().last() : tail.lastKeptOf(best.end()));
+  }
+
+  private @Nullable Recipe bestRecipe(@Nullable DroppedTail tail) {
+    NodeId from = choices.from();
+    // The named replica's newest state is kept, because a replay may not reproduce it.
+    Comparator<Recipe> byState =
+        from == null ? comparing(Recipe::isOutvoted) : comparingLong(one -> -one.stateIndex());
+    return recipes()
+        .filter(recipe -> from == null || usesOnly(from, recipe))
+        .filter(recipe -> tail == null || tail.allows(recipe))
+        .min(
+            comparing(Recipe::end, rank.reversed())
+                .thenComparing(byState)
+                .thenComparing(SAFEST_AND_CHEAPEST_FIRST))
+        .orElse(null);
+  }
+
+  /** An archive belongs to no replica, because its backups come from any member. */
+  private static boolean usesOnly(NodeId node, Recipe recipe) {
+    return Stream.concat(Stream.of(recipe.end()), Stream.ofNullable(recipe.state()))
+        .allMatch(one -> one.node().equals(node) && one.kind() != Kind.ARCHIVE);
+  }
+
+  private void refuseChoice() {
+    NodeId from = choices.from();
+    EntryId entry = choices.stopBefore();
+    findings.refuse(
+        "%s cannot continue from the files of %s%s. Check %sthe --database of each report. A log needs the database or a backup if it has no full snapshot"
+            .formatted(
+                group,
+                from == null ? "any member" : from,
+                entry == null ? "" : " and stop before " + entry,
+                from == null ? "" : "--from, and "));
   }
 
   private Decision leave(List<Source> voters) {

@@ -8,6 +8,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.directory.disaster.Source.Flag;
 import io.bowline.raft.storage.directory.disaster.Source.Kind;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +21,11 @@ final class LossCheck {
   private final Startup startup;
   private final Findings findings;
 
-  LossCheck(History history, Startup startup, Findings findings) {
+  /** The replica that the operator has named, or null. */
+  private final @Nullable NodeId from;
+
+  LossCheck(History history, Startup startup, @Nullable NodeId from, Findings findings) {
+    this.from = from;
     this.history = history;
     this.group = history.group();
     this.startup = startup;
@@ -38,7 +43,11 @@ final class LossCheck {
       String result = best == null ? "is given up" : "ends at " + best.end().last();
       findings.askAbout(
           group,
-          "loses writes: it " + result + ", because " + unused + " cannot be used",
+          "loses writes: it "
+              + result
+              + ", because "
+              + unused
+              + (from == null ? " cannot be used" : " is not used"),
           remedyFor(unused) + (best == null ? adviseEarlierHistory() : ""));
     }
     if (best != null) {
@@ -46,10 +55,28 @@ final class LossCheck {
       checkMissingFiles();
       checkOverwrittenEntries(best.end());
       checkOrigin(best.end());
+      checkOutvoted(best);
     }
   }
 
-  private static String remedyFor(Source unused) {
+  private void checkOutvoted(Recipe best) {
+    if (best.isOutvoted()) {
+      String fact = "continues from the state of an outvoted replica: " + best;
+      findings.warn(group, fact);
+      if (from == null) {
+        findings.askAbout(
+            group,
+            fact,
+            "Report a backup of another member or an archive, if you have one. If this state is the right one, add --from "
+                + Objects.requireNonNullElse(best.state(), best.end()).node());
+      }
+    }
+  }
+
+  private String remedyFor(Source unused) {
+    if (from != null && !from.equals(unused.node())) {
+      return "If that has the history and state that you want, give --from " + unused.node();
+    }
     if (!unused.is(Flag.NEEDS_DATABASE)) {
       return "Look for a backup or an archive, and report again";
     }
@@ -79,7 +106,7 @@ final class LossCheck {
       findings.askAbout(
           group,
           "loses writes: " + source + " has committed other entries than " + end,
-          "A copy of the group may have run under the same bootstrap ID. Report only the right one");
+          "A copy of the group may have run under the same bootstrap ID. Name a replica of the right history with --from");
     }
   }
 

@@ -33,7 +33,9 @@ public final class PlanFormat {
             sorted(choices.acceptedLosses()),
             sorted(choices.bootstrapIds()),
             choices.minTerm(),
-            choices.levels()));
+            choices.levels(),
+            choices.from(),
+            choices.stopBefore()));
     plan.reports().forEach(report -> lines.addAll(ReportFormat.lines(report)));
     return SealedText.seal("plan", lines);
   }
@@ -84,7 +86,10 @@ public final class PlanFormat {
         Set.copyOf(in.list(GroupId::of)),
         Set.copyOf(in.list(FoundingId::parse)),
         in.number(),
-        in.list(Choices.Levels::parse));
+        in.list(Choices.Levels::parse),
+        // Version 1 ends here.
+        in.hasNext() ? in.optional(NodeId::of) : null,
+        in.hasNext() ? in.optional(ReportFormat::parseEntry) : null);
   }
 
   private static List<Report> parseReports(List<String> lines) {

@@ -20,7 +20,7 @@ public final class PlanText {
    * releases, so their text must not change.
    */
   static final Pattern DECISION =
-      Pattern.compile("(recovers|restores|leaves|GIVES UP|FIRST COPY) .*", Pattern.DOTALL);
+      Pattern.compile("(recovers|restores|leaves|DROPS|GIVES UP|FIRST COPY) .*", Pattern.DOTALL);
 
   private final StringBuilder text = new StringBuilder();
 
@@ -70,6 +70,18 @@ public final class PlanText {
       add(
           recipe.isRecovery() ? "recovers" : "restores",
           decision.group() + " on " + recipe.end().node() + ", from " + recipe);
+      if (replace.droppedFile() != null) {
+        add(
+            "DROPS",
+            "the entries %d to %d of %s, and saves them in %s:%s/%s"
+                .formatted(
+                    replace.kept().index() + 1,
+                    recipe.end().last().index(),
+                    decision.group(),
+                    recipe.end().node(),
+                    recipe.end().directory().path(),
+                    replace.droppedFile()));
+      }
     } else if (decision instanceof Decision.Leave leave) {
       add(
           "leaves",

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.directory.disaster;
 
+import io.bowline.raft.storage.directory.disaster.Source.Flag;
 import io.bowline.raft.storage.directory.disaster.Source.Kind;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,21 @@ public record Recipe(@Nullable Source state, Source end) {
   /** Returns the database with which a recovered replica continues, or null. */
   public @Nullable Source database() {
     return isRecovery() ? state : null;
+  }
+
+  /** Returns the index of the state, or 0 if there is none. */
+  long stateIndex() {
+    return state == null ? 0 : state.last().index();
+  }
+
+  /**
+   * Returns whether the new group would have a state that a majority has outvoted. The entries of
+   * such a replica are right, but a recovery also keeps its snapshots.
+   */
+  boolean isOutvoted() {
+    Source.Evidence log = end.evidence();
+    return (state != null && state.is(Flag.OUTVOTED))
+        || (isRecovery() && end.is(Flag.OUTVOTED) && log != null && log.hasFullSnapshot());
   }
 
   /** Returns whether the recovery itself keeps, moves or displaces this database. */

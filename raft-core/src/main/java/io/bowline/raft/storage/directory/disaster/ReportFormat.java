@@ -10,6 +10,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.directory.disaster.Report.Replacement;
 import io.bowline.raft.storage.directory.disaster.SealedText.Fields;
@@ -146,7 +147,34 @@ public final class ReportFormat {
     }
     List<String> recoveries =
         replica.recoveries().stream().map(each -> each.from() + ":" + each.entry()).toList();
-    return common + " " + line(replica.incarnation(), replica.term(), recoveries);
+    String text = common + " " + line(replica.incarnation(), replica.term(), recoveries);
+    return replica.evidence() == null ? text : text + " " + format(replica.evidence());
+  }
+
+  private static String format(Source.Evidence one) {
+    return line(
+        one.snapshotIndex(),
+        one.hasFullSnapshot(),
+        one.unappliedFrom(),
+        one.ledTerm(),
+        one.memberships().stream().map(at -> at.id() + ":" + format(at.membership())).toList());
+  }
+
+  /** Returns null for a line of version 1, which ends before these fields. */
+  private static Source.@Nullable Evidence parseEvidence(Fields in) {
+    return in.hasNext()
+        ? new Source.Evidence(
+            in.number(),
+            Boolean.parseBoolean(in.text()),
+            in.number(),
+            in.number(),
+            in.list(ReportFormat::parseMembershipAt))
+        : null;
+  }
+
+  private static MembershipAt parseMembershipAt(String text) {
+    String[] parts = text.split(":", 2);
+    return new MembershipAt(parseEntry(parts[0]), parseMembership(parts[1]));
   }
 
   private static Source parseSource(Kind kind, Directory directory, Fields in) {
@@ -164,7 +192,10 @@ public final class ReportFormat {
         in.number(),
         in.hasNext()
             ? new Source.Replica(
-                Incarnation.parse(in.text()), in.number(), in.list(ReportFormat::parseRecovery))
+                Incarnation.parse(in.text()),
+                in.number(),
+                in.list(ReportFormat::parseRecovery),
+                parseEvidence(in))
             : null);
   }
 

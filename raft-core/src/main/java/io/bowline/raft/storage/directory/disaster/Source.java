@@ -6,7 +6,9 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.storage.Identity;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -71,7 +73,9 @@ public record Source(
     /** The replica is fenced, so it may be an old copy of another directory. */
     FENCED,
     /** The replica's identity comes from a corrupt block. */
-    UNVERIFIED
+    UNVERIFIED,
+    /** A majority had another state than this database, or than this log's snapshots. */
+    OUTVOTED
   }
 
   /**
@@ -79,8 +83,13 @@ public record Source(
    *
    * @param term the highest term that the replica has seen
    * @param recoveries those after which the group has run, oldest first
+   * @param evidence null in a report of version 1
    */
-  public record Replica(Incarnation incarnation, long term, List<Identity.Recovered> recoveries) {
+  public record Replica(
+      Incarnation incarnation,
+      long term,
+      List<Identity.Recovered> recoveries,
+      @Nullable Evidence evidence) {
     /** Returns whether a recovery took over the entries of that bootstrap ID up to the index. */
     boolean inherits(FoundingId from, long index) {
       // A later recovery may have kept fewer entries than the one that replaced that ID.
@@ -91,18 +100,57 @@ public record Source(
     }
   }
 
+  /**
+   * What a log shows about the entries that its replica has applied.
+   *
+   * @param snapshotIndex the index of the newest snapshot, even if it is corrupt, or 0
+   * @param hasFullSnapshot whether a recovery from this log would keep a full snapshot
+   * @param unappliedFrom the first index that the replica's latest start marked as unapplied, or
+   *     {@link Long#MAX_VALUE}
+   * @param ledTerm the highest term that the replica may have led. It is {@link Long#MAX_VALUE} if
+   *     the vote is lost or the log is damaged
+   * @param memberships the membership at the newest intact snapshot, and each later one
+   */
+  public record Evidence(
+      long snapshotIndex,
+      boolean hasFullSnapshot,
+      long unappliedFrom,
+      long ledTerm,
+      List<MembershipAt> memberships) {}
+
   /** Describes files that hold no usable entry. */
   public static Source blank(
       Kind kind, Directory directory, GroupId group, String path, Set<Flag> flags) {
     return new Source(kind, directory, group, path, null, Entries.NONE, flags, null, null, 0, null);
   }
 
-  /** Drops what is known of the end after any damage. Only verdicts depend on that. */
-  public Source withoutSeenEnd() {
+  /**
+   * Keeps only the facts that every release reports alike. Earlier ones lack the marks, and judge
+   * the end of a damaged log differently.
+   */
+  public Source comparable() {
     Entries intact = new Entries(entries.terms(), entries.committed(), 0, entries.seenTerm());
-    Set<Flag> rest = Set.copyOf(flags.stream().filter(one -> one != Flag.OPEN_ENDED).toList());
+    Set<Flag> rest =
+        Set.copyOf(
+            flags.stream().filter(one -> one != Flag.OPEN_ENDED && one != Flag.OUTVOTED).toList());
+    Replica common =
+        replica == null
+            ? null
+            : new Replica(replica.incarnation, replica.term, replica.recoveries, null);
     return new Source(
-        kind, directory, group, path, bootstrapId, intact, rest, members, initial, bytes, replica);
+        kind, directory, group, path, bootstrapId, intact, rest, members, initial, bytes, common);
+  }
+
+  /** Returns a copy with one more flag. */
+  public Source with(Flag flag) {
+    Set<Flag> all = EnumSet.of(flag);
+    all.addAll(flags);
+    return new Source(
+        kind, directory, group, path, bootstrapId, entries, all, members, initial, bytes, replica);
+  }
+
+  @Nullable Evidence evidence() {
+    return replica == null ? null : replica.evidence();
   }
 
   public boolean is(Flag flag) {

@@ -64,7 +64,7 @@ public record DamagedLogInventory(
             .forEach((group, log) -> groups.put(log.owner, group));
         isComplete = true;
       } catch (StorageException corrupt) {
-        SalvagedLog remains = SalvagedLog.read(disk, directory, cluster, node, segment -> {});
+        SalvagedLog remains = SalvagedLog.read(disk, directory, cluster, node);
         remains.unverifiedReplicas().forEach(one -> replicas.put(one, "replica " + one));
         for (SalvagedReplica replica : remains.replicas()) {
           GroupId group = replica.group();

@@ -9,10 +9,8 @@ import io.bowline.raft.storage.shared.format.SegmentHeader;
 import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,7 +60,7 @@ final class DamagedLogScan {
     this.nextPosition = SegmentFiles.logPosition(manifest.firstSegment(), 0);
   }
 
-  void run(Consumer<Path> progress) throws IOException {
+  void run() throws IOException {
     List<SegmentHeader> headers = headers();
     boolean hasManifest = manifest.newestSegment() > 0;
     if (!headers.isEmpty()
@@ -72,7 +70,6 @@ final class DamagedLogScan {
     long newest = 0;
     for (int i = 0; i < headers.size(); i++) {
       newest = headers.get(i).number();
-      progress.accept(segments.path(newest));
       boolean isFollowed = i + 1 < headers.size() && headers.get(i + 1).number() == newest + 1;
       scan(headers.get(i), isFollowed ? headers.get(i + 1).firstBlock() : UNKNOWN);
     }

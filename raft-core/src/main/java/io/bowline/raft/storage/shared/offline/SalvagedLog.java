@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,20 +58,15 @@ public final class SalvagedLog {
    *
    * @param cluster the directory's cluster; like {@code node}, it may be null if the identity file
    *     is intact
-   * @param progress receives each segment before it is read
    * @throws IllegalArgumentException if the cluster and node are needed but missing
    */
   public static SalvagedLog read(
-      Disk disk,
-      Path directory,
-      @Nullable ClusterId cluster,
-      @Nullable NodeId node,
-      Consumer<Path> progress)
+      Disk disk, Path directory, @Nullable ClusterId cluster, @Nullable NodeId node)
       throws IOException {
     SharedLogManifest manifest = manifest(disk, directory, cluster, node);
     SalvagedLog log = new SalvagedLog(new SegmentFiles(disk, directory, manifest));
     try {
-      new DamagedLogScan(log.segments, log.new Replayer()).run(progress);
+      new DamagedLogScan(log.segments, log.new Replayer()).run();
     } catch (NewerFormatException e) {
       throw new StorageException(e);
     }

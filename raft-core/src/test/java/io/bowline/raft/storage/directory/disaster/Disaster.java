@@ -12,6 +12,7 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.BootId;
+import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.directory.disaster.Report.Replacement;
 import io.bowline.raft.storage.directory.disaster.Source.Flag;
@@ -38,6 +39,8 @@ final class Disaster {
   final List<Replacement> replacements = new ArrayList<>();
   final Map<Long, BootId> peerStarts = new HashMap<>();
   long minTerm;
+  NodeId from;
+  EntryId stopBefore;
   private final List<Files> files = new ArrayList<>();
 
   /** One source. By default it is intact, and the voters are n1, n2 and n3. */
@@ -53,6 +56,8 @@ final class Disaster {
     private GroupId group = GROUP;
     private long term;
     private Membership members;
+    private boolean hasEvidence = true;
+    private long unappliedFrom = Long.MAX_VALUE;
 
     private Files(Kind kind, String node, String entries) {
       this.kind = kind;
@@ -134,6 +139,31 @@ final class Disaster {
       return ofNewGroup().members(node);
     }
 
+    /** Gives the log the marker of a replica that has halted at this index. */
+    Files haltedAt(long index) {
+      unappliedFrom = index;
+      return this;
+    }
+
+    Files inFirstVersion() {
+      hasEvidence = false;
+      return this;
+    }
+
+    /** A compacted log has a full snapshot, unless it needs a database. */
+    private Source.Evidence evidence() {
+      long snapshot = terms.get(0).index();
+      boolean isFull = snapshot > 0 && !flags.contains(Flag.NEEDS_DATABASE);
+      return hasEvidence
+          ? new Source.Evidence(
+              snapshot,
+              isFull,
+              unappliedFrom,
+              seen.term() - 1,
+              List.of(new MembershipAt(EntryId.ZERO, members)))
+          : null;
+    }
+
     private Source toSource() {
       Directory directory = directory(node);
       String path = kind == Kind.DATABASE ? directory.database(group) : "/" + node + "/" + kind;
@@ -153,7 +183,8 @@ final class Disaster {
           kind == Kind.DATABASE ? null : members,
           0,
           isLog
-              ? new Source.Replica(incarnation(node), Math.max(term, seen.term()), recoveries)
+              ? new Source.Replica(
+                  incarnation(node), Math.max(term, seen.term()), recoveries, evidence())
               : null);
     }
   }
@@ -198,7 +229,8 @@ final class Disaster {
   Plan plan(String... lost) {
     Set<NodeId> ids = Stream.of(lost).map(NodeId::of).collect(toSet());
     return DisasterPlanner.plan(
-        reports(), new Choices(named, ids, accepted, bootstrapIds, minTerm, levels));
+        reports(),
+        new Choices(named, ids, accepted, bootstrapIds, minTerm, levels, from, stopBefore));
   }
 
   /** Returns the plan's text, with single spaces. */

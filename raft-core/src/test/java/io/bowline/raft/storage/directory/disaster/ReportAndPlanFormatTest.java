@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.directory.disaster.Report.Replacement;
 import io.bowline.raft.storage.directory.disaster.Source.Kind;
@@ -16,15 +17,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ReportAndPlanFormatTest {
-  private static final Path GOLDEN = Path.of("src/test/resources/golden/disaster-report-1.txt");
+  private static final Path GOLDEN = Path.of("src/test/resources/golden");
 
   private final Disaster left = new Disaster();
+  private Disaster.Files log;
   private Report report;
   private String text;
 
   @BeforeEach
   void describeAHost() {
-    left.log("n1", "0@0 5@1 6@2 9@3").recoveredAt("6@2").onceHeld("12@3");
+    log = left.log("n1", "0@0 5@1 6@2 9@3").recoveredAt("6@2").onceHeld("12@3").haltedAt(8);
     left.add(Kind.DATABASE, "n1", "4@1").members();
     left.peerStarts.put(-5L, new BootId(3, -4));
     left.replacements.add(new Replacement(Disaster.GROUP, Disaster.OLD_ID, new EntryId(5, 1), 2));
@@ -34,9 +36,29 @@ class ReportAndPlanFormatTest {
   }
 
   @Test
-  void reportOfTheFirstVersionIsAsciiAndStaysReadable() throws IOException {
-    assertThat(text).matches("\\p{ASCII}*").isEqualTo(Files.readString(GOLDEN));
-    assertThat(ReportFormat.decode("n1.report", text)).isEqualTo(report);
+  void reportOfTheFirstVersionStaysReadable() throws IOException {
+    Report old =
+        ReportFormat.decode("n1.report", Files.readString(GOLDEN.resolve("disaster-report-1.txt")));
+
+    assertThat(old.sources().get(0).comparable())
+        .isEqualTo(report.sources().get(0).with(Source.Flag.OUTVOTED).comparable());
+    log.inFirstVersion();
+    assertThat(old).isEqualTo(left.reports().get(0));
+  }
+
+  @Test
+  void reportAndPlanOfTheSecondVersionAreAsciiAndStayReadable() throws IOException {
+    log.with(Source.Flag.OUTVOTED);
+    left.from = NodeId.of("n1");
+    left.stopBefore = new EntryId(8, 3);
+    String goldenReport = Files.readString(GOLDEN.resolve("disaster-report-2.txt"));
+    String goldenPlan = Files.readString(GOLDEN.resolve("disaster-plan-2.txt"));
+
+    assertThat(ReportFormat.encode(left.reports().get(0)))
+        .matches("\\p{ASCII}*")
+        .isEqualTo(goldenReport);
+    assertThat(ReportFormat.decode("n1.report", goldenReport)).isEqualTo(left.reports().get(0));
+    assertThat(PlanFormat.decode(goldenPlan)).isEqualTo(left.plan());
   }
 
   @Test
@@ -96,7 +118,7 @@ class ReportAndPlanFormatTest {
   void editedForeignAndNewerReportsAreRefused() {
     assertRefused(text.replace("9@3", "8@3"), "was edited");
     assertRefused(PlanFormat.encode(left.plan()), "is not a report");
-    assertRefused(text.replace("report 1", "report 2"), "another release");
+    assertRefused(text.replace("report 2", "report 3"), "another release");
     assertRefused(SealedText.seal("report", List.of("directory shop")), "is malformed");
   }
 
@@ -134,10 +156,10 @@ class ReportAndPlanFormatTest {
   /** Preview 14 counted overwritten entries, and called every damaged log open-ended. */
   @Test
   void sourcesThatDifferOnlyInTheirSeenEndsMatch() {
-    Source earlier = sourceOf("0@0 5@1", "38@1", Source.Flag.OPEN_ENDED).withoutSeenEnd();
+    Source earlier = sourceOf("0@0 5@1", "38@1", Source.Flag.OPEN_ENDED).comparable();
 
-    assertThat(sourceOf("0@0 5@1", "9@1").withoutSeenEnd()).isEqualTo(earlier);
-    assertThat(sourceOf("0@0 6@1", "9@1").withoutSeenEnd()).isNotEqualTo(earlier);
+    assertThat(sourceOf("0@0 5@1", "9@1").comparable()).isEqualTo(earlier);
+    assertThat(sourceOf("0@0 6@1", "9@1").comparable()).isNotEqualTo(earlier);
   }
 
   private static Source sourceOf(String entries, String seen, Source.Flag... flags) {

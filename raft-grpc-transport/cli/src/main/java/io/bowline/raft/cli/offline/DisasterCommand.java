@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The {@code disaster} command, which chooses how to recover from a lost majority. */
+/** The {@code disaster} command, which chooses how a group is recovered. */
 @Command(
     name = "disaster",
     mixinStandardHelpOptions = true,
@@ -47,7 +47,7 @@ import picocli.CommandLine.Spec;
       DisasterCommand.ApplyStep.class
     },
     description = {
-      "Recovers groups that have lost their majority, from the best files that are left.",
+      "Recovers groups that have lost their majority, have diverged, or that a command halts.",
       "Stop the hosts first; see docs/operations/recover.md.",
       DisasterCommand.EXIT_CODES
     })
@@ -234,11 +234,19 @@ public final class DisasterCommand {
     List<String> levels = new ArrayList<>();
 
     @Option(
-        names = "--min-term",
-        paramLabel = "TERM",
+        names = "--from",
+        paramLabel = "ID",
+        description = "Keep this node's history and state, even if the group has a quorum.")
+    @Nullable String from;
+
+    @Option(
+        names = "--stop-before",
+        paramLabel = "INDEX@TERM",
         description =
-            "Lead only in higher terms than this. A new group skips a million terms in any case.")
-    long minTerm;
+            "Drop this entry and all later ones, because it halts every member; see docs/operations/failing-command.md.")
+    @Nullable String stopBefore;
+
+    @Mixin MinTermOption minTerm = new MinTermOption();
 
     @Override
     int run() throws IOException {
@@ -248,8 +256,10 @@ public final class DisasterCommand {
               parse(lost, NodeId::of),
               parse(acceptedLosses, GroupId::of),
               parse(bootstrapIds, FoundingId::parse),
-              minTerm,
-              levels.stream().map(Choices.Levels::parse).toList());
+              minTerm.value(),
+              levels.stream().map(Choices.Levels::parse).toList(),
+              from == null ? null : NodeId.of(from),
+              stopBefore == null ? null : RestoreTarget.parseEntry("--stop-before", stopBefore));
       List<Report> reports = new ArrayList<>();
       for (Path file : files) {
         reports.add(ReportFormat.decode(file.toString(), read(file)));

@@ -5,7 +5,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
 import io.bowline.raft.storage.directory.HostLogInspector;
-import io.bowline.raft.storage.directory.HostRecovery.GroupResult;
+import io.bowline.raft.storage.directory.HostRenewal.GroupResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ final class HostGroupSelection {
   @Option(names = "--all", description = "In a host directory: change every group.")
   boolean all;
 
-  /** A call to {@code HostRecovery}. */
+  /** A call to {@code HostRenewal}. */
   interface Operation {
     List<GroupResult> run(List<GroupId> groups, Consumer<GroupResult> progress) throws IOException;
   }
@@ -43,15 +43,10 @@ final class HostGroupSelection {
   /**
    * Runs the operation and returns the exit code.
    *
-   * @param needsSelection whether the operator must have given {@code --all} or {@code --group}
    * @param nextSteps printed if at least one group was not refused
    */
-  int run(
-      CommandLine.Model.CommandSpec spec,
-      boolean needsSelection,
-      Operation operation,
-      String nextSteps) {
-    if (all ? !groups.isEmpty() : groups.isEmpty() && needsSelection) {
+  int run(CommandLine.Model.CommandSpec spec, Operation operation, String nextSteps) {
+    if (all != groups.isEmpty()) {
       throw new CommandLine.ParameterException(
           spec.commandLine(),
           "a host directory stores several groups: give either --all or --group ID,ID");
@@ -60,15 +55,9 @@ final class HostGroupSelection {
       List<GroupId> selected =
           groups.stream().map(id -> GroupId.of(id.strip())).distinct().toList();
       List<GroupResult> results = operation.run(selected, result -> print(spec, result));
-      long skipped = results.stream().filter(this::isSkipped).count();
-      long refused = results.stream().filter(result -> result.refusal() != null).count() - skipped;
-      System.out.println(
-          results.size()
-              + " groups, "
-              + (skipped == 0 ? "" : skipped + " skipped because of a majority, ")
-              + refused
-              + " refused and left unchanged.");
-      if (refused + skipped < results.size()) {
+      long refused = results.stream().filter(result -> result.refusal() != null).count();
+      System.out.println(results.size() + " groups, " + refused + " refused and left unchanged.");
+      if (refused < results.size()) {
         System.out.println(nextSteps);
       }
       return refused == 0 ? DONE : REFUSED;
@@ -80,21 +69,14 @@ final class HostGroupSelection {
     } catch (IOException e) {
       EscapingPrinter.printError(spec, e.getMessage());
       if (e instanceof StorageException failure && failure.isCorrupt()) {
-        EscapingPrinter.printError(spec, "Use bowline disaster, or bowline salvage.");
+        EscapingPrinter.printError(spec, "Use bowline disaster.");
       }
       return FAILED;
     }
   }
 
-  /** A group that still has a majority is no failure, unless the operator asked for it by name. */
-  private boolean isSkipped(GroupResult result) {
-    return groups.isEmpty() && result.refusal() == DirectoryRefusedException.Reason.HAS_MAJORITY;
-  }
-
   private void print(CommandLine.Model.CommandSpec spec, GroupResult result) {
-    if (isSkipped(result)) {
-      EscapingPrinter.println(result.text());
-    } else if (result.refusal() == null) {
+    if (result.refusal() == null) {
       System.out.println(result.text());
     } else {
       EscapingPrinter.printError(spec, result.refusal() + ": " + result.text());

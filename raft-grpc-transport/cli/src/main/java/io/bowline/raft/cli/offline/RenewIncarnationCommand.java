@@ -6,7 +6,7 @@ import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
-import io.bowline.raft.storage.directory.HostRecovery;
+import io.bowline.raft.storage.directory.HostRenewal;
 import io.bowline.raft.storage.directory.Renewal;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -48,9 +48,8 @@ public final class RenewIncarnationCommand implements Callable<Integer> {
     if (hostGroups.appliesTo(directory)) {
       return hostGroups.run(
           spec,
-          true,
           (groups, progress) ->
-              HostRecovery.renew(new FileDisk(), directory, groups, new SecureRandom(), progress),
+              HostRenewal.renew(new FileDisk(), directory, groups, new SecureRandom(), progress),
           "Start the host. Without autopilot, then run bowline admin replace-host.");
     }
     try {

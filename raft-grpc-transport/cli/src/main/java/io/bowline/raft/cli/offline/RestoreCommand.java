@@ -108,13 +108,7 @@ public final class RestoreCommand implements Callable<Integer> {
       description = "Create DIR as a host directory, which can store many groups.")
   boolean createsHostDirectory;
 
-  @Option(
-      names = "--min-term",
-      paramLabel = "TERM",
-      description =
-          "Lead only in higher terms than this. The group skips a million terms anyway, so give it"
-              + " only if these files were restored before.")
-  long minTerm;
+  @CommandLine.Mixin MinTermOption minTerm = new MinTermOption();
 
   @Spec CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
 
@@ -235,7 +229,7 @@ public final class RestoreCommand implements Callable<Integer> {
           isHostDirectory()
               ? Restoration.restoreIntoHost(in, disk, directory, options, new SecureRandom())
               : Restoration.restore(in, disk, directory, options, new SecureRandom());
-      return describe(done, MinTerm.safelyAbove(done.last().term(), minTerm));
+      return describe(done, MinTerm.safelyAbove(done.last().term(), options.minTerm()));
     }
   }
 
@@ -292,7 +286,7 @@ public final class RestoreCommand implements Callable<Integer> {
           NodeId.of(node),
           address,
           newGroup.settings(),
-          minTerm);
+          minTerm.value());
     } catch (IllegalArgumentException e) {
       throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
     }

@@ -70,7 +70,7 @@ final class RestoreTarget {
   }
 
   @Nullable EntryId before() {
-    return before == null ? null : RecoverCommand.parseEntry("--before", before);
+    return before == null ? null : parseEntry("--before", before);
   }
 
   /**
@@ -107,5 +107,18 @@ final class RestoreTarget {
       return ArchiveSearch.locateBefore(folders, entry);
     }
     return ArchiveSearch.currentHistory(folders).locateLast();
+  }
+
+  static EntryId parseEntry(String option, String text) {
+    if (!text.matches("[1-8]?\\d{1,18}@[1-8]?\\d{1,18}")) {
+      throw new IllegalArgumentException(
+          option
+              + " '"
+              + text
+              + "' is invalid: copy INDEX@TERM from the halt message or from bowline log dump");
+    }
+    int at = text.indexOf('@');
+    return new EntryId(
+        Long.parseLong(text.substring(0, at)), Long.parseLong(text.substring(at + 1)));
   }
 }

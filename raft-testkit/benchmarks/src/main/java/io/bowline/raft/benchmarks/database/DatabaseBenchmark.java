@@ -10,6 +10,7 @@ import io.bowline.raft.benchmarks.measure.Sleeper;
 import io.bowline.raft.benchmarks.measure.SystemStats;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.fixtures.DisasterSteps;
 import io.bowline.raft.fixtures.Ports;
 import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.fixtures.ProgressBars;
@@ -18,8 +19,6 @@ import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.storage.directory.Recovery;
-import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.storage.directory.Restoration;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,7 +31,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -332,13 +330,11 @@ public final class DatabaseBenchmark extends Benchmark {
     Path backup = Files.createDirectory(root.resolve("backup")).resolve("file").toAbsolutePath();
     runJob(nodes, cluster.leader(), "backup " + backup);
     cluster.awaitCaughtUp(survivor);
-    long applied = ask(nodes, survivor, "status").number("applied");
     nodes.killAll();
 
-    RecoveryWish wish =
-        new RecoveryWish(
-            false, null, applied, null, List.of(), "benchmark", Set.of(), 0, null, false);
-    Recovery.recover(new FileDisk(), nodes.data(survivor), wish, new SecureRandom(), plan -> {});
+    Path data = nodes.data(survivor);
+    DisasterSteps.recoverAlone(
+        data, DatabaseNode.database(data).toString(), DisasterSteps.rocksDbReader());
     checkSoleVoter("a recovered survivor", root, nodes.addresses(), survivor, writes);
 
     Path restored = root.resolve("restored");

@@ -8,7 +8,7 @@ import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.harness.groups.DamageCluster.Layout;
 import io.bowline.raft.harness.groups.DamageCluster.Machine;
-import io.bowline.raft.storage.directory.HostRecovery;
+import io.bowline.raft.storage.directory.HostRenewal;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.engine.Prng;
@@ -60,7 +60,7 @@ class DurableStateDirectoryTest {
     snapshots(machine, directory).marks().setRestoring(true);
 
     assertThat(
-            HostRecovery.renew(
+            HostRenewal.renew(
                 machine.disk.process(), directory, List.of(GROUP), new Prng(1), result -> {}))
         .allMatch(result -> result.refusal() == null);
     machine.disk.powerCut(0);

@@ -15,18 +15,12 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.LogShape;
 import io.bowline.raft.storage.StoredGroup;
-import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
-import io.bowline.raft.storage.directory.HostRecovery;
-import io.bowline.raft.storage.directory.HostRecovery.GroupResult;
-import io.bowline.raft.storage.directory.HostSalvage;
-import io.bowline.raft.storage.directory.RecoveryWish;
+import io.bowline.raft.storage.directory.HostRenewal;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
-import io.bowline.raft.testkit.disk.ProcessDisk;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
-import io.bowline.raft.testkit.engine.ProcessDied;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -37,14 +31,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the offline commands recover, renew and restore on simulated host directories. */
+/** Tests the offline commands disaster, renew and restore on simulated host directories. */
 class HostRecoveryTest {
-  private static final RecoveryWish KEEP_ALL = RecoveryWish.keepingAll("test");
   private static final GroupId OTHER = GroupId.of("g1");
 
   private final DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY);
@@ -56,9 +48,8 @@ class HostRecoveryTest {
     cluster.startAndFill().machines.forEach(Machine::crash);
   }
 
-  private List<GroupResult> recover(RecoveryWish options, GroupId... groups) throws IOException {
-    return HostRecovery.recover(
-        survivor.disk.process(), directory, List.of(groups), options, random, result -> {});
+  private String recover() throws IOException {
+    return new SimulatedDisaster(cluster).run(survivor);
   }
 
   private void assertServesAloneWithEveryWrite() {
@@ -77,49 +68,9 @@ class HostRecoveryTest {
                 group.id + "@" + slot, any -> new DurableHashingStateMachine(group, slot));
     fillAndCrashAll();
 
-    assertThat(recover(KEEP_ALL)).hasSize(2).allMatch(result -> result.refusal() == null);
-    assertThat(recover(KEEP_ALL)).allMatch(result -> result.text().contains("needs no recovery"));
+    assertThat(recover()).contains("recovers " + GROUP, "recovers " + OTHER);
 
     assertServesAloneWithEveryWrite();
-  }
-
-  @Test
-  void recoveryCanBeRepeatedAfterAPowerCutAtAnyDiskOperation() throws IOException {
-    fillAndCrashAll();
-    List<StoredGroup> before = SharedLogInspection.of(survivor.disk.process(), directory);
-    AtomicBoolean crashed = new AtomicBoolean(true);
-    int step = 0;
-    while (crashed.getAndSet(false)) {
-      SimulatedDisk disk = survivor.disk.durableCopy(new Prng(++step));
-      ProcessDisk files = disk.mount();
-      files.arm(
-          step,
-          () -> {
-            crashed.set(true);
-            files.die();
-          });
-      try {
-        HostRecovery.recover(files, directory, List.of(), KEEP_ALL, random, result -> {});
-      } catch (IOException | ProcessDied e) {
-        assertThat(crashed).as("%s", e).isTrue();
-      }
-      disk.processCrash();
-      disk.powerCut(step % 2 * 0.5);
-
-      assertThat(
-              HostRecovery.recover(
-                  disk.mount(), directory, List.of(), KEEP_ALL, random, result -> {}))
-          .as("step %d", step)
-          .allMatch(result -> result.refusal() == null);
-      assertThat(SharedLogInspection.of(disk.process(), directory))
-          .zipSatisfy(
-              before,
-              (now, old) -> {
-                assertThat(now.log().runs()).containsAll(old.log().runs());
-                assertThat(now.log().last().index()).isEqualTo(old.log().last().index() + 1);
-              });
-    }
-    assertThat(step).isGreaterThan(20);
   }
 
   @Test
@@ -127,7 +78,7 @@ class HostRecoveryTest {
     fillAndCrashAll();
     survivor.flip(ByteKind.NEWEST_SNAPSHOT);
 
-    recover(KEEP_ALL);
+    recover();
 
     assertServesAloneWithEveryWrite();
   }
@@ -137,24 +88,11 @@ class HostRecoveryTest {
     fillAndCrashAll();
     survivor.flip(ByteKind.ALL_SNAPSHOTS);
 
-    assertThat(recover(KEEP_ALL))
-        .extracting(GroupResult::refusal)
-        .containsExactly(Reason.DAMAGED, null);
-  }
+    assertThat(recover()).contains("REFUSED " + GROUP + " loses writes");
 
-  @Test
-  void refusesARunningHostAnUnknownGroupAndDroppingTheTail() {
-    cluster.startAndFill();
-    assertThatThrownBy(() -> recover(KEEP_ALL)).hasMessageContaining("stop its node first");
-    survivor.crash();
-    assertThatThrownBy(() -> recover(KEEP_ALL, GroupId.of("typo")))
-        .hasMessageContaining("does not store group 'typo'");
-    assertThatThrownBy(() ->
-            recover(new RecoveryWish(true, null, 0, null, List.of(), "", Set.of(), 0, null, false)))
-        .hasMessageContaining("--drop-tail");
-
-    survivor.start();
-    cluster.awaitHealthy();
+    SimulatedDisaster disaster = new SimulatedDisaster(cluster);
+    disaster.groups = Set.of(OTHER);
+    assertThat(disaster.run(survivor)).contains("recovers " + OTHER);
   }
 
   @Test
@@ -167,7 +105,7 @@ class HostRecoveryTest {
             .map(StoredGroup::log)
             .toList();
 
-    HostRecovery.renew(survivor.disk.process(), directory, List.of(), random, result -> {});
+    HostRenewal.renew(survivor.disk.process(), directory, List.of(), random, result -> {});
 
     assertThat(SharedLogInspection.of(survivor.disk.process(), directory))
         .map(StoredGroup::log)
@@ -183,7 +121,7 @@ class HostRecoveryTest {
   @Test
   void renewedReplicaIsDestroyedOnlyWithItsOwnBootstrapId() throws IOException {
     fillAndCrashAll();
-    HostRecovery.renew(survivor.disk.process(), directory, List.of(), random, result -> {});
+    HostRenewal.renew(survivor.disk.process(), directory, List.of(), random, result -> {});
     FoundingId own =
         SharedLogInspection.of(survivor.disk.process(), directory)
             .get(0)
@@ -213,17 +151,14 @@ class HostRecoveryTest {
     DamageCluster damaged = new DamageCluster(2, Layout.HOST_DIRECTORY, hosts, 2).startAndFill();
     Machine machine = damaged.machines.get(0);
     Incarnation old = machine.incarnation(GROUP);
-    machine.crash();
+    damaged.machines.forEach(Machine::crash);
     // Only the peers could replace an entry that no snapshot covers.
     machine.flip(hosts == 1 ? ByteKind.DEAD_BYTES : ByteKind.ENTRY);
-    Path corrupt = Path.of("/data/corrupt");
-    move(machine.disk, directory, corrupt);
 
-    HostSalvage salvage = HostSalvage.plan(machine.disk.process(), corrupt, null, null, any -> {});
-    salvage.writeTo(directory, salvage.confirmation(), random, group -> {});
-
+    assertThat(new SimulatedDisaster(damaged).run(damaged.machines))
+        .contains(hosts == 1 ? "recovers " : "leaves ");
     machine.disk.powerCut(0);
-    machine.start();
+    damaged.machines.forEach(Machine::start);
     if (hosts > 1) {
       Map<NodeId, String> peers = Map.of(Names.id(1), Names.address(1));
       damaged.get(
@@ -231,18 +166,6 @@ class HostRecoveryTest {
     }
     damaged.awaitHealthy();
     assertThat(machine.incarnation(GROUP)).isNotEqualTo(old);
-  }
-
-  private static void move(SimulatedDisk disk, Path from, Path to) throws IOException {
-    if (disk.fileAt(from) != null) {
-      disk.process().rename(from, to);
-      return;
-    }
-    disk.process().createDirectories(to);
-    for (String name : disk.list(from)) {
-      move(disk, from.resolve(name), to.resolve(name));
-    }
-    disk.process().delete(from);
   }
 
   @Test

@@ -3,7 +3,6 @@ package io.bowline.raft.harness.groups;
 import static io.bowline.raft.harness.groups.DamageCluster.GROUP;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.within;
 
 import io.bowline.raft.CommittedBatch;
@@ -12,23 +11,18 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
-import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.harness.groups.DamageCluster.Layout;
 import io.bowline.raft.harness.groups.DamageCluster.Machine;
 import io.bowline.raft.model.BackupOutcome;
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
-import io.bowline.raft.storage.directory.DirectoryRefusedException;
-import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
-import io.bowline.raft.storage.directory.HostRecovery;
-import io.bowline.raft.storage.directory.Recovery;
-import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
@@ -51,6 +45,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,6 +67,7 @@ class MetadataSnapshotTest {
   private final Prng random = new Prng(1);
   private SnapshotConfig config = SnapshotConfig.defaults().withEveryLogBytes(INTERVAL_BYTES);
   private DamageCluster cluster;
+  private @Nullable FoundingId bootstrapId;
   private int fullSnapshotsTaken;
   private int snapshotsTaken;
   private int hosts = 3;
@@ -696,73 +692,38 @@ class MetadataSnapshotTest {
     cluster.write(GROUP, "after the restore");
   }
 
-  /** Returns the refusal, or null if the group was recovered. */
-  private @Nullable Reason recover(Machine survivor, long applied) throws IOException {
-    return recover(
-        survivor,
-        new RecoveryWish(false, null, applied, null, List.of(), "test", Set.of(), 0, null, false));
+  /** Returns the plan. The survivor's database, if any, is described as being at this entry. */
+  private String recover(Machine survivor, @Nullable EntryId database) throws IOException {
+    SimulatedDisaster disaster = new SimulatedDisaster(cluster);
+    if (database != null) {
+      disaster.database = "unproven " + database + " " + bootstrapId + " 0 -";
+    }
+    return disaster.run(survivor);
   }
 
-  private @Nullable Reason recover(Machine survivor, RecoveryWish options) throws IOException {
-    Disk disk = survivor.disk.process();
-    Path directory = cluster.directory(GROUP);
-    if (cluster.layout == Layout.HOST_DIRECTORY) {
-      List<GroupId> groups = options.keepsDatabases() ? List.of() : List.of(GROUP);
-      return HostRecovery.recover(disk, directory, groups, options, random, result -> {})
-          .get(0)
-          .refusal();
-    }
-    try {
-      Recovery.recover(disk, directory, options, random, plan -> {});
-      return null;
-    } catch (DirectoryRefusedException e) {
-      return e.reason();
-    }
+  private Machine stopWithSurvivor(Consumer<Machine> stop) {
+    Machine survivor = follower();
+    bootstrapId = cluster.get(survivor.node(GROUP)::status).founding().founding();
+    cluster.machines.forEach(stop);
+    return survivor;
   }
 
   @ParameterizedTest
   @EnumSource
   void survivorIsRecoveredOnlyWithItsDatabaseAndKeepsEveryWrite(Layout layout) throws IOException {
     start(layout, 3);
-    Machine survivor = follower();
-    cluster.machines.forEach(this::powerCut);
+    Machine survivor = stopWithSurvivor(this::powerCut);
+    EntryId snapshot = files(survivor).kept().get(0);
 
-    assertThat(recover(survivor, 0)).isEqualTo(Reason.NEEDS_DATABASE);
-    assertThat(recover(survivor, files(survivor).kept().get(0).index())).isNull();
+    assertThat(recover(survivor, null)).contains("REFUSED", "That log needs a database");
+    assertThat(recover(survivor, new EntryId(1, snapshot.term())))
+        .contains("REFUSED", "That log needs a database");
+    assertThat(recover(survivor, snapshot)).contains("recovers ");
+
     survivor.start();
     cluster.write(GROUP, "after the recovery");
 
     assertThat(files(survivor).keptFull()).as("a sole voter's own copy").isNotEmpty();
-  }
-
-  @ParameterizedTest
-  @EnumSource
-  void oneOptionVouchesForTheDatabasesOfAllGroups(Layout layout) throws IOException {
-    start(layout, 3);
-    Machine survivor = follower();
-    cluster.machines.forEach(this::powerCut);
-
-    assertThat(recover(survivor, RecoveryWish.keepingAll("test").withDatabases().withMinTerm(9)))
-        .isNull();
-    survivor.start();
-
-    cluster.write(GROUP, "after the recovery");
-  }
-
-  @Test
-  void refusalsNameTheCopyOfADatabaseAndNeverGuessItsIndex() throws IOException {
-    start(Layout.GROUP_DIRECTORY, 3);
-    Machine survivor = follower();
-    cluster.machines.forEach(Machine::crash);
-    RecoveryWish dropTail =
-        new RecoveryWish(true, null, 0, null, List.of(), "test", Set.of(), 0, null, false);
-
-    assertThat(planRefusal(survivor, null, 0))
-        .contains("--with-databases", "copy another member's database")
-        .doesNotContain("--applied");
-    assertThat(planRefusal(survivor, null, 1)).contains("index 1 is too old");
-    assertThat(planRefusal(survivor, null, 1_000_000)).contains("make a backup of the database");
-    assertThat(recover(survivor, dropTail.withDatabases())).isEqualTo(Reason.NEEDS_DATABASE);
   }
 
   @ParameterizedTest
@@ -779,43 +740,31 @@ class MetadataSnapshotTest {
         .doesNotContain(files(survivor).kept().get(0));
     databases.clear();
 
-    assertThat(recover(survivor, 0)).isNull();
+    assertThat(recover(survivor, null)).contains("recovers ");
     survivor.start();
 
     cluster.write(GROUP, "after the recovery");
   }
 
   @Test
-  void survivorWithOnlyCorruptMetadataSnapshotsIsToldToKeepItsDatabase() {
+  void survivorWithOnlyCorruptMetadataSnapshotsIsNotRecoveredWithoutItsDatabase()
+      throws IOException {
     start(Layout.GROUP_DIRECTORY, 3);
-    Machine survivor = follower();
-    cluster.machines.forEach(Machine::crash);
-    long applied = files(survivor).kept().get(0).index();
+    Machine survivor = stopWithSurvivor(Machine::crash);
+
     survivor.flip(ByteKind.ALL_SNAPSHOTS);
-    String lost = planRefusal(survivor, null, applied).replaceAll(".*--give-up ", "");
 
-    assertThat(planRefusal(survivor, RecoveryWish.Range.parse(lost), applied))
-        .contains("Keep that database")
-        .doesNotContain("aside");
-  }
-
-  private String planRefusal(Machine survivor, RecoveryWish.@Nullable Range givenUp, long applied) {
-    RecoveryWish options =
-        new RecoveryWish(
-            false, givenUp, applied, null, List.of(), "test", Set.of(), 0, null, false);
-    return String.valueOf(
-        catchThrowable(
-            () -> Recovery.plan(survivor.disk.process(), cluster.directory(GROUP), options)));
+    assertThat(recover(survivor, null)).contains("REFUSED", "loses writes");
   }
 
   @Test
   void survivorWithAnInterruptedRestoreIsRefused() throws IOException {
     start(Layout.GROUP_DIRECTORY, 3);
-    Machine survivor = follower();
-    cluster.machines.forEach(Machine::crash);
+    Machine survivor = stopWithSurvivor(Machine::crash);
+
     files(survivor).marks().setRestoring(true);
 
-    assertThat(recover(survivor, files(survivor).kept().get(0).index()))
-        .isEqualTo(Reason.NEEDS_DATABASE);
+    assertThat(recover(survivor, files(survivor).kept().get(0)))
+        .contains("REFUSED", "That log needs a database");
   }
 }

@@ -16,8 +16,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.Message;
-import io.bowline.raft.storage.directory.HostRecovery;
-import io.bowline.raft.storage.directory.RecoveryWish;
+import io.bowline.raft.storage.directory.HostRenewal;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
@@ -25,6 +24,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -133,16 +133,9 @@ class PlacementTest {
     GroupId group = renewOnThirdHostAndMoveAway();
     FoundingId old = requireNonNull(cluster.leaderStatus(group).founding().founding());
     List.of(1, 2, 4).forEach(host -> cluster.host(host).crash());
-    assertThat(
-            HostRecovery.recover(
-                cluster.host(1).disk.process(),
-                cluster.hosts.directory(group),
-                List.of(group),
-                RecoveryWish.keepingAll("test"),
-                new Prng(2),
-                result -> {}))
-        .allMatch(result -> result.refusal() == null);
-
+    SimulatedDisaster disaster = new SimulatedDisaster(cluster.hosts);
+    disaster.groups = Set.of(group);
+    assertThat(disaster.run(cluster.host(1))).contains("recovers " + group);
     cluster.start(1, 3);
     cluster.run(90);
 
@@ -161,7 +154,7 @@ class PlacementTest {
     cluster.host(3).crash();
     Path directory = cluster.hosts.directory(group);
     assertThat(
-            HostRecovery.renew(
+            HostRenewal.renew(
                 cluster.host(3).disk.process(), directory, List.of(), new Prng(1), result -> {}))
         .hasSize(2)
         .allMatch(result -> result.refusal() == null);
@@ -215,8 +208,9 @@ class PlacementTest {
   @Test
   void rebuildEndsAlthoughTheLostReplicaWasDroppedInsteadOfRemoved() {
     cluster.start(4);
-    cluster.hosts.write(GROUP, DamageCluster.LIVE_COMMAND);
     cluster.awaitMembers("n1 n2 n3 (n4)");
+    cluster.run(2); // n4 starts from a snapshot, so only later commands are in its log
+    cluster.hosts.write(GROUP, DamageCluster.LIVE_COMMAND);
     cluster.hosts.write(GROUP, "later");
     cluster.run(2);
     Machine damaged = cluster.host(4);

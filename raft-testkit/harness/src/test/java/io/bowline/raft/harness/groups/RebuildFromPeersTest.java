@@ -10,9 +10,6 @@ import io.bowline.raft.harness.groups.DamageCluster.Layout;
 import io.bowline.raft.harness.groups.DamageCluster.Machine;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
-import io.bowline.raft.storage.directory.HostRecovery;
-import io.bowline.raft.storage.directory.Recovery;
-import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.engine.Prng;
 import java.io.IOException;
@@ -161,7 +158,7 @@ class RebuildFromPeersTest {
 
   @ParameterizedTest
   @EnumSource
-  void recoverStillWorksAfterTwoOfThreeNodesWereRefused(Layout layout) throws IOException {
+  void recoveryStillWorksAfterTwoOfThreeNodesWereRefused(Layout layout) throws IOException {
     DamageCluster cluster = cluster(2, layout, 3).startAndFill();
     List<Machine> damaged = cluster.machines.subList(0, 2);
     damaged.forEach(machine -> damage(machine, ByteKind.ENTRY));
@@ -169,14 +166,7 @@ class RebuildFromPeersTest {
     Machine survivor = cluster.machines.get(2);
     survivor.crash();
 
-    Path directory = cluster.directory(GROUP);
-    RecoveryWish options = RecoveryWish.keepingAll("test");
-    if (layout == Layout.HOST_DIRECTORY) {
-      HostRecovery.recover(
-          survivor.disk.process(), directory, List.of(), options, new Prng(1), result -> {});
-    } else {
-      Recovery.recover(survivor.disk.process(), directory, options, new Prng(1), plan -> {});
-    }
+    new SimulatedDisaster(cluster).run(survivor);
     survivor.start();
 
     cluster.write(GROUP, "follows every acknowledged write");

@@ -13,10 +13,7 @@ import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.TransferOutcome;
-import io.bowline.raft.storage.directory.HostRecovery;
-import io.bowline.raft.storage.directory.RecoveryWish;
 import io.bowline.raft.testkit.engine.Names;
-import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -172,15 +169,8 @@ class SeparateGroupsTest {
     cluster.run(5);
     List.of(1, 4, 5).forEach(host -> cluster.host(host).crash());
     cluster.run(10);
-    assertThat(
-            HostRecovery.recover(
-                cluster.host(1).disk.process(),
-                cluster.hosts.directory(GROUP),
-                List.of(GROUP),
-                RecoveryWish.keepingAll("test"),
-                new Prng(2),
-                result -> {}))
-        .allMatch(result -> result.refusal() == null);
+    assertThat(new SimulatedDisaster(cluster.hosts).run(cluster.host(1)))
+        .contains("recovers " + GROUP);
 
     cluster.start(1);
     cluster.run(30);

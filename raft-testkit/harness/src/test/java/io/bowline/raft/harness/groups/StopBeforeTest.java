@@ -10,8 +10,6 @@ import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.StateSnapshot;
-import io.bowline.raft.disk.Disk;
-import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.disk.internal.WholeFile;
 import io.bowline.raft.harness.groups.DamageCluster.Layout;
 import io.bowline.raft.harness.groups.DamageCluster.Machine;
@@ -19,40 +17,27 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.StateRecord;
-import io.bowline.raft.storage.directory.DirectoryRefusedException;
-import io.bowline.raft.storage.directory.HostRecovery;
-import io.bowline.raft.storage.directory.HostRecovery.GroupResult;
-import io.bowline.raft.storage.directory.Recovery;
-import io.bowline.raft.storage.directory.RecoveryWish;
-import io.bowline.raft.storage.directory.RecoveryWish.Range;
-import io.bowline.raft.testkit.disk.ProcessDisk;
-import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.engine.Prng;
-import io.bowline.raft.testkit.engine.ProcessDied;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests {@code recover --stop-before} on simulated hosts that one command has halted. */
+/** Tests {@code disaster plan --stop-before} on simulated hosts that one command has halted. */
 class StopBeforeTest {
   private static final String POISON = "poison";
+  private static final String NO_LOSS = "keeps every acknowledged write";
+  private static final String NO_PROOF = "REFUSED " + GROUP + " may lose writes";
 
   private DamageCluster cluster = new DamageCluster(1, Layout.GROUP_DIRECTORY, 1, 1);
   private final Map<Integer, Database> databases = new TreeMap<>();
@@ -60,9 +45,9 @@ class StopBeforeTest {
   /** The command on which each host's {@link Counter} throws, if that is not {@link #POISON}. */
   private final Map<Integer, String> failingCommands = new TreeMap<>();
 
-  private final Prng random = new Prng(1);
   private boolean throwsOnPoison = true;
   private boolean throwsOnCommit;
+  private Machine survivor;
   private EntryId poison = EntryId.ZERO;
 
   /** Counts commands, and rolls back a batch that fails. */
@@ -209,78 +194,19 @@ class StopBeforeTest {
     cluster.simulation.run(Duration.ofSeconds(10));
   }
 
-  private List<Path> copyOthersTo(Machine target) throws IOException {
-    List<Path> copies = new ArrayList<>();
-    for (Machine other : cluster.machines) {
-      if (other != target) {
-        Path copy = Path.of("/copies", other.id.value());
-        copy(other.disk, cluster.directory(GROUP), target.disk.process(), copy);
-        copies.add(copy);
-      }
-    }
-    return copies;
+  private String drop() throws IOException {
+    return drop(poison, cluster.machines, false);
   }
 
-  private static void copy(SimulatedDisk from, Path source, Disk to, Path target)
+  /** Returns the plan or its refusals. */
+  private String drop(EntryId entry, List<Machine> reported, boolean acceptsLoss)
       throws IOException {
-    if (from.fileAt(source) == null) {
-      to.createDirectories(target);
-      for (String name : from.list(source)) {
-        copy(from, source.resolve(name), to, target.resolve(name));
-      }
-    } else {
-      try (DiskFile file = to.create(target)) {
-        file.write(ByteBuffer.wrap(WholeFile.read(from.process(), source, Integer.MAX_VALUE)), 0);
-      }
-    }
-  }
-
-  /** Stops all members, and returns the one whose log is the most up to date. */
-  private Machine stopAndChoose() {
-    List<Machine> running = cluster.machines.stream().filter(Machine::isUp).toList();
-    Machine best = running.get(0);
-    for (Machine machine : running) {
-      best = lastEntry(best).atLeastAsUpToDateAs(lastEntry(machine)) ? best : machine;
-    }
-    stopAll();
-    return best;
-  }
-
-  private EntryId lastEntry(Machine machine) {
-    NodeStatus status = status(machine);
-    return new EntryId(status.durableIndex(), status.lastTerm());
-  }
-
-  private RecoveryWish wish(List<Path> others, @Nullable Range givenUp) {
-    return new RecoveryWish(false, givenUp, 0, null, others, "test", Set.of(), 0, null, false)
-        .withStopBefore(poison);
-  }
-
-  /** Returns the plan, or the refusal's code and text. */
-  private String recover(Disk disk, RecoveryWish wish) throws IOException {
-    Path directory = cluster.directory(GROUP);
-    if (cluster.layout == Layout.HOST_DIRECTORY) {
-      GroupResult result =
-          HostRecovery.recover(disk, directory, List.of(GROUP), wish, random, any -> {}).get(0);
-      return (result.refusal() == null ? "" : result.refusal() + ": ") + result.text();
-    }
-    try {
-      StringBuilder plan = new StringBuilder();
-      Recovery.recover(disk, directory, wish, random, plan::append);
-      return plan.toString();
-    } catch (DirectoryRefusedException e) {
-      return e.reason() + ": " + e.getMessage();
-    }
-  }
-
-  private String recoverWithAllMembers(Machine machine) throws IOException {
-    return recover(machine.disk.process(), wish(copyOthersTo(machine), null));
-  }
-
-  private static Range rangeToConfirm(String refusal) {
-    Matcher range = Pattern.compile("--give-up (\\d+-\\d+)").matcher(refusal);
-    assertThat(range.find()).as(refusal).isTrue();
-    return Range.parse(range.group(1));
+    SimulatedDisaster disaster = new SimulatedDisaster(cluster);
+    disaster.stopBefore = entry;
+    disaster.acceptedLosses = acceptsLoss ? Set.of(GROUP) : Set.of();
+    String plan = disaster.run(reported);
+    survivor = disaster.survivor;
+    return plan;
   }
 
   private void assertServesEveryAcknowledgedWrite(Machine machine) {
@@ -296,33 +222,35 @@ class StopBeforeTest {
   @EnumSource
   void provesNoLossSavesTheEntriesAndKeepsTheDatabase(Layout layout) throws IOException {
     start(layout, 3);
-    NodeStatus halted = status(proposePoison());
+    Machine leader = proposePoison();
+    NodeStatus halted = status(leader);
     assertThat(halted.haltedBecause())
-        .containsSubsequence("fix the state machine", "recover --stop-before " + poison);
+        .containsSubsequence("fix the state machine", "disaster plan --stop-before " + poison);
     assertThat(halted.role()).isEqualTo(NodeRole.FOLLOWER);
     assertThat(halted.leader()).isNull();
     assertThat(halted.mayFail()).isEmpty();
     assertThat(cluster.machines)
         .as("the last member never learns of the commit")
         .anyMatch(machine -> status(machine).haltedBecause() == null);
-    Machine best = stopAndChoose();
+    stopAll();
 
-    assertThat(recover(best.disk.process(), wish(List.of(), null)))
-        .startsWith("MAY_LOSE_WRITES")
-        .contains("is not given");
-    assertThat(recoverWithAllMembers(best)).contains("no loss").doesNotContain("warning");
+    assertThat(drop(poison, List.of(leader), false))
+        .contains(NO_PROOF)
+        .contains("no report has the log of");
+    assertThat(drop()).contains(NO_LOSS).doesNotContain("warning");
 
-    best.disk.powerCut(0);
+    survivor.disk.powerCut(0);
     Path saved =
         cluster
             .directory(GROUP)
             .resolve("dropped-" + halted.founding().founding() + "-" + poison.index() + ".txt");
-    assertThat(new String(WholeFile.read(best.disk.process(), saved, 999), StandardCharsets.UTF_8))
+    assertThat(
+            new String(WholeFile.read(survivor.disk.process(), saved, 999), StandardCharsets.UTF_8))
         .startsWith(poison + " COMMAND cG9pc29u\n")
         .contains(" COMMAND bGF0ZXI=\n");
-    assertServesEveryAcknowledgedWrite(best);
-    best.crash();
-    assertThat(recover(best.disk.process(), wish(List.of(), null))).contains("already been");
+    assertServesEveryAcknowledgedWrite(survivor);
+    survivor.crash();
+    assertThat(drop(poison, List.of(survivor), true)).contains("REFUSED", "cannot stop before");
   }
 
   @ParameterizedTest
@@ -333,9 +261,9 @@ class StopBeforeTest {
     restartAll();
     restartAll();
 
-    Machine best = stopAndChoose();
-    assertThat(recoverWithAllMembers(best)).contains("no loss");
-    assertServesEveryAcknowledgedWrite(best);
+    stopAll();
+    assertThat(drop()).contains(NO_LOSS);
+    assertServesEveryAcknowledgedWrite(survivor);
   }
 
   @ParameterizedTest
@@ -353,13 +281,11 @@ class StopBeforeTest {
     assertThat(status(only).haltedBecause()).contains("--stop-before " + poison);
     stopAll();
 
-    String refusal = recoverWithAllMembers(only);
-    assertThat(refusal).startsWith("MAY_LOSE_WRITES").contains("n1 may have applied " + poison);
-    assertThat(recover(only.disk.process(), wish(List.of(), new Range(1, 2))))
-        .startsWith("MAY_LOSE_WRITES");
-    assertThat(recover(only.disk.process(), wish(List.of(), rangeToConfirm(refusal))))
+    String refusal = drop();
+    assertThat(refusal).contains(NO_PROOF).contains("n1 may have applied " + poison);
+    assertThat(drop(poison, cluster.machines, true))
         .contains("may have been acknowledged")
-        .doesNotContain("no loss");
+        .doesNotContain(NO_LOSS);
     assertServesEveryAcknowledgedWrite(only);
   }
 
@@ -372,7 +298,8 @@ class StopBeforeTest {
 
     assertThat(proposePoisonAndKill(leader)).isInstanceOf(Outcome.Committed.class);
 
-    assertOnlyDoubtIs(leader, stopAndChoose());
+    stopAll();
+    assertOnlyDoubtIs(leader);
   }
 
   @ParameterizedTest
@@ -382,14 +309,14 @@ class StopBeforeTest {
     Machine leader = cluster.leader(GROUP);
     failingCommands.put(leader.slot, "none");
     proposePoisonAndKill(leader);
-    Machine best = stopAndChoose();
+    stopAll();
 
     cluster.groupOptions = group -> group.config(RaftConfig.builder().preVote(false).build());
     leader.start();
     cluster.await("the next term", () -> status(leader).term() > poison.term() + 1);
     stopAll();
 
-    assertOnlyDoubtIs(leader, best);
+    assertOnlyDoubtIs(leader);
   }
 
   @ParameterizedTest
@@ -399,9 +326,9 @@ class StopBeforeTest {
 
     assertThat(proposePoisonAndKill(cluster.leader(GROUP))).isInstanceOf(Outcome.Unknown.class);
 
-    Machine best = stopAndChoose();
-    assertThat(recoverWithAllMembers(best)).contains("no loss");
-    assertServesEveryAcknowledgedWrite(best);
+    stopAll();
+    assertThat(drop()).contains(NO_LOSS);
+    assertServesEveryAcknowledgedWrite(survivor);
   }
 
   @ParameterizedTest
@@ -412,13 +339,13 @@ class StopBeforeTest {
     Machine leader = cluster.leader(GROUP);
     failingCommands.put(leader.slot, "later");
     proposePoisonAndKill(leader);
-    Machine best = stopAndChoose();
+    stopAll();
 
     leader.start();
     cluster.simulation.run(Duration.ofSeconds(10));
     stopAll();
 
-    assertOnlyDoubtIs(leader, best);
+    assertOnlyDoubtIs(leader);
   }
 
   @ParameterizedTest
@@ -434,7 +361,8 @@ class StopBeforeTest {
     restartAll();
 
     assertThat(status(leader).durableIndex()).isGreaterThanOrEqualTo(poison.index());
-    assertOnlyDoubtIs(leader, stopAndChoose());
+    stopAll();
+    assertOnlyDoubtIs(leader);
   }
 
   @ParameterizedTest
@@ -444,13 +372,14 @@ class StopBeforeTest {
     restartAll();
     proposePoison();
 
-    assertThat(recoverWithAllMembers(stopAndChoose())).contains("no loss");
+    stopAll();
+    assertThat(drop()).contains(NO_LOSS);
   }
 
-  private void assertOnlyDoubtIs(Machine doubted, Machine recovered) throws IOException {
-    assertThat(recoverWithAllMembers(recovered))
-        .startsWith("MAY_LOSE_WRITES")
-        .contains("acknowledged: " + doubted.id + " may have applied " + poison)
+  private void assertOnlyDoubtIs(Machine doubted) throws IOException {
+    assertThat(drop())
+        .contains(NO_PROOF)
+        .contains("because " + doubted.id + " may have applied " + poison)
         .containsOnlyOnce("may have applied");
   }
 
@@ -461,7 +390,8 @@ class StopBeforeTest {
     cluster.machines.get((cluster.leader(GROUP).slot + 1) % 3).crash();
     proposePoison();
 
-    assertThat(recoverWithAllMembers(stopAndChoose())).contains("no loss");
+    stopAll();
+    assertThat(drop()).contains(NO_LOSS);
   }
 
   /** A start that ignores the marker stands in for an older release. */
@@ -474,11 +404,11 @@ class StopBeforeTest {
         only.host()
             .resumeDirectory(cluster.directory(GROUP), DamageCluster.OPTIONS, only::describe));
     only.crash();
-    assertThat(recoverWithAllMembers(only)).startsWith("MAY_LOSE_WRITES");
+    assertThat(drop()).contains(NO_PROOF);
 
     restartAll();
     stopAll();
-    assertThat(recoverWithAllMembers(only)).startsWith("MAY_LOSE_WRITES");
+    assertThat(drop()).contains(NO_PROOF);
   }
 
   @Test
@@ -489,10 +419,10 @@ class StopBeforeTest {
     Machine only = proposePoison();
     assertThat(status(only).haltedBecause())
         .contains("threw java.lang.IllegalStateException")
-        .doesNotContain("recover");
+        .doesNotContain("--stop-before");
     stopAll();
 
-    assertThat(recoverWithAllMembers(only)).startsWith("MAY_LOSE_WRITES");
+    assertThat(drop()).contains(NO_PROOF);
   }
 
   @Test
@@ -502,21 +432,15 @@ class StopBeforeTest {
     cluster.get(only.node(GROUP)::snapshot);
     proposePoison();
     stopAll();
-    Disk disk = only.disk.process();
-    RecoveryWish plain = RecoveryWish.keepingAll("test");
     long index = poison.index();
 
-    assertThat(recover(disk, plain.withStopBefore(new EntryId(index, 9))))
-        .startsWith("NO_SUCH_ENTRY")
-        .contains("but " + poison);
-    assertThat(recover(disk, plain.withStopBefore(new EntryId(99, 1)))).startsWith("NO_SUCH_ENTRY");
-    assertThat(recover(disk, plain.withStopBefore(new EntryId(index - 1, poison.term()))))
-        .startsWith("ALREADY_APPLIED");
-    RecoveryWish applied =
-        new RecoveryWish(false, null, index, null, List.of(), "test", Set.of(), 0, null, false);
-    assertThat(recover(disk, applied.withStopBefore(poison))).startsWith("ALREADY_APPLIED");
-
-    assertThat(recoverWithAllMembers(only)).contains("no loss");
+    assertThat(drop(new EntryId(index, 9), cluster.machines, true))
+        .contains("REFUSED", "has that entry");
+    assertThat(drop(new EntryId(99, 1), cluster.machines, true))
+        .contains("REFUSED", "has that entry");
+    assertThat(drop(new EntryId(index - 1, poison.term()), cluster.machines, true))
+        .contains("REFUSED", "has applied that index");
+    assertThat(drop()).contains(NO_LOSS);
     assertServesEveryAcknowledgedWrite(only);
   }
 
@@ -531,46 +455,8 @@ class StopBeforeTest {
     cluster.get(() -> node.admin().describe(only.id, 5, List.of()));
     stopAll();
 
-    Range range = rangeToConfirm(recoverWithAllMembers(only));
-    assertThat(recover(only.disk.process(), wish(List.of(), range)))
+    assertThat(drop()).contains(NO_PROOF);
+    assertThat(drop(poison, cluster.machines, true))
         .containsPattern("undoes +" + (index + 1) + "@");
-  }
-
-  @ParameterizedTest
-  @EnumSource
-  void canBeRepeatedAfterAPowerCutAtAnyDiskOperation(Layout layout) throws IOException {
-    start(layout, 1);
-    Machine only = proposePoison();
-    stopAll();
-    AtomicBoolean crashed = new AtomicBoolean(true);
-    int step = 0;
-    while (crashed.getAndSet(false)) {
-      SimulatedDisk disk = only.disk.durableCopy(new Prng(++step));
-      ProcessDisk files = disk.mount();
-      files.arm(
-          step,
-          () -> {
-            crashed.set(true);
-            files.die();
-          });
-      try {
-        recover(files, wish(List.of(), null));
-      } catch (IOException | ProcessDied e) {
-        assertThat(crashed).as("%s", e).isTrue();
-      }
-      disk.processCrash();
-      disk.powerCut(step % 2 * 0.5);
-
-      String result = recover(disk.mount(), wish(List.of(), null));
-      if (result.startsWith("MAY_LOSE_WRITES") && layout == Layout.HOST_DIRECTORY) {
-        result = recover(disk.process(), wish(List.of(), rangeToConfirm(result)));
-      }
-      assertThat(result).as("step %d", step).containsAnyOf("appends", "already");
-      assertThat(disk.list(cluster.directory(GROUP)))
-          .as("step %d", step)
-          .anyMatch(name -> name.startsWith("dropped-"))
-          .anyMatch(name -> name.startsWith("recovered-"));
-    }
-    assertThat(step).isGreaterThan(20);
   }
 }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.ForwardingDisk;
+import io.bowline.raft.fixtures.DisasterSteps;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.directory.DisasterRecovery;
 import io.bowline.raft.storage.directory.disaster.Decision;
@@ -165,7 +166,7 @@ class ApplyTest {
         new DisasterRecovery(
             new FileDisk(),
             new SecureRandom(),
-            Operator.databaseTool(),
+            DisasterSteps.rocksDbReader(),
             progress -> {
               if (progress.startsWith("building")) {
                 throw new IllegalArgumentException("injected failure");
@@ -270,7 +271,7 @@ class ApplyTest {
   }
 
   private void apply(NodeId node, Disk disk) throws Exception {
-    new DisasterRecovery(disk, new SecureRandom(), Operator.databaseTool(), progress -> {})
+    new DisasterRecovery(disk, new SecureRandom(), DisasterSteps.rocksDbReader(), progress -> {})
         .apply(plan, node, false);
   }
 

@@ -1,11 +1,19 @@
 package io.bowline.raft.systemtests.disaster;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.stream.Collectors.toSet;
+
+import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.storage.directory.HostRecovery;
-import io.bowline.raft.storage.directory.HostSalvage;
+import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.directory.HostRenewal;
 import io.bowline.raft.storage.directory.Renewal;
+import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.shared.offline.SharedLogInspection;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.systemtests.disaster.StoredReplica.Block;
 import io.bowline.raft.systemtests.disaster.StoredReplica.Entry;
 import io.bowline.raft.systemtests.disaster.Topology.Directory;
@@ -19,11 +27,21 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.DBOptions;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
 
 /** Damages a copy of a history, and remembers which bytes are gone. Paths are relative. */
 final class Damage {
   /** Changed bytes of one file, or all bytes under a deleted directory. */
   private record Range(Path path, int start, int end) {}
+
+  /** Begins a row that only an outvoted database has. */
+  static final String WRONG = "!";
 
   final History history;
   final Path root;
@@ -78,32 +96,109 @@ final class Damage {
     firstZeroedBlocks.add(block);
   }
 
+  /**
+   * Marks a replica as outvoted. If it has a database, its first row gets {@link #WRONG} in place
+   * of its first character.
+   */
+  void outvote(Directory directory, String group) throws IOException {
+    Path log = root.resolve(directory.log());
+    Path snapshots = log.resolve(SnapshotFiles.DIRECTORY);
+    Identity identity;
+    if (directory.isShared()) {
+      identity = SharedLogInspection.open(new FileDisk(), log).group(GroupId.of(group)).identity();
+      snapshots = snapshots.resolve(identity.incarnation().toString());
+    } else {
+      identity = SegmentedStorage.identityOf(log);
+    }
+    if (identity.founding().id() != null) {
+      new SnapshotFiles(new FileDisk(), snapshots, 0)
+          .marks()
+          .setOutvotedIndex(identity.founding().id(), 1);
+      changeFirstRow(root.resolve(directory.database(group)));
+      steps.add("outvote " + group + " in " + directory.log());
+    }
+  }
+
+  private static void changeFirstRow(Path database) throws IOException {
+    if (!Files.exists(database.resolve("CURRENT"))) {
+      return;
+    }
+    List<ColumnFamilyHandle> handles = new ArrayList<>();
+    try (Options listing = new Options();
+        DBOptions options = new DBOptions();
+        RocksDB db =
+            RocksDB.open(
+                options,
+                database.toString(),
+                RocksDB.listColumnFamilies(listing, database.toString()).stream()
+                    .map(ColumnFamilyDescriptor::new)
+                    .toList(),
+                handles)) {
+      for (ColumnFamilyHandle family : handles) {
+        try (family;
+            RocksIterator rows = db.newIterator(family)) {
+          for (rows.seekToFirst(); rows.isValid(); rows.next()) {
+            String value = new String(rows.value(), ISO_8859_1);
+            if (value.matches("\\d+ <\\w+:\\d+>\n")) {
+              db.put(family, rows.key(), value.replace("<", WRONG).getBytes(ISO_8859_1));
+              break;
+            }
+          }
+        }
+      }
+    } catch (RocksDBException e) {
+      throw new IOException(e);
+    }
+  }
+
   /** Renews all replicas, as an operator may have tried first. That loses no entry. */
   void renew(Directory directory, RandomGenerator random) throws IOException {
     Path log = root.resolve(directory.log());
     if (directory.isShared()) {
-      HostRecovery.renew(new FileDisk(), log, List.of(), random, result -> {});
+      HostRenewal.renew(new FileDisk(), log, List.of(), random, result -> {});
     } else {
       Renewal.renew(new FileDisk(), log, random);
     }
     steps.add("renew " + directory.log());
   }
 
-  /** Replaces a host directory by its salvaged copy, as an operator may have done first. */
+  /**
+   * Replaces a corrupt host directory by its salvaged copy, as an earlier plan for other groups, or
+   * an earlier release, may have done. No command salvages without a plan, so this uses reflection.
+   */
   void salvage(Directory directory, RandomGenerator random) throws IOException {
     Path log = root.resolve(directory.log());
-    Path salvaged = Path.of(log + ".salvaged");
-    HostSalvage salvage =
-        HostSalvage.plan(
-            new FileDisk(),
-            log,
-            ClusterId.of(Topology.CLUSTER),
-            NodeId.of(directory.node()),
-            segment -> {});
-    salvage.writeTo(salvaged, salvage.confirmation(), random, group -> {});
+    if (!Files.exists(log) || isIntact(log)) {
+      return;
+    }
+    Path salvaged = Files.createDirectory(Path.of(log + ".salvaged"));
+    try {
+      Class<?> type = Class.forName("io.bowline.raft.storage.directory.HostSalvage");
+      var read = type.getDeclaredConstructor(Disk.class, Path.class, ClusterId.class, NodeId.class);
+      var write = type.getDeclaredMethod("writeTo", Path.class, Set.class, RandomGenerator.class);
+      read.setAccessible(true);
+      write.setAccessible(true);
+      write.invoke(
+          read.newInstance(
+              new FileDisk(), log, ClusterId.of(Topology.CLUSTER), NodeId.of(directory.node())),
+          salvaged,
+          directory.groups().stream().map(GroupId::of).collect(toSet()),
+          random);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("the salvage has failed", e);
+    }
     Files.move(log, Path.of(log + ".corrupt"));
     Files.move(salvaged, log);
     steps.add("salvage " + directory.log());
+  }
+
+  private static boolean isIntact(Path hostDirectory) {
+    try {
+      SharedLogInspection.open(new FileDisk(), hostDirectory);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   boolean hits(Path file) {

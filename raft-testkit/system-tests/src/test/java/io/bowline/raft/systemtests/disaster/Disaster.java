@@ -58,6 +58,7 @@ final class Disaster {
   private final Damage damage;
   private final Topology topology;
   private final Operator operator;
+  private boolean keptWrongRow;
   private final Map<String, Oracle> oracles = new TreeMap<>();
   private final Map<String, Result> results = new TreeMap<>();
 
@@ -134,6 +135,16 @@ final class Disaster {
   private int countWrites(Hosts hosts, String group) {
     List<Row> committed = damage.history.writes().get(group);
     List<Row> rows = hosts.read(group);
+    if (rows.stream().anyMatch(row -> row.key().startsWith(Damage.WRONG))) {
+      assertThat(operator.warnings())
+          .as("the warning of a wrong row")
+          .anyMatch(one -> one.startsWith(group + " continues from the state of an outvoted"));
+      rows =
+          rows.stream()
+              .map(row -> new Row(row.index(), row.key().replace(Damage.WRONG, "<")))
+              .toList();
+      keptWrongRow = true;
+    }
     // A recovery also commits the tail of the chosen log, which no client had seen committed.
     int kept = (int) rows.stream().filter(committed::contains).count();
     assertThat(rows.subList(0, kept))
@@ -169,6 +180,9 @@ final class Disaster {
         }
       }
       plan.decisions().forEach(decision -> met.add("the decision " + describe(decision)));
+    }
+    if (keptWrongRow) {
+      met.add("a wrong row that the operator has accepted");
     }
     return met;
   }

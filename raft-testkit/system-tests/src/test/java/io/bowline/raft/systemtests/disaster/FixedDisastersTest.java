@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.fixtures.DisasterSteps;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
@@ -231,7 +232,7 @@ class FixedDisastersTest {
     Files.copy(Path.of(backups.get(1).path()), Path.of(backups.get(0).path()), REPLACE_EXISTING);
     DisasterRecovery recovery =
         new DisasterRecovery(
-            new FileDisk(), new SecureRandom(), Operator.databaseTool(), any -> {});
+            new FileDisk(), new SecureRandom(), DisasterSteps.rocksDbReader(), any -> {});
 
     assertThatIllegalArgumentException()
         .isThrownBy(() -> recovery.apply(PlanFormat.encode(plan), NodeId.of("n1"), false))

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.fixtures.DisasterSteps;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
@@ -31,7 +32,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.spi.ToolProvider;
 
 /**
  * Follows the runbook for a lost majority. The operator has no other files, and so accepts each
@@ -53,21 +53,14 @@ final class Operator {
   private final List<Plan> plans = new ArrayList<>();
   private final StringBuilder transcript = new StringBuilder();
 
-  Operator(Damage damage, String keeper) throws ReflectiveOperationException {
+  Operator(Damage damage, String keeper) {
     this.damage = damage;
     this.topology = damage.history.topology();
     this.root = damage.root;
     this.keeper = keeper;
     this.recovery =
-        new DisasterRecovery(new FileDisk(), new SecureRandom(), databaseTool(), progress -> {});
-  }
-
-  /** Reads the databases in this JVM, because a child JVM would take most of the time. */
-  static ToolProvider databaseTool() throws ReflectiveOperationException {
-    var constructor =
-        Class.forName("io.bowline.raft.rocksdb.DisasterTool").getDeclaredConstructor();
-    constructor.setAccessible(true);
-    return (ToolProvider) constructor.newInstance();
+        new DisasterRecovery(
+            new FileDisk(), new SecureRandom(), DisasterSteps.rocksDbReader(), progress -> {});
   }
 
   void recover() throws IOException {
@@ -174,7 +167,8 @@ final class Operator {
     List<Choices.Levels> levels = new ArrayList<>();
     while (true) {
       Plan plan =
-          DisasterPlanner.plan(reports, new Choices(groups, lost, accepted, Set.of(), 0, levels));
+          DisasterPlanner.plan(
+              reports, new Choices(groups, lost, accepted, Set.of(), 0, levels, null, null));
       transcript.append(PlanText.of(plan)).append('\n');
       if (plan.refusals().isEmpty() || reports.stream().allMatch(one -> one.sources().isEmpty())) {
         return plan;
@@ -195,7 +189,7 @@ final class Operator {
         .collect(toSet());
   }
 
-  private List<String> warnings() {
+  List<String> warnings() {
     return plans.stream().flatMap(plan -> plan.warnings().stream()).toList();
   }
 

@@ -23,6 +23,9 @@ final class RandomDamage {
   }
 
   void strike() throws IOException {
+    // A minority of one can be outvoted.
+    String outvoted =
+        topology.voters() > 2 && dice.percent(30) ? dice.pick(topology.nodes()) : null;
     for (String node : topology.nodes()) {
       if (dice.percent(40) && damage.survivingNodes().size() > 1) {
         damage.lose(node);
@@ -30,6 +33,11 @@ final class RandomDamage {
       }
       for (Directory directory : topology.directories(node)) {
         if (Files.exists(damage.root.resolve(directory.log()))) {
+          if (node.equals(outvoted)) {
+            for (String group : StoredReplica.readAll(damage.history.root(), directory).keySet()) {
+              damage.outvote(directory, group);
+            }
+          }
           strikeLog(directory);
           strikeSnapshot(directory);
           strikeDatabases(directory);
@@ -92,7 +100,7 @@ final class RandomDamage {
         damage.salvage(directory, dice.split().random());
       }
     } catch (DirectoryRefusedException | StorageException expected) {
-      // A renewal refuses a damaged directory, and a salvage refuses an intact one.
+      // A renewal refuses a damaged directory.
     }
   }
 

@@ -76,7 +76,8 @@ final class DirectoryApplier {
       decision.removed().stream().filter(this::isHere).forEach(removed::add);
       if (decision instanceof Replace replace && reported.contains(decision.group())) {
         Source end = replace.recipe().end();
-        replacements.add(new Replacement(end.group(), replace.from(), end.last(), replace.term()));
+        replacements.add(
+            new Replacement(end.group(), replace.from(), replace.kept(), replace.term()));
         if (isHere(end)) {
           builds.add(replace);
         }

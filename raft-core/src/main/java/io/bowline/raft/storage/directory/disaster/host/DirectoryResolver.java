@@ -30,6 +30,11 @@ record DirectoryResolver(Disk disk, Path path) {
       return;
     }
     for (String name : disk.list(path)) {
+      if (name.matches("salvaged-[0-9a-f]{8}\\.tmp")) {
+        throw new IllegalArgumentException(
+            "%s is the unfinished copy of an earlier release's salvage, and may lack groups. Move it away, and report the corrupt original in the place where the node expects it. If the original is gone, delete %s"
+                .formatted(path, path.resolve(name)));
+      }
       Path identity = path.resolve(name).resolve("identity");
       // Only root may enter a volume's lost+found.
       if (name.equals("raft") || (!name.equals("lost+found") && disk.exists(identity))) {

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.directory.disaster.host;
 
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.directory.disaster.Decision;
@@ -16,9 +17,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes log directories of both layouts, with the code of {@code recover}, {@code
- * salvage} and {@code restore}. Only {@link #lock} takes a lock, which covers all folders inside
- * the directory.
+ * Reads and writes log directories of both layouts. Only {@link #lock} takes a lock, which covers
+ * all folders inside the directory.
  */
 public interface LogStore {
   /** Throws a {@code DirectoryRefusedException} if a node is running. */
@@ -61,6 +61,9 @@ public interface LogStore {
 
     /** Returns whether a restore marker may discredit the group's database. */
     boolean isRestoring(GroupId group);
+
+    /** Returns whether a replica of the group with this ID is marked as outvoted. */
+    boolean isOutvoted(FoundingId bootstrapId);
 
     /** Returns whether the host was asked to destroy the group's replica. */
     boolean isDestroying(GroupId group);

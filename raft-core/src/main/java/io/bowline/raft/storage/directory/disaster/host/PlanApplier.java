@@ -143,11 +143,11 @@ public record PlanApplier(
     }
   }
 
-  /** The plan may come from a release that judges the end of a damaged log differently. */
+  /** The plan may come from an earlier release. */
   private static Set<Source> comparableSources(Report report) {
     return report.sources().stream()
         .filter(one -> one.kind() == Kind.LOG || one.kind() == Kind.DATABASE)
-        .map(Source::withoutSeenEnd)
+        .map(Source::comparable)
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 

@@ -1,6 +1,7 @@
 package io.bowline.raft.storage.directory.disaster.host;
 
 import io.bowline.raft.disk.Disk;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.common.FileTrees;
 import io.bowline.raft.storage.directory.disaster.Directory;
@@ -182,7 +183,10 @@ public final class Reporter {
         flags = with(flags, Flag.DEPARTED);
       }
       Logs beside = movedLogs.getOrDefault(plan, current);
-      sources.add(descriptions.get(i).toSource(directory, group, flags, beside.isRestoring(group)));
+      Source database =
+          descriptions.get(i).toSource(directory, group, flags, beside.isRestoring(group));
+      FoundingId id = database.bootstrapId();
+      sources.add(id != null && beside.isOutvoted(id) ? database.with(Flag.OUTVOTED) : database);
       String problem = descriptions.get(i).problem();
       if (problem != null) {
         problems.add(problem);

@@ -2,7 +2,6 @@ package io.bowline.raft.storage.directory;
 
 import static io.bowline.raft.storage.directory.HostFixture.directory;
 import static io.bowline.raft.storage.directory.HostFixture.id;
-import static io.bowline.raft.storage.directory.HostFixture.options;
 import static io.bowline.raft.storage.directory.StorageFixture.CLUSTER;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static io.bowline.raft.storage.directory.StorageFixture.GROUP;
@@ -12,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.CrashDisk;
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
@@ -23,14 +23,17 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.common.LostReplica;
 import io.bowline.raft.storage.common.RebuildJournal;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
-import io.bowline.raft.storage.directory.HostRecovery.GroupResult;
+import io.bowline.raft.storage.directory.HostRenewal.GroupResult;
 import io.bowline.raft.storage.shared.DestroyJournal;
 import io.bowline.raft.storage.shared.SharedLog;
+import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -39,22 +42,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which replicas the offline commands accept, in each state that they can find. */
-class SurvivorCheckTest {
-  private static final List<Path> NONE = List.of();
+class SurvivorChoiceTest {
 
   private final HostFixture hosts = new HostFixture();
   private final CrashDisk disk = hosts.disk;
 
-  /** Recovers on a copy of the disk, and returns the result for each group. */
-  private List<GroupResult> attempt(int node, RecoveryWish options, String... groups)
-      throws IOException {
+  /** Recovers from these nodes on a copy of the disk, and returns the plan. */
+  private String attempt(int... nodes) throws IOException {
     hosts.stop();
-    return hosts.recover(disk.copy(), directory(node), options, groups);
-  }
-
-  private @Nullable Reason refusal(int node, RecoveryWish options, String... groups)
-      throws IOException {
-    return attempt(node, options, groups).get(0).refusal();
+    return hosts.drill.run(
+        disk.copy(), IntStream.of(nodes).mapToObj(HostFixture::directory).toArray(Path[]::new));
   }
 
   private static void assertRefused(ThrowingCallable command, Reason reason, String text) {
@@ -77,123 +74,100 @@ class SurvivorCheckTest {
   }
 
   @Test
-  void exactlyOneOfTwoSurvivorsAcceptsEachGroup() throws IOException {
+  void eachGroupIsRecoveredOnExactlyOneOfTwoSurvivors() throws IOException {
     hosts.create("equal", 5);
     hosts.create("longer", 5);
     hosts.append("longer", 2, Entries.batch(2, 3, 1, 10));
 
-    assertThat(attempt(1, options(List.of(directory(2)))))
-        .extracting(GroupResult::refusal)
-        .containsExactly(null, Reason.BETTER_SURVIVOR);
-    assertThat(attempt(2, options(List.of(directory(1)))))
-        .extracting(GroupResult::refusal)
-        .containsExactly(Reason.BETTER_SURVIVOR, null);
-    assertThat(refusal(2, options(List.of(directory(1))), "equal", "longer"))
-        .isEqualTo(Reason.BETTER_SURVIVOR);
-    assertThat(refusal(2, options(List.of(directory(1))), "equal")).isNull();
+    assertThat(hosts.recover(1, 2)).contains("recovers equal on n1", "recovers longer on n2");
+    assertThat(SharedLogInspection.open(disk, directory(1)).groups())
+        .containsExactly(GroupId.of("equal"));
+    assertThat(SharedLogInspection.open(disk, directory(2)).groups())
+        .containsExactly(GroupId.of("longer"));
   }
 
   @Test
-  void fencedSurvivorLosesATie() throws IOException {
+  void fencedSurvivorWithTheSameEntriesMakesNoSecondGroup() throws IOException {
     hosts.create("a", 5);
     hosts.replica("a", 1).fence("a copy");
 
-    assertThat(refusal(1, options(List.of(directory(2)), 3, 4, 5)))
-        .isEqualTo(Reason.BETTER_SURVIVOR);
-    assertThat(refusal(2, options(List.of(directory(1)), 3, 4, 5))).isNull();
+    assertThat(attempt(1, 2)).containsOnlyOnce("recovers a").contains("log at 1@3");
   }
 
   @Test
-  void repeatedCommandAcceptsTheOtherSurvivorOfARecoveredGroup() throws IOException {
+  void secondPlanWithAnotherSurvivorStillMakesOneGroup() throws IOException {
     hosts.create("a", 5);
-    hosts.stop();
-    hosts.recover(disk, directory(1), options(List.of(directory(2))));
+    hosts.recover(1);
 
-    assertThat(attempt(1, options(List.of(directory(2)))).get(0).text())
-        .contains("needs no recovery");
-    assertThat(refusal(2, options(List.of(directory(1))))).isEqualTo(Reason.NO_SURVIVOR);
+    assertThat(attempt(1, 2)).containsOnlyOnce("recovers a").contains("log at 1@3");
   }
 
   @Test
-  void lostHostsSelectOnlyGroupsWithoutAMajority() throws IOException {
+  void lostHostsAffectOnlyGroupsWithoutAMajority() throws IOException {
     hosts.create("five", 5);
     hosts.create("three", 3);
 
-    assertThat(attempt(1, options(NONE, 2, 3)))
-        .extracting(GroupResult::refusal)
-        .containsExactly(Reason.HAS_MAJORITY, null);
+    assertThat(attempt(1, 4, 5)).contains("leaves five alone", "recovers three on n1");
   }
 
   @Test
-  void survivorsThatAreNotComparedDoNotBothAcceptAGroup() throws IOException {
-    hosts.create("a", 5);
-
-    for (int node = 1; node <= 2; node++) {
-      GroupResult result = attempt(node, options(NONE, 3, 4, 5)).get(0);
-      assertThat(result.refusal()).isEqualTo(Reason.MAY_BE_RUNNING);
-      assertThat(result.text()).contains("[" + id(3 - node) + "]", "--other");
-    }
-    assertThat(attempt(2, options(NONE, 3, 4, 5), "a").get(0).text())
-        .contains("warning", "[" + id(1) + "]", "appends");
-  }
-
-  @Test
-  void voterNeedsNoComparisonWithALearnerButALearnerDoes() throws IOException {
-    Membership record = hosts.create("a", 3);
-    change(record, Role.VOTER, Role.VOTER, Role.LEARNER);
-    assertThat(attempt(1, options(NONE, 2)).get(0).text()).contains("warning", "appends");
-
-    HostFixture learners = new HostFixture();
-    List<Member> members = new ArrayList<>(learners.create("a", 3).members());
-    members.replaceAll(one -> one.id().equals(id(3)) ? one : one.as(Role.LEARNER));
-    learners.append("a", 1, Entries.membership(2, 3, new Membership(members, record.settings())));
-    learners.stop();
-    assertThat(learners.recover(learners.disk, directory(1), options(NONE, 3)).get(0).refusal())
-        .isEqualTo(Reason.MAY_BE_RUNNING);
-  }
-
-  @Test
-  void survivorsThatFormAMajorityAreNotRecoveredInBulk() throws IOException {
+  void majorityIsReplacedOnlyForANamedReplicaAndGroup() throws IOException {
     hosts.create("a", 3);
+    hosts.create("b", 3);
+    assertThat(attempt(1, 2)).doesNotContain("recovers");
 
-    assertThat(refusal(1, options(List.of(directory(2))))).isEqualTo(Reason.HAS_MAJORITY);
-    assertThat(attempt(1, options(List.of(directory(2))), "a").get(0).text())
-        .contains("warning", "appends");
+    hosts.drill.from = id(2);
+    assertThat(attempt(1, 2)).contains("REFUSED", "select the groups with --group");
+
+    hosts.drill.groups = Set.of(GroupId.of("a"));
+    assertThat(hosts.recover(1, 2)).contains("recovers a on n2").doesNotContain("recovers b");
+    assertThat(SharedLogInspection.open(disk, directory(1)).groups())
+        .containsExactly(GroupId.of("b"));
   }
 
   @Test
   void renewedReplicaDoesNotCountTowardTheMajority() throws IOException {
     hosts.create("a", 3);
     hosts.stop();
-    HostRecovery.renew(disk, directory(1), List.of(), hosts.random, result -> {});
+    HostRenewal.renew(disk, directory(1), List.of(), hosts.random, result -> {});
 
-    assertThat(refusal(1, options(NONE))).isEqualTo(Reason.MAY_BE_RUNNING);
-    assertThat(refusal(1, options(NONE, 3))).isEqualTo(Reason.MAY_BE_RUNNING);
-    assertThat(refusal(1, options(NONE, 2, 3))).isNull();
-    assertThat(refusal(2, options(NONE, 3))).isEqualTo(Reason.HAS_MAJORITY);
-    assertThat(refusal(2, options(List.of(directory(1)), 3))).isNull();
+    assertThat(attempt(1)).contains("recovers a on n1");
+    assertThat(attempt(1, 2)).contains("recovers a on n");
+    assertThat(attempt(1, 2, 3)).contains("leaves a alone");
   }
 
   @Test
-  void jointConfigurationMustHaveLostBothMajorities() throws IOException {
+  void outvotedReplicaStaysMarkedAfterARenewal() throws IOException {
+    FoundingId id = FoundingId.of(hosts.create("a", 3));
+    HostFixture.snapshot(hosts.replica("a", 1), 1);
+    hosts.replica("a", 1).snapshots().marks().setOutvotedIndex(id, 1);
+    assertThat(attempt(1)).contains("REFUSED", "the state of an outvoted replica");
+
+    HostRenewal.renew(disk, directory(1), List.of(), hosts.random, result -> {});
+
+    assertThat(attempt(1)).contains("REFUSED", "the state of an outvoted replica");
+    assertThat(attempt(1, 2)).contains("recovers a on n2");
+  }
+
+  @Test
+  void jointConfigurationIsLeftAloneOnlyWithBothMajorities() throws IOException {
     change(hosts.create("a", 4), Role.VOTER, Role.VOTER, Role.LEAVING, Role.JOINING);
 
-    assertThat(refusal(1, options(NONE, 3, 4))).isEqualTo(Reason.HAS_MAJORITY);
-    assertThat(refusal(1, options(NONE, 2, 3))).isEqualTo(Reason.MAY_BE_RUNNING);
-    assertThat(refusal(1, options(NONE, 2, 4))).isEqualTo(Reason.MAY_BE_RUNNING);
-    assertThat(refusal(1, options(NONE, 2, 3, 4))).isNull();
+    assertThat(attempt(1, 3, 4)).contains("leaves a alone");
+    assertThat(attempt(1, 4)).contains("recovers a on n1");
+    assertThat(attempt(1, 3)).contains("recovers a on n1");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "learner, true, true, true",
-    "fenced, false, true, true",
-    "removed, false, false, false",
-    "leaving, false, false, false",
-    "being destroyed, false, false, false"
+    "learner, true",
+    "fenced, true",
+    "removed, false",
+    "leaving, false",
+    "being destroyed, false"
   })
-  void riskyReplicaNeedsMoreFromTheOperator(
-      String state, boolean withAll, boolean withName, boolean withLost) throws IOException {
+  void departedReplicaIsRecoveredOnlyIfItsGroupIsNamed(String state, boolean unnamed)
+      throws IOException {
     Membership record = hosts.create("a", 3);
     switch (state) {
       case "learner" -> change(record, Role.LEARNER, Role.VOTER, Role.VOTER);
@@ -204,21 +178,20 @@ class SurvivorCheckTest {
           new DestroyJournal(disk, directory(1)).begin(GroupId.of("a"), hosts.incarnation("a", 1));
     }
 
-    assertThat(refusal(1, options(NONE))).isEqualTo(withAll ? null : Reason.MAY_BE_RUNNING);
-    assertThat(refusal(1, options(NONE), "a")).isEqualTo(withName ? null : Reason.MAY_BE_RUNNING);
-    assertThat(refusal(1, options(NONE, 2, 3))).isEqualTo(withLost ? null : Reason.MAY_BE_RUNNING);
-    assertThat(refusal(1, options(NONE, 2, 3), "a")).isNull();
+    assertThat(attempt(1)).contains(unnamed ? "recovers a on n1" : "a is skipped");
+    hosts.drill.groups = Set.of(GroupId.of("a"));
+    assertThat(attempt(1)).contains("recovers a on n1");
   }
 
   @Test
-  void replicaThatNeverJoinedIsRefusedAndDoesNotHinderAnother() throws IOException {
+  void replicaThatNeverJoinedIsSkippedAndDoesNotHinderAnother() throws IOException {
     hosts.create("a", 3);
     GroupId group = GroupId.of("a");
     Membership self = Membership.of(Member.voter(id(4), "host:4"));
     hosts.host(4).storageProvider(group).join(CLUSTER, group, id(4), self, hosts.random);
 
-    assertThat(refusal(4, options(List.of(directory(1))))).isEqualTo(Reason.NOT_FOUNDED);
-    assertThat(refusal(1, options(List.of(directory(4))))).isNull();
+    assertThat(attempt(4)).contains("a is skipped");
+    assertThat(attempt(1, 4)).contains("recovers a on n1");
   }
 
   @Test
@@ -227,7 +200,7 @@ class SurvivorCheckTest {
     hosts.create("two", 2);
     hosts.stop();
 
-    assertThat(HostRecovery.renew(disk, directory(1), List.of(), hosts.random, result -> {}))
+    assertThat(HostRenewal.renew(disk, directory(1), List.of(), hosts.random, result -> {}))
         .extracting(GroupResult::refusal)
         .containsExactly(null, Reason.ONLY_VOTER);
   }
@@ -238,7 +211,7 @@ class SurvivorCheckTest {
     hosts.replica("two", 1).fence("a copy");
     hosts.stop();
 
-    assertThat(HostRecovery.renew(disk, directory(1), List.of(), hosts.random, result -> {}))
+    assertThat(HostRenewal.renew(disk, directory(1), List.of(), hosts.random, result -> {}))
         .singleElement()
         .extracting(GroupResult::refusal)
         .isNull();
@@ -270,30 +243,24 @@ class SurvivorCheckTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 10})
-  void rebuiltGroupDirectoryIsRecoveredOnlyIfItHasOvertakenItsOldFiles(int last)
-      throws IOException {
+  void rebuiltGroupDirectoryIsComparedWithItsOldFiles(int last) throws IOException {
     ForcedRecoveryFixture old = new ForcedRecoveryFixture();
-    ThrowingCallable recover = () -> old.recover(old.disk, options(NONE));
+    ThrowingCallable recover = () -> old.recover(old.disk);
     RebuildJournal journal = beginRebuild(old.disk, old.originalIdentity);
     assertRefused(recover, Reason.REBUILDING, "Start the node once");
     assertRefused(
         () -> Renewal.renew(old.disk, DIRECTORY, hosts.random), Reason.REBUILDING, "moved");
-    assertRefused(
-        () -> Recovery.plan(old.disk, DIRECTORY.resolve("set-aside/1"), options(NONE)),
-        Reason.REBUILDING,
-        "moved");
+
     journal.moveFiles();
-    assertRefused(recover, Reason.REBUILDING, "set-aside/1");
+    assertThatThrownBy(recover).hasMessageContaining("give --cluster");
     join(StorageFixture.on(old.disk), old.originalIdentity, last);
     journal.markCreated();
 
-    if (last < 9) {
-      assertRefused(recover, Reason.REBUILDING, "set-aside/1, held entries up to 9");
-    } else {
-      assertThat(Recovery.plan(old.disk, DIRECTORY, options(NONE))).contains("ends at 9@3");
-      old.flip(DIRECTORY.resolve("set-aside/1/identity"), 30);
-      assertRefused(recover, Reason.REBUILDING, "cannot be compared");
-    }
+    assertThat(old.recover(old.disk.copy()))
+        .contains(last < 9 ? "set-aside/1 at 9@3" : "from n1's log at 10@3");
+    old.flip(DIRECTORY.resolve("set-aside/1/identity"), 30);
+    assertThat(old.recover(old.disk))
+        .contains("REFUSED", "which a rebuild set aside, is unreadable");
   }
 
   @ParameterizedTest
@@ -312,8 +279,12 @@ class SurvivorCheckTest {
     }
     journal.markCreated();
 
-    assertThat(refusal(1, options(NONE))).isEqualTo(last < 9 ? Reason.REBUILDING : null);
-    assertThat(refusal(2, options(List.of(DIRECTORY)))).isEqualTo(Reason.REBUILDING);
+    assertThat(attempt(1, 2))
+        .contains("from n1's log at " + last + "@3")
+        .containsPattern(
+            last < 9
+                ? "probably loses writes.*set-aside/1 had at least 7 more"
+                : "may lose writes");
   }
 
   @Test
@@ -326,8 +297,7 @@ class SurvivorCheckTest {
             Identity.begun(
                 CLUSTER, GROUP, NODE, new Incarnation(1, 1), record, Founding.complete(record), 0));
 
-    assertRefused(
-        () -> Recovery.plan(disk, DIRECTORY, options(NONE)), Reason.INCOMPLETE, "run it again");
+    assertThatThrownBy(() -> attempt(1)).hasMessageContaining("no intact file");
     assertRefused(
         () -> Renewal.renew(disk, DIRECTORY, hosts.random), Reason.INCOMPLETE, "run it again");
   }
