@@ -7,6 +7,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateHash;
 import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.runtime.apply.StateHasher;
+import io.bowline.raft.runtime.apply.StateScanQueue;
 import io.bowline.raft.runtime.compare.HashReport;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.request.Proposal;
@@ -14,7 +15,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -51,19 +51,29 @@ public final class StateHashCall {
     return result;
   }
 
-  /** Makes a node that has not started yet hash its state every day. */
-  public static void enableDaily(
-      NodeRuntime runtime, AtomicReference<CompletableFuture<?>> hostScans) {
+  /** Makes a node that has not started yet hash its state every day, and after disputed replies. */
+  public static void enableAutomatic(NodeRuntime runtime, StateScanQueue hostScans) {
     runtime
         .stateHasher()
-        .enableDaily(
-            runtime.setup().group(),
-            hostScans,
-            () -> new StateHashCall(runtime, bytes -> {}).dailyRequest());
+        .enableAutomatic(
+            new StateHasher.Schedule(
+                runtime.setup().group(),
+                runtime.setup().storage().log().lastTime(),
+                hostScans,
+                runtime.comparator()::areRepliesDisputed,
+                () -> new StateHashCall(runtime, bytes -> {}).automaticRequest()));
+    runtime
+        .comparator()
+        .onOutvotedReport(() -> {
+          if (runtime.stateHasher().wantsNoOp()) {
+            // After a refusal, the member's next report causes another attempt.
+            var _ = new StateHashCall(runtime, bytes -> {}).proposeNoOp();
+          }
+        });
   }
 
   /** Nobody waits for the outcome, so only the comparator and the node's status receive it. */
-  private StateHasher.Request dailyRequest() {
+  private StateHasher.Request automaticRequest() {
     var _ = outcome.thenAccept(this::report);
     var unusedFailure = outcome.thenAccept(this::trackFailure);
     return new StateHasher.Request(
@@ -84,8 +94,15 @@ public final class StateHashCall {
         setup.environment().schedule(now + timeoutNanos, () -> onTimeout(afterIndex));
     var _ = outcome.whenComplete((done, failure) -> cancelTimer.run());
     var unusedReport = outcome.thenAccept(this::trackFailure);
+    return proposeNoOp();
+  }
+
+  /** Does nothing on a follower. */
+  private @Nullable Refusal proposeNoOp() {
+    NodeSetup setup = runtime.setup();
+    long deadline = setup.environment().nanoTime() + setup.config().callTimeoutNanos();
     return runtime.view().role() == NodeRole.LEADER
-        ? runtime.propose(List.of(new NoOp(now + setup.config().callTimeoutNanos())), false)
+        ? runtime.propose(List.of(new NoOp(deadline)), false)
         : null;
   }
 

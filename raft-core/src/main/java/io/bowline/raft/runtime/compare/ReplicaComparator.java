@@ -65,8 +65,11 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
    * A difference from the state that a peer's report identified by {@code stateId}.
    *
    * @param isDivergence false if only the replies of two application levels differ
+   * @param repliesIndex the last index of the replies that show a divergence, or 0 for other
+   *     evidence
    */
-  private record Difference(Peer peer, long stateId, String evidence, boolean isDivergence) {}
+  private record Difference(
+      Peer peer, long stateId, String evidence, boolean isDivergence, long repliesIndex) {}
 
   private final Peer self;
   private final int applicationLevel;
@@ -97,6 +100,14 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
 
   /** Cancels the timer. Null unless a report is due. Written under the lock. */
   private volatile @Nullable Runnable timer;
+
+  /**
+   * The last index of the replies that have differed, or 0 once the states have been compared at or
+   * after it. Written under the lock.
+   */
+  private volatile long disputedRepliesIndex;
+
+  private Runnable onOutvotedReport = () -> {};
 
   /** Replaced as a whole, under the lock. */
   private volatile Map<NodeId, Difference> differences = Map.of();
@@ -153,6 +164,16 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     delayNanos = Math.min(interval, FIRST_DELAY_NANOS);
     sender = send;
     hashes.enable(this);
+  }
+
+  /** Sets what runs after each report of an outvoted member, while the replies are disputed. */
+  public synchronized void onOutvotedReport(Runnable action) {
+    onOutvotedReport = action;
+  }
+
+  /** Whether replies have differed, and nothing shows yet whether the states do too. */
+  public boolean areRepliesDisputed() {
+    return disputedRepliesIndex > 0 && !differences.isEmpty();
   }
 
   /** Takes over an earlier start's verdict, even if comparisons are disabled now. */
@@ -295,6 +316,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
       return;
     }
     List<Hash> differing = findDiffering(report);
+    trackDispute(from, report);
     recordDifference(peer, report, findDifference(peer, report, differing));
     if (report.applicationLevel() != applicationLevel) {
       differing.removeIf(Window.class::isInstance);
@@ -307,6 +329,20 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     boolean owesAnswer = before == Status.TRUSTED && report.standing().status() != Status.TRUSTED;
     if (votes.status() != before || owesAnswer) {
       inBackground(this::sendReport);
+    }
+  }
+
+  private void trackDispute(NodeId from, HashReport report) {
+    HashReport.State other = report.state();
+    if (differences.containsKey(from)
+        && state != null
+        && other != null
+        && state.index() == other.index()
+        && other.index() >= disputedRepliesIndex) {
+      disputedRepliesIndex = 0;
+    } else if (areRepliesDisputed() && report.standing().status() == Status.OUTVOTED) {
+      // A majority has confirmed the verdict, so it knows of the dispute too.
+      inBackground(onOutvotedReport);
     }
   }
 
@@ -323,6 +359,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
       next.remove(from);
     } else {
       next.put(from, found);
+      disputedRepliesIndex = Math.max(disputedRepliesIndex, found.repliesIndex());
       unsentIndex = 0;
       inBackground(() -> announce(found));
     }
@@ -357,18 +394,20 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     Hash first = differing.isEmpty() ? null : differing.get(0);
     boolean isOutvoted = report.standing().status() == Status.OUTVOTED;
     if (first instanceof Window window) {
+      boolean isDivergence = isOutvoted || report.applicationLevel() == applicationLevel;
       return new Difference(
           peer,
           report.stateId(),
           "the replies at indexes " + window.firstIndex() + " to " + window.lastIndex(),
-          isOutvoted || report.applicationLevel() == applicationLevel);
+          isDivergence,
+          isDivergence ? window.lastIndex() : 0);
     } else if (first != null) {
       return new Difference(
-          peer, report.stateId(), "the state at index " + first.lastIndex(), true);
+          peer, report.stateId(), "the state at index " + first.lastIndex(), true, 0);
     }
     // A restart has dropped the evidence, but not the verdict.
     return isOutvoted && !isOutvoted()
-        ? new Difference(peer, report.stateId(), "an earlier comparison", true)
+        ? new Difference(peer, report.stateId(), "an earlier comparison", true, 0)
         : null;
   }
 

@@ -187,6 +187,7 @@ class DivergenceTest {
   @Test
   void oddReplicaStaysReportedUntilItsStateIsFoundEqual() {
     start();
+    counters[1].hidden = 1; // until the restart
     replyError = slot -> slot == 1 ? 1 : 0;
     write(2);
     replyError = slot -> 0;
