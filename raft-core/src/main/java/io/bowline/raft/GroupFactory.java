@@ -22,8 +22,14 @@ public interface GroupFactory {
 
   /**
    * Deletes the application's own data for a replica that {@link GroupAdmin#destroy} has erased
-   * from this host. Implement it if the state machine is a {@link DurableState}: state that is left
-   * behind prevents a later replica with the same group ID from opening. The default does nothing.
+   * from this host. State that is left behind prevents a later replica with the same group ID from
+   * opening.
+   *
+   * <p>The default empties the {@code database} directory of a {@link StateMachineFactory}, such as
+   * a service. It follows no symbolic link, and fails if that directory is one. It calls {@link
+   * #describe} to find the directory if the replica has not opened since the host started, or if an
+   * earlier call failed. Override the method to archive the data, or if you open a {@link
+   * DurableState} yourself.
    *
    * <p>The replica is closed and erased before the call. The host repeats the call until it has
    * returned normally, also across crashes, so it must be idempotent and its effect must be durable
@@ -37,5 +43,7 @@ public interface GroupFactory {
    * @throws Exception is reported as the problem of the request. The call is repeated when the
    *     group is next destroyed or created here, or when the host directory is next opened
    */
-  default void destroyed(RaftHost host, GroupId group) throws Exception {}
+  default void destroyed(RaftHost host, GroupId group) throws Exception {
+    host.nodes.databases.empty(group, () -> describe(host, group));
+  }
 }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Tracks the nodes of a host from the time they open until they are fully closed. Thread-safe. */
 final class GroupRegistry implements OpenGroups {
   final Map<GroupId, RaftNode<?, ?>> open = new ConcurrentHashMap<>();
+  final ReplicaDatabases databases = new ReplicaDatabases();
 
   /**
    * All nodes that are not fully closed, including those that have already released their storage.

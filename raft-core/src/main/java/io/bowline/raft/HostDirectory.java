@@ -168,6 +168,7 @@ public final class HostDirectory {
       try {
         factory.destroyed(host, group);
       } finally {
+        host.nodes.databases.onDestroyed(group);
         call.end();
       }
     }
