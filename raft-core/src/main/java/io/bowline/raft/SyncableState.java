@@ -1,5 +1,7 @@
 package io.bowline.raft;
 
+import java.nio.file.Path;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 
@@ -11,7 +13,8 @@ import java.util.concurrent.Callable;
  * sync and stores only a small <em>metadata snapshot</em>. It calls {@link #snapshot()} only when a
  * peer, a backup or an operator needs the whole state. The database is then the node's only copy of
  * the compacted entries: if it is lost, the node needs the leader's snapshot. Other groups take
- * full snapshots as usual.
+ * full snapshots as usual, and so does a node whose database is on {@linkplain #location another
+ * mount} than its log.
  *
  * <p>The node also syncs 5 to 50 seconds after a command, and after a raise of the application
  * level, so that a restart replays few commands. The databases of a host take turns at these syncs.
@@ -87,4 +90,15 @@ public interface SyncableState extends DurableState {
    * @return the approximate number of bytes that {@link #snapshot()} would write; at least 0
    */
   long estimatedSnapshotBytes();
+
+  /**
+   * Returns the database's file or directory. Called once, while the node opens; it must not throw.
+   *
+   * @return by default empty, which stands for the path that a {@link StateMachineFactory} was
+   *     given. Without a factory, the node then assumes that the database is beside its log
+   * @see RaftHost.Builder#persistentDatabaseVolume
+   */
+  default Optional<Path> location() {
+    return Optional.empty();
+  }
 }

@@ -135,6 +135,7 @@ class RaftSettingsTest {
             "bowline.scrub.bytes-per-second=0",
             "bowline.scrub.pause=1h",
             "bowline.balance-leaders=on",
+            "bowline.persistent-database-volume=true",
             "bowline.rebuild-from-peers=true",
             "bowline.rebuild-wait=5m");
 
@@ -148,6 +149,7 @@ class RaftSettingsTest {
                 .scrubBytesPerSecond(0)
                 .scrubPause(Duration.ofHours(1))
                 .balanceLeaders()
+                .persistentDatabaseVolume(true)
                 .rebuildFromPeers(Duration.ofMinutes(5)));
     assertThat(parse("bowline.rebuild-from-peers=true").applyTo(RaftHost.builder()))
         .usingRecursiveComparison()

@@ -5,6 +5,9 @@ import static io.bowline.raft.SingleNodeFixture.outcome;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.disk.Disk;
+import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
@@ -18,6 +21,7 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotOutcome.NotTaken;
 import io.bowline.raft.model.SnapshotOutcome.Reason;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.runtime.exec.PauseSkippingEnvironment;
 import io.bowline.raft.storage.StorageOptions;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,22 +30,34 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how a node treats a {@link SyncableState} that is slow, fails or is too large. */
 @Timeout(60)
 class SyncableStateTest {
   private static final int INTERVAL_BYTES = 4 << 10;
+
+  /** Puts each path that ends in {@code database} on another mount than the rest. */
+  private static final Disk DISK =
+      new ForwardingDisk(new FileDisk()) {
+        @Override
+        public boolean isSameMount(Path first, Path second) {
+          return first.endsWith("database") == second.endsWith("database");
+        }
+      };
 
   @TempDir private Path root;
   private final LoopbackNetwork network = new LoopbackNetwork();
@@ -53,6 +69,9 @@ class SyncableStateTest {
   private volatile Map<String, Long> gauges = Map.of();
   private volatile long bytesToKeepFree;
   private SnapshotConfig snapshots = SnapshotConfig.defaults().withEveryLogBytes(INTERVAL_BYTES);
+  private Optional<Path> location = Optional.empty();
+  private boolean usesFactory;
+  private boolean isDeclaredPersistent;
 
   /** Stores nothing, so a restarted node restores its snapshot. */
   private final class Database implements StateMachine<String, Long>, SyncableState {
@@ -103,6 +122,11 @@ class SyncableStateTest {
     }
 
     @Override
+    public Optional<Path> location() {
+      return location;
+    }
+
+    @Override
     public Map<String, Long> databaseMetrics() {
       return gauges;
     }
@@ -130,9 +154,16 @@ class SyncableStateTest {
   }
 
   private GroupBuilder<String, Long> describe(Member member) throws RaftException {
-    RaftHost host = network.host(member.id()).open();
+    var environment = new PauseSkippingEnvironment(member.id().value(), null, DISK);
+    RaftHost host =
+        network
+            .host(member.id(), environment)
+            .persistentDatabaseVolume(isDeclaredPersistent)
+            .open();
     hosts.add(host);
-    return host.group(GroupId.of("g"), new Database())
+    GroupId id = GroupId.of("g");
+    StateMachineFactory<String, Long> factory = directory -> new Database();
+    return (usesFactory ? host.group(id, factory) : host.group(id, new Database()))
         .commands(Codec.utf8())
         .replies(Codec.int64())
         .config(RestartableClusterFixture.CONFIG)
@@ -173,6 +204,28 @@ class SyncableStateTest {
     assertThat(node.status().join().haltedBecause())
         .contains("failed to sync", failsInTask ? "fsync failed" : "beginSync returned null");
     assertThat(node.status().join().snapshots().newest()).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // usesFactory, location, isDeclaredPersistent, isCopied
+    "true,  ,          false, true",
+    "false, /database, false, true",
+    "true,  /beside,   false, false",
+    "true,  ,          true,  false"
+  })
+  void databaseOnAnotherMountIsCopiedUnlessItsVolumeIsDeclaredPersistent(
+      boolean usesFactory, @Nullable Path location, boolean isDeclaredPersistent, boolean isCopied)
+      throws RaftException {
+    this.usesFactory = usesFactory;
+    this.location = Optional.ofNullable(location);
+    this.isDeclaredPersistent = isDeclaredPersistent;
+    RaftNode<String, Long> node = start(3);
+
+    commit("x".repeat(2 * INTERVAL_BYTES));
+
+    var newest = await().until(() -> node.status().join().snapshots().newest(), Objects::nonNull);
+    assertThat(newest.bytes() > 100_000).isEqualTo(isCopied);
   }
 
   @Test

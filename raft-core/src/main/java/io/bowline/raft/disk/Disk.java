@@ -79,6 +79,15 @@ public interface Disk {
   }
 
   /**
+   * Returns whether two paths are on one mount, so that a reboot cannot empty only one of them. A
+   * missing path counts as its parent. A node asks this about its snapshots and its database. The
+   * default is true.
+   */
+  default boolean isSameMount(Path first, Path second) throws IOException {
+    return true;
+  }
+
+  /**
    * Acquires a lock that excludes other processes and other nodes in this process.
    *
    * @param holder describes the caller; shown to anyone who fails to acquire the lock

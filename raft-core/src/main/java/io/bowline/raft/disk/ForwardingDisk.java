@@ -90,4 +90,9 @@ public class ForwardingDisk implements Disk {
   public boolean isCopyOnWrite(Path directory) {
     return disk.isCopyOnWrite(directory);
   }
+
+  @Override
+  public boolean isSameMount(Path first, Path second) throws IOException {
+    return disk.isSameMount(first, second);
+  }
 }

@@ -326,4 +326,14 @@ class FileDiskTest {
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("cannot be created or written: choose another directory");
   }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void mountOfAPathIsThatOfItsTargetOrOfItsNearestParent() throws IOException {
+    Path link = Files.createSymbolicLink(directory.resolve("link"), Path.of("/proc"));
+
+    assertThat(disk.isSameMount(directory, directory.resolve("not/there"))).isTrue();
+    assertThat(disk.isSameMount(directory, link)).isFalse();
+    assertThat(new ForwardingDisk(disk).isSameMount(link.resolve("none"), directory)).isFalse();
+  }
 }

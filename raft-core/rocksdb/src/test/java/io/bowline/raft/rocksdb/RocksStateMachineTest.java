@@ -61,6 +61,13 @@ class RocksStateMachineTest {
   }
 
   @Test
+  void tellsTheNodeItsDirectory() throws Exception {
+    try (var state = Scripts.open(directory)) {
+      assertThat(state.location()).contains(directory);
+    }
+  }
+
+  @Test
   void failedCommandRollsBackItsBatchAndCloseKeepsTheEarlierOnes() throws Exception {
     try (var state = Scripts.open(directory)) {
       Scripts.apply(state, tx -> tx.put(NAMES, 1L, "kept"));

@@ -12,6 +12,7 @@ import java.util.function.Supplier;
  * @param minSnapshotIndex for a database that could not be opened, the commit index when its
  *     healing was approved, and otherwise 0. Today's code may apply the commands after an older
  *     snapshot differently than the other replicas once did (protocol.md rule 43)
+ * @param mayBeTemporary whether the database is on a mount that may be lost without the log
  * @param onSpaceChanged receives false when the node must act as if its log were full: it refuses
  *     proposals, drops new entries from the leader, and does not campaign. It receives true
  *     afterwards
@@ -20,6 +21,7 @@ public record DatabaseContext(
     SyncLimiter syncLimiter,
     boolean rebuildsFromPeers,
     long minSnapshotIndex,
+    boolean mayBeTemporary,
     Supplier<Membership> membership,
     BooleanSupplier hasLeader,
     BooleanSupplier isLogFull,

@@ -41,7 +41,8 @@ final class DatabaseLossTracker {
 
   private boolean mayBeTemporary;
 
-  DatabaseLossTracker(StateContext context) {
+  DatabaseLossTracker(StateContext context, boolean mayBeTemporary) {
+    this.mayBeTemporary = mayBeTemporary;
     this.environment = context.environment();
     this.storage = context.storage();
     this.metrics = context.metrics();
@@ -72,7 +73,9 @@ final class DatabaseLossTracker {
     mayBeTemporary |= index == 0 && storage.identity().startCounter() > 2;
   }
 
-  /** Whether the database was missing at startup, so that no compaction may rely on it. */
+  /**
+   * Whether no compaction may rely on the database, because of its mount or because it was lost.
+   */
   boolean mayBeTemporary() {
     return mayBeTemporary;
   }

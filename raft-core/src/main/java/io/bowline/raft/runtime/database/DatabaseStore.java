@@ -122,7 +122,7 @@ public final class DatabaseStore implements StateStore {
         new DatabaseSpaceMonitor(database, environment, context.wake(), host.onSpaceChanged());
     this.sampler = new DatabaseMetricsSampler(database, damage, environment, context.metrics());
     this.retryTimer = new DatabaseRetryTimer(environment, context.wake(), host.hasLeader());
-    this.lossTracker = new DatabaseLossTracker(context);
+    this.lossTracker = new DatabaseLossTracker(context, host.mayBeTemporary());
     this.records = loadRecords(context.storage(), initial);
     if (records.isRestoreIncomplete() || damage.isUnusable()) {
       replica.onContentInvalidated();

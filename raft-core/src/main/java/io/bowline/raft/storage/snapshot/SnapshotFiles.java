@@ -259,6 +259,15 @@ public final class SnapshotFiles {
     databaseReserve = bytes;
   }
 
+  /** Returns whether a path is on the snapshots' mount, or false if that cannot be determined. */
+  public boolean sharesMountWith(Path path) {
+    try {
+      return disk.isSameMount(directory, path);
+    } catch (IOException unknown) {
+      return false;
+    }
+  }
+
   /** Returns the free space that snapshots may use, or 0 if it cannot be determined. */
   public long freeBytes() {
     try {

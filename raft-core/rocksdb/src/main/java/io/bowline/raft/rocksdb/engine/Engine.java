@@ -117,6 +117,11 @@ public interface Engine extends AutoCloseable {
   /** Estimates the total length of the tables' keys and values. */
   long estimatedBytes();
 
+  /** Returns the directory, if this engine has files. */
+  default Optional<Path> location() {
+    return Optional.empty();
+  }
+
   /** Implements {@link io.bowline.raft.DurableState#isOutOfDiskSpace}. */
   default boolean isOutOfSpace() {
     return false;

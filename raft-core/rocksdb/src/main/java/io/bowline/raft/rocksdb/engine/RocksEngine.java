@@ -288,6 +288,11 @@ public final class RocksEngine implements Engine {
   }
 
   @Override
+  public Optional<Path> location() {
+    return Optional.of(directory);
+  }
+
+  @Override
   public long estimatedBytes() {
     return db.call(() -> {
       long stored = db.rocks().getLongProperty(db.tables(), "rocksdb.live-sst-files-size");
