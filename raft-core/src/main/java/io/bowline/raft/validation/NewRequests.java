@@ -8,18 +8,23 @@ import java.nio.ByteBuffer;
  * stricter than in an earlier release, because a committed command must decode for ever.
  */
 public final class NewRequests {
-  private static final ScopedValue<Boolean> IS_DECODING = ScopedValue.newInstance();
-  private static final ScopedValue.Carrier DECODING = ScopedValue.where(IS_DECODING, true);
+  /** Not a scoped value, because every decoding reads it, and an unbound one is slower to read. */
+  private static final ThreadLocal<Boolean> IS_DECODING = ThreadLocal.withInitial(() -> false);
 
   private NewRequests() {}
 
   /** Decodes a query, or a command that is yet to be proposed. */
   public static <T> T decode(Codec<T> codec, ByteBuffer request) {
-    return DECODING.call(() -> codec.decode(request));
+    IS_DECODING.set(true);
+    try {
+      return codec.decode(request);
+    } finally {
+      IS_DECODING.set(false);
+    }
   }
 
   /** Returns whether this thread is inside {@link #decode}. */
   public static boolean isDecoding() {
-    return IS_DECODING.isBound();
+    return IS_DECODING.get();
   }
 }

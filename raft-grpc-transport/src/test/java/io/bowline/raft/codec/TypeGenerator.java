@@ -20,6 +20,8 @@ final class TypeGenerator {
       public class Values {
         public static Random random;
         public static boolean isDoubtful;
+        // Jackson also shares one empty array, so a set cannot keep two.
+        static final byte[] NO_BYTES = {};
 
         @SafeVarargs static <T> T one(T... all) { return all[random.nextInt(all.length)]; }
         static boolean rarely() { return random.nextInt(6) == 0; }
@@ -109,7 +111,7 @@ final class TypeGenerator {
 
   private static final List<String> LEAVES =
       """
-      byte[] | one(new byte[0], new byte[] {-1, 0})
+      byte[] | one(NO_BYTES, new byte[] {-1, 0})
       char[] | text().toCharArray()
       double[] | new double[] {-0d, Double.NaN, random.nextDouble()}
       java.util.concurrent.atomic.AtomicLong | new java.util.concurrent.atomic.AtomicLong(random.nextLong())
@@ -233,7 +235,11 @@ final class TypeGenerator {
     if (text.contains("$T")) {
       Part inner = inner(depth);
       isDoubtful |= text.startsWith("Optional<") && inner.type().startsWith("Optional<");
-      text = text.replace("$T", inner.type()).replace("$V", inner.value());
+      // A snapshot's check may fail to pair the elements of nested sets, if they have no equals.
+      boolean nestsSets = text.matches("(Hash)?Set<.*") && declarations.indexOf("Set.copyOf") >= 0;
+      text =
+          text.replace("$T", inner.type())
+              .replace("$V", nestsSets ? "doubt(" + inner.value() + ")" : inner.value());
     }
     String name = (text.contains("sealed") ? "Sealed" : "T") + names++;
     List<String> columns = List.of(text.replace("$N", name).split(" \\| "));
