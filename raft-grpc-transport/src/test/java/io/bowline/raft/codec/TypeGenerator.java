@@ -137,7 +137,8 @@ final class TypeGenerator {
   private static final List<String> COMPOSITES =
       """
       List<$T> | fill(new ArrayList<$T>(), () -> orNull($V))
-      Deque<$T> | fill(new ArrayDeque<$T>(), () -> $V)
+      Deque<$T> | fill(new LinkedList<$T>(), () -> $V)
+      ArrayDeque<$T> | fill(new ArrayDeque<$T>(), () -> $V)
       Set<$T> | Set.copyOf(fill(new ArrayList<$T>(), () -> $V))
       HashSet<$T> | fill(new HashSet<$T>(), () -> orNull($V))
       SequencedSet<$T> | fill(new LinkedHashSet<$T>(), () -> orNull($V))
