@@ -98,6 +98,13 @@ final class OptionalJson extends SimpleModule {
           && _property.getMember().getDeclaringClass().isRecord();
     }
 
+    /** At the top level, Jackson 2.21.0 would write a subtype with its interface's serializer. */
+    @Override
+    protected boolean _useStatic(
+        SerializerProvider provider, BeanProperty property, JavaType content) {
+      return false;
+    }
+
     /** No accepted annotation omits a present value. */
     @Override
     public Writer withContentInclusion(Object omitted, boolean omitsNull) {
