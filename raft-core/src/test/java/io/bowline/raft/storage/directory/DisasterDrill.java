@@ -41,6 +41,8 @@ public final class DisasterDrill {
   @Nullable EntryId stopBefore;
   @Nullable String address;
 
+  public DisasterDrill() {}
+
   /** Returns the plan's text, with single spaces. Applies the plan unless it is refused. */
   public String run(Path... directories) throws IOException {
     List<Report> reports = new ArrayList<>();
