@@ -39,6 +39,13 @@ public final class LossyWrites {
     HANDLER.orElseThrow(() -> new IllegalArgumentException(problem)).accept(problem);
   }
 
+  /** Reports a string that UTF-8 would change, but only in a scope, because reads encode keys too. */
+  public static void reportIfMalformed(String text, String problem) {
+    if (HANDLER.isBound() && StringRequests.indexOfHalfPair(text) >= 0) {
+      report(problem);
+    }
+  }
+
   /**
    * Returns the exception for a value that no release stores. In a command, it is a {@link
    * Rejection}, because any other one halts a service without safeguards.

@@ -15,18 +15,25 @@ public final class StringRequests {
   /** Returns the request, or throws an {@link IllegalArgumentException}. */
   public static <Q> Q requireWellFormed(Q request) {
     Object value = request instanceof Command typed ? typed.request(typed.type()) : request;
-    if (value instanceof String text) {
-      for (int i = 0; i < text.length(); i++) {
-        if (Character.isSupplementaryCodePoint(text.codePointAt(i))) {
-          i++;
-        } else if (Character.isSurrogate(text.charAt(i))) {
-          throw new IllegalArgumentException(
-              "the request has half a surrogate pair at index "
-                  + i
-                  + ": cut strings only between code points");
-        }
-      }
+    int index = value instanceof String text ? indexOfHalfPair(text) : -1;
+    if (index >= 0) {
+      throw new IllegalArgumentException(
+          "the request has half a surrogate pair at index "
+              + index
+              + ": cut strings only between code points");
     }
     return request;
+  }
+
+  /** Returns the position of the first unpaired surrogate, or -1. */
+  public static int indexOfHalfPair(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSupplementaryCodePoint(text.codePointAt(i))) {
+        i++;
+      } else if (Character.isSurrogate(text.charAt(i))) {
+        return i;
+      }
+    }
+    return -1;
   }
 }

@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.validation.LossyWrites;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
@@ -68,12 +69,16 @@ public final class KeyCodec<K> {
 
   /**
    * Returns a codec for strings, ordered by code point. As in {@link String#getBytes}, an unpaired
-   * surrogate becomes a question mark.
+   * surrogate becomes a question mark. From feature level 4, a {@link RocksService} therefore
+   * rejects a command that writes or deletes such a key.
    */
   public static KeyCodec<String> utf8() {
     return new KeyCodec<>(
         "utf8",
-        key -> key.getBytes(UTF_8),
+        key -> {
+          LossyWrites.reportIfMalformed(key, Table.HALF_PAIR);
+          return key.getBytes(UTF_8);
+        },
         in -> new String(remaining(in), UTF_8),
         VARIABLE_LENGTH);
   }

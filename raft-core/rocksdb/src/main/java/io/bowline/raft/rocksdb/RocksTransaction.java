@@ -37,6 +37,7 @@ public final class RocksTransaction extends RocksView {
   /** About the heap that a row takes. Must never change, because it decides rejections. */
   private static final long ROW_OVERHEAD_BYTES = 128;
 
+  private static final int LOSSLESS_FEATURE_LEVEL = 4;
   private static final long WARNING_BYTES = Runtime.getRuntime().maxMemory() / 4;
   private static final GuardedLogger LOG = GuardedLogger.of(RocksTransaction.class);
 
@@ -78,6 +79,7 @@ public final class RocksTransaction extends RocksView {
   /** {@link Limits#NONE} unless a handler is running. */
   private Limits limits = Limits.NONE;
 
+  private boolean isInHandler;
   private boolean hasWarned;
 
   /** Names the command type or the timer table in the log. */
@@ -102,8 +104,8 @@ public final class RocksTransaction extends RocksView {
   /** Inserts or replaces the key's value, which must not be null. */
   public <K, V> void put(Table<K, V> table, K key, V value) {
     requireUsable(table);
-    byte[] storedKey = table.encodeKey(key);
-    write(storedKey, Optional.of(encodeChecked(table, key, storedKey, value)));
+    byte[] storedKey = encodeChecked(table, key);
+    write(storedKey, Optional.of(encodeChecked(table, storedKey, value)));
   }
 
   /**
@@ -129,7 +131,19 @@ public final class RocksTransaction extends RocksView {
   /** Deletes the key, if present. */
   public <K> void delete(Table<K, ?> table, K key) {
     requireUsable(table);
-    write(table.encodeKey(key), Optional.empty());
+    write(encodeChecked(table, key), Optional.empty());
+  }
+
+  /**
+   * Earlier releases store such a write, so it is rejected only from feature level 4 on. Outside a
+   * service's handler, it is always stored, because an exception would halt the node.
+   */
+  @Override
+  void onLossyWrite(String problem) {
+    super.onLossyWrite(problem);
+    if (isInHandler && batch.featureLevel() >= LOSSLESS_FEATURE_LEVEL) {
+      throw new Rejection(problem);
+    }
   }
 
   private void write(byte[] key, Optional<byte[]> value) {
@@ -186,12 +200,14 @@ public final class RocksTransaction extends RocksView {
   <T> T runLimited(Object name, Limits handlerLimits, Supplier<T> body) {
     handler = name;
     limits = handlerLimits;
+    isInHandler = true;
     readBytes = 0;
     try {
       T result = body.get();
       requireUsable();
       return result;
     } finally {
+      isInHandler = false;
       limits = Limits.NONE;
       batchReadBytes += readBytes;
     }

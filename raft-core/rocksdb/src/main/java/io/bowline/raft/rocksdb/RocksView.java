@@ -1,5 +1,7 @@
 package io.bowline.raft.rocksdb;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import io.bowline.raft.validation.StringRequests;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Rejection;
@@ -230,12 +232,33 @@ public sealed class RocksView permits RocksTransaction {
     check(tables -> tables.onUse(table.id));
   }
 
-  final <K, V> byte[] encodeChecked(Table<K, V> table, K key, byte[] storedKey, V value) {
-    byte[] encoded =
-        LossyWrites.handledBy(problem -> check(tables -> tables.onLossyWrite(table, problem)))
-            .call(() -> table.encodeValue(value));
-    check(tables -> tables.onWrite(table, key, storedKey, value, encoded));
+  /** Encodes a key that is about to be written or deleted. */
+  final <K> byte[] encodeChecked(Table<K, ?> table, K key) {
+    return LossyWrites.handledBy(problem -> onLossyWrite(table + " cannot store a key: " + problem))
+        .call(() -> table.encodeKey(key));
+  }
+
+  final <K, V> byte[] encodeChecked(Table<K, V> table, byte[] storedKey, V value) {
+    Consumer<String> onProblem = text -> onLossyWrite(table + " cannot store a value: " + text);
+    byte[] encoded = LossyWrites.handledBy(onProblem).call(() -> table.encodeValue(value));
+    // Only some codecs change such a string, and they cannot all report it.
+    if (value instanceof String text
+        && StringRequests.indexOfHalfPair(text) >= 0
+        && Arrays.equals(encoded, table.encodeValue(asStoredByUtf8(text)))) {
+      onProblem.accept(Table.HALF_PAIR);
+    }
+    check(tables -> tables.onWrite(table, storedKey, encoded));
     return encoded;
+  }
+
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // The table takes strings.
+  private static <V> V asStoredByUtf8(String text) {
+    return (V) new String(text.getBytes(UTF_8), UTF_8);
+  }
+
+  /** Called for a key or a value that would read back changed. It is stored if this returns. */
+  void onLossyWrite(String problem) {
+    check(tables -> tables.onLossyWrite(problem));
   }
 
   /** Records a failed check, so that a handler cannot hide it by catching the exception. */

@@ -18,6 +18,10 @@ import java.util.Map;
  * @param <V> the value type
  */
 public final class Table<K, V> {
+  /** Becomes a rejection's reason, so it must never change. */
+  static final String HALF_PAIR =
+      "UTF-8 would turn half a surrogate pair into '?'. Cut strings only between code points";
+
   static final String DECODED_NULL = "the table's codec decoded a row as null";
 
   private final String name;

@@ -1,6 +1,5 @@
 package io.bowline.raft.rocksdb;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.logging.GuardedLogger;
@@ -87,34 +86,27 @@ final class TableChecker {
   }
 
   /** Called for every row that a handler writes. */
-  <K, V> void onWrite(Table<K, V> table, K key, byte[] storedKey, V value, byte[] storedValue) {
+  void onWrite(Table<?, ?> table, byte[] storedKey, byte[] storedValue) {
     if (failsOnUse && !reportedUndecodable.contains(table.id)) {
-      checkDecoding(table, "key", key, () -> table.decodeKey(storedKey));
-      checkDecoding(table, "value", value, () -> table.decodeValue(storedValue));
+      checkDecoding(table, "key", () -> table.decodeKey(storedKey));
+      checkDecoding(table, "value", () -> table.decodeValue(storedValue));
     }
   }
 
   /**
-   * Called when a codec reports that a handler's value would read back changed, as a map with a
-   * comparator does. Earlier releases store such a value, so a database on disk must store it too.
+   * Called when a handler's key or value would read back changed, as a map with a comparator does.
+   * A test fails instead of seeing a rejection, which it could mistake for an intended one.
    */
-  void onLossyWrite(Table<?, ?> table, String problem) {
+  void onLossyWrite(String problem) {
     if (failsOnUse) {
-      throw new IllegalStateException(table + " cannot store a value: " + problem);
+      throw new IllegalStateException(problem);
     }
   }
 
-  private void checkDecoding(Table<?, ?> table, String part, Object written, Supplier<?> decoding) {
+  private void checkDecoding(Table<?, ?> table, String part, Supplier<?> decoding) {
     Throwable thrown =
         UserCodeGuard.attempt(() -> requireNonNull(decoding.get(), Table.DECODED_NULL));
     if (thrown == null) {
-      // A composite key shows its strings in its text. A value's text may be large or cyclic.
-      boolean hasText = part.equals("key") || written instanceof String;
-      if (hasText && !isValidUnicode(written) && isValidUnicode(decoding.get())) {
-        throw new IllegalStateException(
-            "%s would store half a surrogate pair in a %s as '?'. Cut strings only between code points"
-                .formatted(table, part));
-      }
       return;
     }
     String problem =
@@ -125,12 +117,6 @@ final class TableChecker {
     }
     reportedUndecodable.add(table.id);
     LOG.warn(thrown, problem);
-  }
-
-  private static boolean isValidUnicode(Object value) {
-    StringBuilder text = new StringBuilder();
-    Throwable _ = UserCodeGuard.attempt(() -> text.append(value)); // toString is user code
-    return UTF_8.newEncoder().canEncode(text);
   }
 
   private static String describeUse(Collection<TableId> tables) {

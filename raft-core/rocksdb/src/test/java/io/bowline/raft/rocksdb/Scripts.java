@@ -182,6 +182,45 @@ final class Scripts {
     return replies;
   }
 
+  /** Applies one typed command in a group at the given feature level. */
+  static Reply applyAtFeatureLevel(RocksStateMachine<Command, Reply> state, int level, Command command)
+      throws Exception {
+    List<Reply> replies = new ArrayList<>();
+    state.apply(
+        new CommittedBatch<>() {
+          @Override
+          public boolean next() {
+            return replies.isEmpty();
+          }
+
+          @Override
+          public long index() {
+            return 1;
+          }
+
+          @Override
+          public long timeNanos() {
+            return 0;
+          }
+
+          @Override
+          public int featureLevel() {
+            return level;
+          }
+
+          @Override
+          public Command command() {
+            return command;
+          }
+
+          @Override
+          public void reply(Reply reply) {
+            replies.add(reply);
+          }
+        });
+    return replies.getFirst();
+  }
+
   @SuppressWarnings("unchecked") // Imitates a language without checked exceptions.
   static <E extends Throwable> void throwUndeclared(Throwable thrown) throws E {
     throw (E) thrown;

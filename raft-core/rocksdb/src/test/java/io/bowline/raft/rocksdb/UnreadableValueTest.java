@@ -71,9 +71,9 @@ class UnreadableValueTest {
     assertThat(simulated.write(STORE, "an🎁")).isEqualTo("an🎁");
 
     assertThatThrownBy(() -> simulated.write(STORE, "ann🎁"))
-        .hasStackTraceContaining("table 'names' would store half a surrogate pair in a key");
+        .hasStackTraceContaining("table 'names' cannot store a key: UTF-8 would turn half");
     assertThatThrownBy(() -> cuttingValues.inMemory().call(STORE, "ann🎁"))
-        .hasStackTraceContaining("table 'names' would store half a surrogate pair in a value");
+        .hasStackTraceContaining("table 'names' cannot store a value: UTF-8 would turn half");
   }
 
   @Test

@@ -191,6 +191,27 @@ class LossyValueTest {
         .hasStackTraceContaining("Bids.byPrice would lose its comparator");
   }
 
+  @Test
+  void comparatorInARowIsRejectedAtFeatureLevelFourEvenWithoutSafeguards() throws Exception {
+    Table<String, Bids> books = Table.of("books", KeyCodec.utf8(), JacksonCodec.stable(Bids.class));
+    var service =
+        RocksService.withoutSafeguards()
+            .command(
+                ADD,
+                (key, tx) -> {
+                  tx.put(books, key, Bids.highestFirst());
+                  return 1L;
+                });
+    try (RaftHost host = openHost();
+        var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
+        var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+      assertThat(client.submitAndWait(ADD, "ada"))
+          .isInstanceOf(Outcome.NotCommitted.class)
+          .asString()
+          .contains("Bids.byPrice would lose its comparator");
+    }
+  }
+
   /** A member of an earlier release applies these commands, and stores their replies. */
   @Test
   void comparatorThatAHandlerEncodesOrRepliesIsWrittenAsBefore() throws Exception {
