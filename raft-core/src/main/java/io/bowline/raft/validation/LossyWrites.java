@@ -39,7 +39,9 @@ public final class LossyWrites {
     HANDLER.orElseThrow(() -> new IllegalArgumentException(problem)).accept(problem);
   }
 
-  /** Reports a string that UTF-8 would change, but only in a scope, because reads encode keys too. */
+  /**
+   * Reports a string that UTF-8 would change, but only in a scope, because reads encode keys too.
+   */
   public static void reportIfMalformed(String text, String problem) {
     if (HANDLER.isBound() && StringRequests.indexOfHalfPair(text) >= 0) {
       report(problem);

@@ -1,10 +1,10 @@
 package io.bowline.raft.rocksdb;
 
-import io.bowline.raft.validation.LossyWrites;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.validation.LossyWrites;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Arrays;

@@ -400,7 +400,7 @@ public final class RocksService
     return machine.afterCrash();
   }
 
-  private TypedApplication newApplication() {
+  TypedApplication newApplication() {
     DeferredChecks.runAll(); // A unit test opens no group.
     int impliedLevel =
         handlers.commands().values().stream()

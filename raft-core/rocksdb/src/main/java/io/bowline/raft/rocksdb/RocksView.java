@@ -1,7 +1,6 @@
 package io.bowline.raft.rocksdb;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import io.bowline.raft.validation.StringRequests;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.model.Rejection;
@@ -12,6 +11,7 @@ import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.runtime.exec.UndecodableRowException;
 import io.bowline.raft.threads.QueryHeapGuard;
 import io.bowline.raft.validation.LossyWrites;
+import io.bowline.raft.validation.StringRequests;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayDeque;

@@ -183,8 +183,8 @@ final class Scripts {
   }
 
   /** Applies one typed command in a group at the given feature level. */
-  static Reply applyAtFeatureLevel(RocksStateMachine<Command, Reply> state, int level, Command command)
-      throws Exception {
+  static Reply applyAtFeatureLevel(
+      RocksStateMachine<Command, Reply> state, int level, Command command) throws Exception {
     List<Reply> replies = new ArrayList<>();
     state.apply(
         new CommittedBatch<>() {

@@ -78,7 +78,7 @@ final class Renewals {
     DUE.schedule(tx, customer, next.dueInstant());
   }
 
-  private static String invoiceDates(RocksView view, String customer) {
+  static String invoiceDates(RocksView view, String customer) {
     return view.keys(INVOICES.range().withFirst(customer)).map(Invoice::date).toList().toString();
   }
 }

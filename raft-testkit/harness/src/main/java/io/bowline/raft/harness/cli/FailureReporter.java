@@ -84,8 +84,10 @@ final class FailureReporter {
     if (failure.plan().schedule() == null) {
       System.out.println("replay   " + ReplayArguments.commandFor(failure));
     }
-    if (shrink && seedChoosesRun && RunCatalog.hasManyGroups(seed)) {
-      System.out.println("shrunk   no: a run with many groups can only be replayed");
+    boolean keepsDate = RunCatalog.nameOf(seed).equals(RunCatalog.DATES);
+    if (shrink && seedChoosesRun && (keepsDate || RunCatalog.hasManyGroups(seed))) {
+      String feature = keepsDate ? "dates" : "many groups";
+      System.out.println("shrunk   no: a run with " + feature + " can only be replayed");
       return;
     }
     writeTimeline((shrink ? shrinkAndSave(failure) : failure).plan());

@@ -27,22 +27,28 @@ public final class CampaignRun {
 
   private final RunPlan plan;
   private final LedgerExtension extension;
+  private final boolean keepsDate;
 
   /** Null if the run has many groups. */
   private final @Nullable SimulatedRun oneGroup;
 
   public CampaignRun(RunPlan plan, RunObserver observer) {
-    this(plan, observer, null, isOpen(plan) && RunCatalog.hasManyGroups(plan.seed()));
+    this(plan, observer, null, isOpen(plan));
   }
 
   private CampaignRun(
-      RunPlan given, RunObserver observer, @Nullable Appendable trace, boolean hasManyGroups) {
+      RunPlan given, RunObserver observer, @Nullable Appendable trace, boolean isChosenBySeed) {
     this.plan = resolve(given);
     this.extension = new LedgerExtension(plan);
-    this.oneGroup =
-        hasManyGroups
-            ? null
-            : new SimulatedRun(plan, observer, Ledger.ofSeed(plan.seed()), extension, trace);
+    this.keepsDate = isChosenBySeed && RunCatalog.nameOf(plan.seed()).equals(RunCatalog.DATES);
+    if (isChosenBySeed && RunCatalog.hasManyGroups(plan.seed())) {
+      this.oneGroup = null;
+    } else if (keepsDate) {
+      this.oneGroup = new SimulatedRun(plan, observer, DateKeepingService.application());
+    } else {
+      this.oneGroup =
+          new SimulatedRun(plan, observer, Ledger.ofSeed(plan.seed()), extension, trace);
+    }
   }
 
   /** Returns a run of one group, whatever the seed. {@code trace} gets a line for each event. */
@@ -68,9 +74,9 @@ public final class CampaignRun {
         .withSchedule(FaultSchedule.parse(script));
   }
 
-  /** Returns a plan that repeats this run. It has no schedule if the run has many groups. */
+  /** Returns a plan that repeats this run. It has no schedule unless the run is of one ledger. */
   public RunPlan recordedPlan() {
-    return oneGroup == null ? plan : oneGroup.recordedPlan();
+    return oneGroup == null || keepsDate ? plan : oneGroup.recordedPlan();
   }
 
   /** Returns the cluster of a run with one group. */

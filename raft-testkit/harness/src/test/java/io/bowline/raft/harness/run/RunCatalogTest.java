@@ -41,7 +41,7 @@ class RunCatalogTest {
     for (String name : RunCatalog.names()) {
       long seed = seedsOf(name).findFirst().orElseThrow();
       String script = RunCatalog.scriptOf(seed);
-      if (!Set.of(RunCatalog.MAIN, RunCatalog.AUTOPILOT).contains(name)
+      if (!Set.of(RunCatalog.MAIN, RunCatalog.AUTOPILOT, RunCatalog.DATES).contains(name)
           && !RunCatalog.hasManyGroups(seed)) {
         RunPlan plan = PlanFile.parse(requireNonNull(script)).withSeed(seed);
         long length = requireNonNull(plan.length()).toNanos();
