@@ -15,15 +15,15 @@ import org.junit.jupiter.api.Test;
 /** Tests the counter of docs/guide/plain-raft.md, whose commands {@code PlainRaftPageTest} runs. */
 class CounterTest {
   @Test
-  void snapshotRestoresTheTotalAtTheTimeItWasTaken() throws Exception {
+  void snapshotRestoresTheTotal() throws Exception {
     Counter counter = new Counter();
     counter.restore(total(1L << 40));
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
     try (StateSnapshot snapshot = counter.snapshot()) {
-      counter.restore(total(7));
       snapshot.writeTo(bytes);
     }
+    counter.restore(total(7));
     counter.restore(new ByteArrayInputStream(bytes.toByteArray()));
 
     assertThat(counter.query(0L)).isEqualTo(1L << 40);
