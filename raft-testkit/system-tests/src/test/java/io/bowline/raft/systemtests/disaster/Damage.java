@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.toSet;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.ClusterId;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
@@ -23,8 +24,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -50,6 +53,7 @@ final class Damage {
   /** What was done, for the report of a failure. */
   final List<String> steps = new ArrayList<>();
 
+  private final Map<String, FoundingId> outvotedIds = new TreeMap<>();
   private final List<Range> ranges = new ArrayList<>();
   private final List<Block> firstZeroedBlocks = new ArrayList<>();
 
@@ -114,9 +118,21 @@ final class Damage {
       new SnapshotFiles(new FileDisk(), snapshots, 0)
           .marks()
           .setOutvotedIndex(identity.founding().id(), 1);
+      outvotedIds.put(group, identity.founding().id());
       changeFirstRow(root.resolve(directory.database(group)));
       steps.add("outvote " + group + " in " + directory.log());
     }
+  }
+
+  /** Returns whether a log directory still says that a replica of the group was outvoted. */
+  boolean showsOutvoted(String group) throws IOException {
+    for (String node : survivingNodes()) {
+      Path log = history.topology().directory(node, group).log();
+      if (!files(log, "outvoted-" + outvotedIds.get(group) + "-1").isEmpty()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static void changeFirstRow(Path database) throws IOException {

@@ -58,6 +58,7 @@ final class Disaster {
   private final Damage damage;
   private final Topology topology;
   private final Operator operator;
+  private final Set<String> visiblyOutvoted = new TreeSet<>();
   private boolean keptWrongRow;
   private final Map<String, Oracle> oracles = new TreeMap<>();
   private final Map<String, Result> results = new TreeMap<>();
@@ -69,6 +70,9 @@ final class Disaster {
     this.operator = new Operator(damage, keeper);
     for (String group : topology.groups()) {
       oracles.put(group, new Oracle(damage, group));
+      if (damage.showsOutvoted(group)) {
+        visiblyOutvoted.add(group);
+      }
     }
   }
 
@@ -136,9 +140,12 @@ final class Disaster {
     List<Row> committed = damage.history.writes().get(group);
     List<Row> rows = hosts.read(group);
     if (rows.stream().anyMatch(row -> row.key().startsWith(Damage.WRONG))) {
-      assertThat(operator.warnings())
-          .as("the warning of a wrong row")
-          .anyMatch(one -> one.startsWith(group + " continues from the state of an outvoted"));
+      // The mark lies in the log directory, so a database alone looks right.
+      if (visiblyOutvoted.contains(group)) {
+        assertThat(operator.warnings())
+            .as("the warning of a wrong row")
+            .anyMatch(one -> one.startsWith(group + " continues from the state of an outvoted"));
+      }
       rows =
           rows.stream()
               .map(row -> new Row(row.index(), row.key().replace(Damage.WRONG, "<")))
@@ -182,7 +189,7 @@ final class Disaster {
       plan.decisions().forEach(decision -> met.add("the decision " + describe(decision)));
     }
     if (keptWrongRow) {
-      met.add("a wrong row that the operator has accepted");
+      met.add("a wrong row that was kept");
     }
     return met;
   }
