@@ -5,7 +5,6 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Currency;
@@ -46,7 +45,6 @@ public final class ImmutableValues {
           OptionalLong.class,
           OptionalDouble.class,
           UUID.class,
-          URI.class,
           Currency.class,
           Locale.class);
 
