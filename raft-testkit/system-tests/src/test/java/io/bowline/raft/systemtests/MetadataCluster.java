@@ -17,6 +17,7 @@ import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.host.autopilot.HostList;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.GroupId;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import java.io.File;
 import java.io.IOException;
@@ -644,7 +645,7 @@ final class MetadataCluster implements AutoCloseable {
               ? status.text(group + ".isMember").equals("true")
                   && status.text(group + ".members").equals(members)
                   && status.text(group + ".voters").equals(voting)
-                  && status.number(group + ".level") == 3
+                  && status.number(group + ".level") == Membership.FEATURE_LEVEL
               : status.text(group + ".role").isEmpty();
       if (!isAsExpected) {
         return Optional.of(
