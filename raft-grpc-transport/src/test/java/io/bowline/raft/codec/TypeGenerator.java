@@ -237,7 +237,7 @@ final class TypeGenerator {
       Part inner = inner(depth);
       isDoubtful |= text.startsWith("Optional<") && inner.type().startsWith("Optional<");
       // A snapshot's check may fail to pair the elements of nested sets, if they have no equals.
-      boolean nestsSets = text.matches("(Hash)?Set<.*") && declarations.indexOf("Set.copyOf") >= 0;
+      boolean nestsSets = text.matches("(Hash)?Set<.*") && declarations.indexOf("Set<") >= 0;
       text =
           text.replace("$T", inner.type())
               .replace("$V", nestsSets ? "doubt(" + inner.value() + ")" : inner.value());
