@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.validation.LossyWrites;
 import io.bowline.raft.validation.NewRequests;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -134,6 +135,18 @@ class JavaTypesTest {
         .isEqualTo("{'coupon':null}");
     assertThatThrownBy(() -> JacksonCodec.stable(Plan.class).encode(new Plan() {}))
         .hasMessageContaining("is a subclass of " + Plan.class.getName());
+  }
+
+  record Plans(@JsonDeserialize(as = TreeMap.class) Map<String, Plan> byName) {}
+
+  @Test
+  void subclassThatPreview16StoredIsStillWrittenByACommand() {
+    Codec<Plans> codec = JacksonCodec.stable(Plans.class);
+    Plans plans = new Plans(Map.of("k", new Plan() {}));
+
+    assertThat(LossyWrites.tolerating().call(() -> text(codec, plans)))
+        .isEqualTo("{'byName':{'k':{'coupon':'WELCOME'}}}");
+    assertThatThrownBy(() -> codec.encode(plans)).hasMessageContaining("is a subclass of");
   }
 
   @Test
